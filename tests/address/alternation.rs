@@ -1,13 +1,14 @@
 //! An address that returns, and one that keeps alternating.
 
-use crate::support::lab::{Lab, Ran};
+use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::harness::TestOutput;
 
 const HOME: &str = "203.0.113.7";
 const BACKUP: &str = "203.0.113.8";
 
 /// Runs an update while all sources report this address.
-async fn update(lab: &Lab, address: &str, settings: &str, arguments: &[&str]) -> Ran {
+async fn update(lab: &Lab, address: &str, settings: &str, arguments: &[&str]) -> TestOutput {
     (0..5).for_each(|source| lab.say(source, address));
     lab.run(&format!("records = [\"cloudflare:example.org:A:home\"]\n{settings}"), arguments).await
 }

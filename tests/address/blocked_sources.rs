@@ -1,15 +1,16 @@
 //! A network that blocks most services, for example with an ad blocker: two of the remaining three
 //! belong together.
 
-use crate::support::lab::{Lab, Ran, TOKEN};
+use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::requirements::privileged;
 use dynflare_testkit::skipped::{MachineLimit, skip};
 
 /// Runs a command with five services: Cloudflare and ipify, which belong to the same group, and
 /// three others.
-async fn run(lab: &Lab, arguments: &[&str]) -> Ran {
+async fn run(lab: &Lab, arguments: &[&str]) -> TestOutput {
     let config =
         lab.config("records = [\"cloudflare:example.org:A:home\"]").replace("akamai", "cloudflare");
     let config = lab.folder.file("blocked.toml", &config).display().to_string();
@@ -76,24 +77,10 @@ async fn a_missing_aaaa_record_is_no_failure_on_a_machine_without_ipv6() {
     lab.sources[1].set_answer(EchoAnswer::Reply(500, Vec::new()));
     let hosts = lab.folder.file("hosts", "127.0.0.1 service.test\n");
     let config = lab.config("records = [\"cloudflare:example.org:A+AAAA:home\"]");
-    let config =
-        lab.folder.file("names.toml", &config.replace("http://127.0.0.1:", "http://service.test:"));
-    let output = tokio::process::Command::new("unshare")
-        .args(["-m", "sh", "-c", "mount --bind \"$1\" /etc/hosts && shift && exec \"$@\"", "sh"])
-        .args([
-            hosts.as_os_str(),
-            env!("CARGO_BIN_EXE_dynflare").as_ref(),
-            "--config".as_ref(),
-            config.as_os_str(),
-        ])
-        .env_clear()
-        .env("PATH", "/usr/bin:/bin")
-        .env("CLOUDFLARE_API_TOKEN", TOKEN)
-        .env("STATE_DIRECTORY", lab.folder.path().join("state"))
-        .output()
-        .await
-        .expect("unshare is installed");
-    assert!(output.status.success(), "{output:?}");
+    let config = config.replace("http://127.0.0.1:", "http://service.test:");
+    let mount = "mount --bind \"$0\" /etc/hosts && exec \"$@\"";
+    let with_hosts = ["unshare", "-m", "sh", "-c", mount, hosts.to_str().expect("UTF-8")];
+    lab.command(&config, &[]).behind(with_hosts).run().await.exits(0);
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
     assert!(lab.cloudflare.contents("example.org", "home.example.org", "AAAA").is_empty());
 }

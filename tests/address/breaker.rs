@@ -1,10 +1,11 @@
 //! Circuit breakers of sources across several runs: the saved state carries them from one run to
 //! the next. The tests simulate elapsed time by moving the times in that file back.
 
-use crate::support::lab::{Lab, OPERATED, Ran};
+use crate::support::lab::{Lab, OPERATED};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler};
 use hyper::body::Bytes;
 use hyper::{Request, Response};
@@ -25,7 +26,7 @@ async fn world() -> Lab {
 
 /// Runs an update that needs four answers. It asks four of the five sources, and the fifth only if
 /// one of them fails.
-async fn round(lab: &Lab, arguments: &[&str]) -> Ran {
+async fn round(lab: &Lab, arguments: &[&str]) -> TestOutput {
     let config = format!("records = [{RECORD:?}]\npanel = 4\nquorum = 4");
     lab.run(&config, &[&["update"], arguments].concat()).await.exits(0)
 }

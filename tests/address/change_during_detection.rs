@@ -1,10 +1,11 @@
 //! An address that changes during its detection.
 
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::{wait_for_blocking, wait_until_blocking};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, PacketAction, echo};
-use std::time::{Duration, Instant};
 
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
@@ -13,8 +14,8 @@ const AFTER: &str = "2001:db8:1:200::50";
 
 /// The number of packets that were blocked at home.
 fn held(lab: &Lab) -> usize {
-    let rules = lab.run_in(LabHost::HOME, &["nft", "list", "chain", "inet", "lab", "leaving"]);
-    let rules = String::from_utf8_lossy(&rules.stdout).into_owned();
+    let rules =
+        lab.run_in(LabHost::HOME, &["nft", "list", "chain", "inet", "lab", "leaving"]).stdout;
     let counted = rules
         .split("counter packets ")
         .nth(1)
@@ -68,21 +69,11 @@ async fn follows_an_ipv6_address_that_changes_during_a_round() {
     // address has changed.
     let three = "ip6 daddr { 2001:db8:cafe::30, 2001:db8:cafe::40, 2001:db8:cafe::50 } counter";
     lab.block(LabHost::HOME, three, PacketAction::Drop);
-    let daemon = lab.spawn_in(
-        LabHost::HOME,
-        &["env", "-i", env!("CARGO_BIN_EXE_dynflare"), "run", "--config", &file],
-    );
-    let patience = Instant::now() + Duration::from_secs(60);
-    while held(&lab) == 0 {
-        assert!(Instant::now() < patience, "no packet to the three operators was blocked");
-        std::thread::sleep(Duration::from_millis(5));
-    }
+    let daemon = lab.spawn(LabHost::HOME, dynflare(["run", "--config", &file]));
+    wait_until_blocking("a packet to the three operators is blocked", || held(&lab) > 0);
     lab.set_wan(AFTER.parse().expect("an address"));
     lab.unblock(LabHost::HOME);
     let contents = || fake.contents("example.com", "home.example.com", "AAAA");
-    while contents() != [AFTER] {
-        assert!(Instant::now() < patience, "{:?}: {}", contents(), daemon.log());
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    wait_for_blocking(contents, |contents| contents == &[AFTER]);
     assert!(!daemon.log().contains("cannot update"), "{}", daemon.log());
 }

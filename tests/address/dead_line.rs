@@ -1,7 +1,6 @@
 //! A router answers "network unreachable", which programs cannot tell from a missing route.
 
 use super::uplinks::{BOTH, SECOND, Site};
-use crate::support::network::combined_output;
 use dynflare_testkit::lab::LabHost;
 
 const HOME: &str = "\"home.example.com\"";
@@ -14,7 +13,7 @@ const PROVIDER: &str = "198.51.100.90";
 fn reject(site: &Site, router: LabHost, packets: &str) {
     let unlimited = "echo 0 > /proc/sys/net/ipv4/icmp_ratemask; \
                      echo 0 > /proc/sys/net/ipv6/icmp/ratelimit";
-    assert!(site.lab.run_in(router, &["sh", "-c", unlimited]).status.success());
+    assert_eq!(site.lab.run_in(router, &["sh", "-c", unlimited]).code, 0);
 
     let rule = format!("add rule inet lab passing {packets} reject with icmpx no-route");
     site.lab.nft(router, &rule);
@@ -24,8 +23,8 @@ fn reject(site: &Site, router: LabHost, packets: &str) {
 #[track_caller]
 fn output(site: &Site, command: &str, records: &str, uplinks: &str, code: i32) -> String {
     let output = site.run(command, records, uplinks);
-    let text = combined_output(&output);
-    assert_eq!(output.status.code(), Some(code), "{command}: {text}");
+    let text = output.text();
+    assert_eq!(output.code, code, "{command}: {text}");
     text
 }
 
@@ -124,7 +123,7 @@ async fn an_address_that_the_machine_still_has_is_not_called_outdated() {
     reject(&site, LabHost::ROUTER, "meta nfproto ipv6");
 
     output(&site, "update", HOME, "", 0);
-    let text = combined_output(&site.run("doctor", HOME, ""));
+    let text = site.run("doctor", HOME, "").text();
     let cause = "::50 could not be confirmed: this machine cannot reach the Internet over IPv6";
     assert!(text.contains(cause), "{text}");
 }

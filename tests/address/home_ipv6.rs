@@ -2,11 +2,11 @@
 //!
 //! The daemon has no schedule: it only reacts to changes that the kernel reports.
 
-use crate::daemon::networks::{PATIENCE, PROVIDER, SOURCES, TOKEN, World, v4, v6};
-use crate::support::network::{combined_output, dynflare};
-use dynflare_testkit::deadline::LoopDeadline;
+use crate::daemon::networks::{PROVIDER, SOURCES, TOKEN, World, v4, v6};
+use crate::support::program::dynflare;
+use dynflare_testkit::harness::{TestProcess, wait_for_blocking};
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{LabHost, LabProcess, echo};
+use dynflare_testkit::lab::{LabHost, echo};
 use dynflare_testkit::requirements::installed;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -43,14 +43,13 @@ impl Home {
             return None;
         }
         let world = World::new()?;
-        let prepared = world.lab.run_in(LabHost::HOME, &["sh", "-c", HOME]);
-        assert!(prepared.status.success(), "{}", combined_output(&prepared));
+        world.lab.run_in(LabHost::HOME, &["sh", "-c", HOME]).exits(0);
         Some(Self { world })
     }
 
     /// Starts a router that advertises prefixes with these preferred lifetimes in seconds. Dropping
     /// it is a power failure: it cannot withdraw anything.
-    fn advertise(&self, host: LabHost, prefixes: &[(&str, u32)]) -> LabProcess {
+    fn advertise(&self, host: LabHost, prefixes: &[(&str, u32)]) -> TestProcess {
         // A part of the previous radvd may still lock its file for a moment.
         let start = STARTS.fetch_add(1, Ordering::Relaxed);
         let file = |name: &str| {
@@ -78,7 +77,7 @@ impl Home {
     }
 
     /// Starts the daemon.
-    fn run(&self) -> LabProcess {
+    fn run(&self) -> TestProcess {
         let text = format!(
             "version = 1\n\
              records = [\"cloudflare:example.com:AAAA:home\"]\n\
@@ -104,39 +103,22 @@ impl Home {
 
     /// Waits until the record contains an address that starts with this text, and returns it.
     #[track_caller]
-    fn wait_until_published(&self, daemon: &LabProcess, start: &str) -> String {
-        let end = Instant::now() + PATIENCE;
-        loop {
-            let published = self.published();
-            if let [address] = published.as_slice()
-                && address.starts_with(start)
-            {
-                return address.clone();
-            }
-            assert!(
-                Instant::now() < end,
-                "{published:?} instead of {start}\n{}\n{}",
-                self.addresses(),
-                daemon.log()
-            );
-            std::thread::sleep(Duration::from_millis(50));
-        }
+    fn wait_until_published(&self, start: &str) -> String {
+        let is_wanted =
+            |published: &Vec<String>| published.len() == 1 && published[0].starts_with(start);
+        wait_for_blocking(|| self.published(), is_wanted).remove(0)
     }
 
     /// The addresses of the home machine, as shown by `ip`.
     fn addresses(&self) -> String {
-        combined_output(&self.world.lab.run_in(LabHost::HOME, &["ip", "-6", "address"]))
+        self.world.lab.run_in(LabHost::HOME, &["ip", "-6", "address"]).text()
     }
 
     /// Waits until the home machine can use an address that begins with this text.
     #[track_caller]
     fn wait_until_usable(&self, start: &str) {
-        let until = Instant::now() + Duration::from_secs(30);
         let is_usable = |line: &str| line.contains(start) && !line.contains("tentative");
-        while !self.addresses().lines().any(is_usable) {
-            assert!(Instant::now() < until, "{start}: {}", self.addresses());
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        wait_for_blocking(|| self.addresses(), |addresses| addresses.lines().any(is_usable));
     }
 
     /// Waits until advertisements have renewed this address several times.
@@ -144,7 +126,7 @@ impl Home {
     fn wait_for_renewals(&self, address: &str, count: u32) {
         let monitor = self.world.lab.spawn_in(LabHost::HOME, &["ip", "-6", "monitor", "address"]);
         for _ in 0..count {
-            monitor.wait_for(address);
+            monitor.logs_blocking(address);
         }
     }
 }
@@ -155,7 +137,7 @@ async fn publishes_the_stable_address_once_although_advertisements_renew_it() {
     let _router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let daemon = home.run();
     let stable = format!("{OLD}:{STABLE}");
-    home.wait_until_published(&daemon, &stable);
+    home.wait_until_published(&stable);
     home.wait_for_renewals(&stable, 3);
     let addresses = home.addresses();
     assert!(addresses.contains("temporary"), "{addresses}");
@@ -179,7 +161,7 @@ async fn publishes_the_stable_address_although_services_see_the_temporary_one() 
     let config = config.replace(":A:", ":AAAA:").replace("192.0.2.0/24", "2001:db8::/32");
 
     let daemon = world.run_with(LabHost::HOME, &format!("sentinel = \"10s\"\n{config}"));
-    daemon.wait_for(&format!("created {stable}"));
+    daemon.logs_blocking(&format!("created {stable}"));
     let record_requests =
         || world.fake.log().iter().filter(|request| !request.path.contains("/verify")).count();
     let requests = record_requests();
@@ -187,13 +169,9 @@ async fn publishes_the_stable_address_although_services_see_the_temporary_one() 
     // The sentinel sees the temporary address. If it took that for a change, a check would read the
     // record before the sentinel asks again.
     let questions = || services.iter().map(TestHttpServer::connection_count).sum::<usize>();
-    let deadline = LoopDeadline::start();
     for _ in 0..2 {
         let before = questions();
-        while questions() == before {
-            deadline.check();
-            std::thread::sleep(Duration::from_millis(100));
-        }
+        wait_for_blocking(questions, |count| *count != before);
     }
     assert_eq!(record_requests(), requests, "the sentinel has started a check: {}", daemon.log());
     drop(daemon);
@@ -212,10 +190,10 @@ async fn publishes_the_new_address_when_the_router_deprecates_the_old_prefix() {
     let Some(home) = Home::new() else { return };
     let router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let daemon = home.run();
-    home.wait_until_published(&daemon, &format!("{OLD}:{STABLE}"));
+    home.wait_until_published(&format!("{OLD}:{STABLE}"));
     drop(router);
     let _router = home.advertise(LabHost::ROUTER, &[(OLD, 0), (NEW, 3600)]);
-    home.wait_until_published(&daemon, &format!("{NEW}:{STABLE}"));
+    home.wait_until_published(&format!("{NEW}:{STABLE}"));
     assert_eq!(home.world.fake.writes().len(), 2, "{}", daemon.log());
 }
 
@@ -223,11 +201,11 @@ async fn publishes_the_new_address_when_the_router_deprecates_the_old_prefix() {
 async fn publishes_the_new_address_after_the_router_has_forgotten_the_old_prefix() {
     let Some(home) = Home::new() else { return };
     let router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
-    let daemon = home.run();
-    let old = home.wait_until_published(&daemon, &format!("{OLD}:{STABLE}"));
+    let _daemon = home.run();
+    let old = home.wait_until_published(&format!("{OLD}:{STABLE}"));
     drop(router);
     let _router = home.advertise(LabHost::ROUTER, &[(NEW, 1800)]);
-    home.wait_until_published(&daemon, &format!("{NEW}:{STABLE}"));
+    home.wait_until_published(&format!("{NEW}:{STABLE}"));
     assert!(
         !home.addresses().contains("deprecated"),
         "the old address is still valid: {}",
@@ -235,7 +213,7 @@ async fn publishes_the_new_address_after_the_router_has_forgotten_the_old_prefix
     );
     let arguments =
         ["detect", "-v", "--quorum", "1", "--allow", "2001:db8::/32", "-s", "interface"];
-    let output = combined_output(&dynflare(&home.world.lab, LabHost::HOME, &arguments));
+    let output = home.world.lab.run(LabHost::HOME, dynflare(arguments)).text();
     assert!(
         output.contains(&format!("{old} skipped: the router no longer advertises its prefix")),
         "{output}"
@@ -256,7 +234,7 @@ async fn keeps_the_published_address_if_one_of_two_routers_is_silent() {
     lab.forward(SECOND);
     let first = home.advertise(LabHost::ROUTER, &[(OLD, 1800)]);
     let daemon = home.run();
-    let published = home.wait_until_published(&daemon, &format!("{OLD}:{STABLE}"));
+    let published = home.wait_until_published(&format!("{OLD}:{STABLE}"));
     let _second = home.advertise(SECOND, &[(NEW, 3600)]);
     let other = format!("{NEW}:{STABLE}");
     home.wait_for_renewals(&other, 1);
@@ -301,7 +279,7 @@ async fn a_dhcpv6_address_stays_published_until_its_prefix_is_no_longer_advertis
         LabHost::ROUTER,
         &[server.as_slice(), &["--bind-interfaces", "--log-facility=-", &range, &leases]].concat(),
     );
-    server.wait_for("sockets bound");
+    server.logs_blocking("sockets bound");
     let router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     home.wait_for_renewals(&format!("{OLD}:{STABLE}"), 1);
     // Another process creates the executable file. Otherwise, a program that another test starts at
@@ -309,8 +287,7 @@ async fn a_dhcpv6_address_stays_published_until_its_prefix_is_no_longer_advertis
     let (text, script, lease, pid) =
         (file("script.txt"), file("script"), file("lease"), file("client.pid"));
     std::fs::write(&text, DHCLIENT_SCRIPT).expect("the file can be written");
-    let install = lab.run_in(LabHost::HOME, &["install", "-m", "700", &text, &script]);
-    assert!(install.status.success(), "{}", combined_output(&install));
+    lab.run_in(LabHost::HOME, &["install", "-m", "700", &text, &script]).exits(0);
     let client = [
         "dhclient",
         "-6",
@@ -326,16 +303,16 @@ async fn a_dhcpv6_address_stays_published_until_its_prefix_is_no_longer_advertis
         "lan0",
     ];
     let client = lab.spawn_in(LabHost::HOME, &client);
-    client.wait_for("Bound to lease");
+    client.logs_blocking("Bound to lease");
     // The kernel first checks whether another machine uses the address.
     home.wait_until_usable(&format!("{OLD}::1"));
 
     let daemon = home.run();
-    let published = home.wait_until_published(&daemon, &format!("{OLD}::1"));
+    let published = home.wait_until_published(&format!("{OLD}::1"));
     home.wait_for_renewals(&format!("{OLD}:{STABLE}"), 2);
     assert_eq!(home.published(), [published]);
     drop((router, server));
     let _router = home.advertise(LabHost::ROUTER, &[(NEW, 1800)]);
-    home.wait_until_published(&daemon, &format!("{NEW}:{STABLE}"));
+    home.wait_until_published(&format!("{NEW}:{STABLE}"));
     assert_eq!(home.world.fake.writes().len(), 2, "{}", daemon.log());
 }

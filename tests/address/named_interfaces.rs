@@ -23,7 +23,7 @@ fn addresses(world: &World, host: &str) -> Vec<String> {
 async fn each_name_follows_its_own_interface() {
     let Some(world) = World::new() else { return };
     let daemon = world.run_with(LabHost::HOME, &config(&world));
-    daemon.wait_for("the source `interface:mesh0` failed: interface mesh0 does not exist");
+    daemon.logs_blocking("the source `interface:mesh0` failed: interface mesh0 does not exist");
     assert_eq!(world.contents(), [world.lab.wan().to_string()]);
     assert_eq!(addresses(&world, "lan"), ["192.168.77.50", "2001:db8:1:100::50"]);
 
@@ -35,13 +35,13 @@ async fn each_name_follows_its_own_interface() {
          link set mesh1 up
          link set mesh0 up",
     );
-    daemon.wait_for("created 100.100.1.3");
-    daemon.wait_for("created fd7a:115c:a1e0::3");
+    daemon.logs_blocking("created 100.100.1.3");
+    daemon.logs_blocking("created fd7a:115c:a1e0::3");
     // No retry is due any more, so only the trigger starts the next check.
     world
         .lab
         .ip(LabHost::HOME, "addr add 100.100.1.4/32 dev mesh0\naddr del 100.100.1.3/32 dev mesh0");
-    daemon.wait_for("100.100.1.3 -> 100.100.1.4");
+    daemon.logs_blocking("100.100.1.3 -> 100.100.1.4");
     assert_eq!(addresses(&world, "mesh"), ["100.100.1.4", "fd7a:115c:a1e0::3"]);
     assert_eq!(world.contents(), [world.lab.wan().to_string()]);
 }

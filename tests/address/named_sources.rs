@@ -1,9 +1,10 @@
 //! Records that name their own source.
 
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, Ran};
+use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
+use dynflare_testkit::harness::TestOutput;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ fn with_file(lab: &Lab, settings: &str) -> String {
     format!("{settings}\nsources.lan.spec = \"file:{}\"", lab.folder.path().join("lan").display())
 }
 
-async fn run(lab: &Lab, arguments: &[&str]) -> Ran {
+async fn run(lab: &Lab, arguments: &[&str]) -> TestOutput {
     lab.run(&with_file(lab, RECORDS), arguments).await
 }
 
@@ -33,7 +34,7 @@ fn addresses(lab: &Lab, host: &str) -> Vec<String> {
         .concat()
 }
 
-fn parse(ran: &Ran) -> Value {
+fn parse(ran: &TestOutput) -> Value {
     serde_json::from_str(&ran.stdout).expect("the output is JSON")
 }
 

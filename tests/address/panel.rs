@@ -1,12 +1,12 @@
 //! Any two of five operators can be down, silent or wrong without effect on the result. Tested with
 //! the real program and real sockets.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, PacketAction, echo};
-use std::process::Output;
 
 const OPERATORS: u8 = 5;
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
@@ -89,7 +89,7 @@ impl World {
 
     /// Runs the program with a new state directory. With the saved state, the safety checks would
     /// block so many changes.
-    fn update(&self) -> Output {
+    fn update(&self) -> TestOutput {
         let run = self.runs.get();
         self.runs.set(run + 1);
         let pool: Vec<String> =
@@ -108,7 +108,7 @@ impl World {
         );
         let file = self.folder.path().join("dynflare.toml").display().to_string();
         std::fs::write(&file, text).expect("the file can be written");
-        dynflare(&self.lab, LabHost::HOME, &["update", "--config", &file])
+        self.lab.run(LabHost::HOME, dynflare(["update", "--config", &file]))
     }
 
     fn contents(&self) -> Vec<String> {
@@ -137,13 +137,8 @@ async fn any_two_of_five_operators_can_fail_without_effect_on_the_result() {
             world.lab.set_wan(truth.parse().expect("an address"));
             world.sicken(set, ill);
             let output = world.update();
-            assert_eq!(
-                output.status.code(),
-                Some(0),
-                "{set:?} {ill:?}: {}",
-                combined_output(&output)
-            );
-            assert_eq!(world.contents(), [truth], "{set:?} {ill:?}: {}", combined_output(&output));
+            assert_eq!(output.code, 0, "{set:?} {ill:?}: {}", output.text());
+            assert_eq!(world.contents(), [truth], "{set:?} {ill:?}: {}", output.text());
         }
     }
 }
@@ -156,18 +151,8 @@ async fn writes_nothing_if_three_of_five_operators_are_down_or_disagree() {
         for set in subsets(3) {
             world.sicken(&set, ill);
             let output = world.update();
-            assert_eq!(
-                output.status.code(),
-                Some(3),
-                "{set:?} {ill:?}: {}",
-                combined_output(&output)
-            );
-            assert_eq!(
-                world.contents(),
-                ["203.0.113.5"],
-                "{set:?} {ill:?}: {}",
-                combined_output(&output)
-            );
+            assert_eq!(output.code, 3, "{set:?} {ill:?}: {}", output.text());
+            assert_eq!(world.contents(), ["203.0.113.5"], "{set:?} {ill:?}: {}", output.text());
         }
     }
     assert!(world.fake.writes().is_empty());

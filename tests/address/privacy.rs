@@ -1,26 +1,27 @@
 //! `privacy = "provider-only"`: which sources are asked, which are rejected, and what the program
 //! reports.
 
-use crate::support::lab::{Lab, Ran, program};
+use crate::support::lab::Lab;
+use crate::support::program::dynflare;
 use dynflare_provider::registry;
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 
 const BOTH: &str = "records = [\"cloudflare:example.org:A+AAAA:home\"]";
 const DYNAMIC: &str =
     "records = [\"rfc2136:example.org:A+AAAA:home\"]\n[providers.rfc2136]\nserver = \"192.0.2.53\"";
 
 /// Runs the program with the preset. The configuration does not contact any server.
-async fn run_with_preset(config: &str, arguments: &[&str]) -> Ran {
+async fn run_with_preset(config: &str, arguments: &[&str]) -> TestOutput {
     let folder = Folder::new();
     let text = format!("version = 1\nprivacy = \"provider-only\"\n{config}\n");
     let mut all =
         vec!["--config".to_owned(), folder.file("dynflare.toml", &text).display().to_string()];
     all.extend(arguments.iter().map(|word| (*word).to_owned()));
-    program(all, vec![("CLOUDFLARE_API_TOKEN".to_owned(), crate::support::lab::TOKEN.to_owned())])
-        .await
+    dynflare(all).env("CLOUDFLARE_API_TOKEN", crate::support::lab::TOKEN).run().await
 }
 
 fn trace(base: &str, address: &str) -> EchoAnswer {
@@ -170,14 +171,10 @@ async fn provider_only_asks_cloudflare_first_then_the_users_source_and_no_others
     let file = lab.folder.file("private.toml", &lines.join("\n"));
     let run = |word: &'static str| {
         let state = lab.folder.path().join("state").display().to_string();
-        let arguments = vec![
-            "--config".to_owned(),
-            file.display().to_string(),
-            word.to_owned(),
-            "--json".to_owned(),
-        ];
         let token = ("CLOUDFLARE_API_TOKEN".to_owned(), crate::support::lab::TOKEN.to_owned());
-        program(arguments, vec![token, ("STATE_DIRECTORY".to_owned(), state)])
+        dynflare(["--config", &file.display().to_string(), word, "--json"])
+            .envs(&[token, ("STATE_DIRECTORY".to_owned(), state)])
+            .run()
     };
     let ran = run("update").await.exits(0);
     assert!(

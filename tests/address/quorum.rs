@@ -1,6 +1,7 @@
 //! Detecting the public address: the quorum, refused addresses and exit codes.
 
 use crate::support::lab::Lab;
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
@@ -40,8 +41,7 @@ async fn an_address_reported_only_by_witnesses_is_not_accepted() {
     let config = "version = 1\npool = [\"seen\"]\nallow = [\"203.0.113.0/24\"]\n\
                   [sources.seen]\nspec = \"static:203.0.113.7\"\ntrust = \"witness\"\n";
     let file = folder.file("dynflare.toml", config).display().to_string();
-    let arguments = ["--config", &file, "detect"].map(str::to_owned).to_vec();
-    let ran = crate::support::lab::program(arguments, Vec::new()).await.exits(3);
+    let ran = dynflare(["--config", &file, "detect"]).run().await.exits(3);
     let verdict = "IPv4: unknown\n  cause: only sources without a vote reported the IPv4 address: \
                    203.0.113.7 from seen";
     assert!(ran.stdout.contains(verdict), "{}", ran.stdout);
@@ -53,8 +53,7 @@ async fn detect_quotes_a_longer_answer_and_names_the_setting_for_it() {
     let folder = Folder::new();
     let config = format!("version = 1\npool = [\"url:{}\"]\nquorum = 1\n", service.base());
     let file = folder.file("dynflare.toml", &config).display().to_string();
-    let arguments = ["--config", &file, "detect"].map(str::to_owned).to_vec();
-    let ran = crate::support::lab::program(arguments, Vec::new()).await.exits(3);
+    let ran = dynflare(["--config", &file, "detect"]).run().await.exits(3);
     for text in [
         "the answer is not an IP address (\"Your IP is 203.0.113.5\")",
         "hint: if 203.0.113.5 is your address, set `line = \"Your IP is {ip}\"` in the table \
@@ -84,12 +83,10 @@ async fn mentions_the_unused_proxy_if_no_source_can_be_reached() {
         ("HTTPS_PROXY", "http://192.0.2.1:3128"),
         ("CLOUDFLARE_API_TOKEN", crate::support::lab::TOKEN),
     ];
-    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
     for command in ["update", "doctor"] {
         let source = ["--quorum", "1", "-s", "url:http://www.invalid"];
         let arguments = [&[command, "-c", &config, "-r", RECORD], source.as_slice()].concat();
-        let arguments = arguments.into_iter().map(str::to_owned).collect();
-        let ran = crate::support::lab::program(arguments, variables.to_vec()).await;
+        let ran = dynflare(arguments).envs(&variables).run().await;
         let hint = "allow this machine to connect to the Internet directly: the proxy in \
                     $HTTPS_PROXY is not used";
         assert!(format!("{}{}", ran.stdout, ran.stderr).contains(hint), "{ran:?}");
@@ -162,9 +159,8 @@ async fn updates_ipv6_if_the_ipv4_address_is_unknown() {
     let config = lab
         .folder
         .file("mixed.toml", &text.replacen("version = 1", &format!("version = 1\n{pool}"), 1));
-    let arguments = ["--config", config.to_str().expect("UTF-8")].map(str::to_owned).to_vec();
     let token = ("CLOUDFLARE_API_TOKEN".to_owned(), crate::support::lab::TOKEN.to_owned());
-    let ran = crate::support::lab::program(arguments, vec![token]).await;
+    let ran = dynflare(["--config", config.to_str().expect("UTF-8")]).envs(&[token]).run().await;
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "AAAA"), ["2001:db8::7"]);
     assert_eq!(contents(&lab), ["198.51.100.4"]);
     assert!(ran.stderr.contains("cannot update home.example.org A"), "{}", ran.stderr);

@@ -1,6 +1,6 @@
 //! The name servers do not answer.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
 
@@ -28,7 +28,7 @@ async fn every_command_names_the_name_servers_that_do_not_answer() {
             "cfut_"
         );
         std::fs::write(&config, text).expect("the file can be written");
-        combined_output(&dynflare(&lab, LabHost::HOME, &[command, "--config", &config]))
+        lab.run(LabHost::HOME, dynflare([command, "--config", &config])).text()
     };
     for (command, problem) in [
         ("update", "cause: cannot resolve api.cloudflare.com: "),

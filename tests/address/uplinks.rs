@@ -1,11 +1,11 @@
 //! A home with two uplinks, each with its own router and address.
 
-use crate::support::network::combined_output;
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, PacketAction, echo};
-use std::process::Output;
 
 /// The second router.
 pub(super) const SECOND: LabHost = LabHost("second");
@@ -82,8 +82,7 @@ impl Site {
         // added separately.
         for rule in [["from", "2001:db8:88::50"], ["fwmark", "0x10"]] {
             let argv = [["ip", "-6", "rule", "add"].as_slice(), &rule, &["table", "88"]].concat();
-            let output = lab.run_in(LabHost::HOME, &argv);
-            assert!(output.status.success(), "{}", combined_output(&output));
+            lab.run_in(LabHost::HOME, &argv).exits(0);
         }
         let places = (1..=5).flat_map(|number| {
             let name = format!("echo{number}.example.org");
@@ -112,7 +111,7 @@ impl Site {
     }
 
     /// Runs the program with these records and uplinks.
-    pub(super) fn run(&self, command: &str, records: &str, uplinks: &str) -> Output {
+    pub(super) fn run(&self, command: &str, records: &str, uplinks: &str) -> TestOutput {
         let pool: Vec<String> =
             (1..=5).map(|number| format!("\"url:http://echo{number}.example.org/\"")).collect();
         let text = format!(
@@ -131,11 +130,7 @@ impl Site {
         let file = self.folder.path().join("dynflare.toml");
         std::fs::write(&file, text).expect("the file can be written");
         let file = file.display().to_string();
-        crate::support::network::dynflare(
-            &self.lab,
-            LabHost::HOME,
-            &[command, "--config", &file, "-v"],
-        )
+        self.lab.run(LabHost::HOME, dynflare([command, "--config", &file, "-v"]))
     }
 
     pub(super) fn contents(&self, name: &str) -> Vec<String> {
@@ -161,22 +156,17 @@ async fn detects_the_addresses_of_two_uplinks_in_both_families() {
     let Some(site) = Site::new() else { return };
     let records = ["default", "fibre?uplink=fibre", "lte?uplink=lte", "all?uplink=all"]
         .map(|name| format!("\"cloudflare:example.com:A+AAAA:{name}\""));
-    let output = site.run("update", &records.join(", "), BOTH);
-    assert_eq!(output.status.code(), Some(0), "{}", combined_output(&output));
+    let output = site.run("update", &records.join(", "), BOTH).exits(0);
     for (name, v4, v6) in [
         ("default", vec![FIBRE], vec![FIBRE_V6]),
         ("fibre", vec![FIBRE], vec![FIBRE_V6]),
         ("lte", vec![LTE], vec![LTE_V6]),
         ("all", vec![LTE, FIBRE], vec![FIBRE_V6, LTE_V6]),
     ] {
-        assert_eq!(site.contents(name), v4, "{name}: {}", combined_output(&output));
-        assert_eq!(site.contents_of(name, "AAAA"), v6, "{name}: {}", combined_output(&output));
+        assert_eq!(site.contents(name), v4, "{name}: {}", output.text());
+        assert_eq!(site.contents_of(name, "AAAA"), v6, "{name}: {}", output.text());
     }
-    let shown = combined_output(&site.run(
-        "detect",
-        "\"cloudflare:example.com:A+AAAA:x?uplink=all\"",
-        BOTH,
-    ));
+    let shown = site.run("detect", "\"cloudflare:example.com:A+AAAA:x?uplink=all\"", BOTH).text();
     for (family, uplink, address) in [
         ("IPv4", "fibre", FIBRE),
         ("IPv4", "lte", LTE),
@@ -194,10 +184,9 @@ async fn contacts_the_provider_over_the_uplink_only_if_configured() {
     site.lab.block(LabHost::ROUTER, "ip daddr 198.51.100.90", PacketAction::Reject);
     let record = "\"cloudflare:example.com:A:lte?uplink=lte\"";
     let output = site.run("update", record, &BOTH.replace("provider_calls = true", ""));
-    assert_ne!(output.status.code(), Some(0), "{}", combined_output(&output));
+    assert_ne!(output.code, 0, "{}", output.text());
     assert!(site.contents("lte").is_empty());
-    let output = site.run("update", record, BOTH);
-    assert_eq!(output.status.code(), Some(0), "{}", combined_output(&output));
+    site.run("update", record, BOTH).exits(0);
     assert_eq!(site.contents("lte"), [LTE]);
 }
 
@@ -209,11 +198,13 @@ async fn an_uplink_can_be_selected_by_interface_address_or_mark() {
         "mark = 0x10",
         "interface = \"lan1\"",
     ] {
-        let shown = combined_output(&site.run(
-            "detect",
-            "\"cloudflare:example.com:A+AAAA:x?uplink=w\"",
-            &format!("[uplink.w]\n{binding}\n"),
-        ));
+        let shown = site
+            .run(
+                "detect",
+                "\"cloudflare:example.com:A+AAAA:x?uplink=w\"",
+                &format!("[uplink.w]\n{binding}\n"),
+            )
+            .text();
         for (family, here, there) in [("IPv4", FIBRE, LTE), ("IPv6", FIBRE_V6, LTE_V6)] {
             assert!(shown.contains(&format!("{family}: {here} (")), "{binding}: {shown}");
             assert!(shown.contains(&format!("{family} over w: {there} (")), "{binding}: {shown}");
@@ -226,13 +217,9 @@ async fn an_unavailable_uplink_fails_and_does_not_use_another_one() {
     let Some(site) = Site::new() else { return };
     for binding in ["interface = \"gone0\"", "address = \"192.168.99.9\""] {
         let uplinks = format!("[uplink.w]\n{binding}\n");
-        let output = site.run("update", "\"cloudflare:example.com:A:w?uplink=w\"", &uplinks);
-        assert_eq!(output.status.code(), Some(3), "{}", combined_output(&output));
-        assert!(
-            combined_output(&output).contains("cannot connect through"),
-            "{}",
-            combined_output(&output)
-        );
+        let output =
+            site.run("update", "\"cloudflare:example.com:A:w?uplink=w\"", &uplinks).exits(3);
+        assert!(output.text().contains("cannot connect through"), "{}", output.text());
         assert!(site.contents("w").is_empty());
     }
     // The same applies to an existing uplink without a connection.
@@ -246,7 +233,7 @@ async fn an_unavailable_uplink_fails_and_does_not_use_another_one() {
         "\"cloudflare:example.com:A:lte?uplink=lte\"",
         &BOTH.replace("provider_calls = true", ""),
     );
-    assert_ne!(output.status.code(), Some(0), "{}", combined_output(&output));
+    assert_ne!(output.code, 0, "{}", output.text());
     assert_eq!(site.contents("lte"), [LTE]);
 }
 
@@ -265,8 +252,7 @@ async fn a_record_with_a_list_of_uplinks_fails_over_and_returns_after_the_hold_d
     let record = "\"cloudflare:example.com:A:home?uplink=fibre%2Clte\", \
                   \"cloudflare:example.com:A:all?uplink=all\"";
     let update = |hold_down: &str| {
-        let output = site.run("update", record, &held(hold_down));
-        assert_eq!(output.status.code(), Some(0), "{}", combined_output(&output));
+        site.run("update", record, &held(hold_down)).exits(0);
     };
     update("1h");
     assert_eq!(

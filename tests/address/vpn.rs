@@ -76,13 +76,13 @@ async fn the_daemon_keeps_the_address_until_the_vpn_ends() {
     let config =
         format!("schedule = \"on events only\"\nsentinel = \"off\"\n{}", world.usual_config());
     let daemon = world.run_with(LabHost::HOME, &config);
-    daemon.wait_for(&format!("-> {OWN}"));
+    daemon.logs_blocking(&format!("-> {OWN}"));
     // The rule of wg-quick and Tailscale. No address and no route of the main table changes.
     world.lab.ip(
         LabHost::HOME,
         "route add default via 192.0.2.1 table 77\nrule add table 77 priority 100",
     );
-    daemon.wait_for(CAUSE);
+    daemon.logs_blocking(CAUSE);
     assert_eq!(world.contents(), [OWN]);
     let status = world.command(&["status"], &config, 0);
     assert!(
@@ -91,7 +91,7 @@ async fn the_daemon_keeps_the_address_until_the_vpn_ends() {
     );
     world.lab.set_wan("203.0.113.6".parse().expect("an address"));
     world.lab.ip(LabHost::HOME, "rule del priority 100");
-    daemon.wait_for(&format!("{OWN} -> 203.0.113.6"));
+    daemon.logs_blocking(&format!("{OWN} -> 203.0.113.6"));
     assert_eq!(world.fake.writes().len(), 2, "{}", daemon.log());
 }
 

@@ -3,6 +3,7 @@
 use crate::advice::user::{ADDRESS, Files, HOME, User, assert_has, assert_lacks, copy_command};
 use crate::support::daemon::Daemon;
 use crate::support::lab::TOKEN;
+use crate::support::program::BINARY;
 use dynflare_testkit::cloudflare::FakeRecord;
 
 /// Runs a situation with the default files, and with chosen ones.
@@ -203,7 +204,7 @@ async fn replaces_a_command_that_does_not_exist() {
 #[tokio::test]
 async fn names_a_program_that_the_shell_does_not_find() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
-    let line = format!("PATH=/bin '{}' status photos", env!("CARGO_BIN_EXE_dynflare"));
+    let line = format!("PATH=/bin '{BINARY}' status photos");
 
     let (screen, _) = user.type_in(&line).await;
     let (shown, _) = user.type_in(&format!("PATH=/bin {}", copy_command(&screen, "status"))).await;

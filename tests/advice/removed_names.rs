@@ -1,12 +1,11 @@
 //! The note about a name that was taken out of the file.
 
 use crate::advice::user::{Files, HOME, User, assert_has, assert_lacks};
-use crate::page::tasks::{PASSWORD, log_in, start_with_log};
+use crate::page::tasks::{PASSWORD, log_in, start_web_ui};
 use crate::page::visitor::{PHONE, Visitor, activate, fill, inspect};
 use dynflare_testkit::browser::Browser;
+use dynflare_testkit::harness::{TestProcess, wait_for};
 use serde_json::{Value, json};
-use std::time::Duration;
-use tokio::process::Child;
 
 const IPV4: &str = "cloudflare:example.org:A:nas";
 const IPV6: &str = "cloudflare:example.org:AAAA:nas?source=2001:db8::7";
@@ -18,19 +17,14 @@ async fn user_with(staying: &[&str]) -> Option<User> {
     Some(user)
 }
 
-async fn start_page(user: &User) -> (Child, Visitor) {
+async fn start_page(user: &User) -> (TestProcess, Visitor) {
     let home = user.path("").display().to_string();
     let variables = [("HOME", home.as_str()), ("DYNFLARE_PAGE_PASSWORD", PASSWORD)];
-    let (daemon, visitor, _) = start_with_log(vec!["run".to_owned()], &variables).await;
+    let (daemon, visitor) = start_web_ui(vec!["run".to_owned()], &variables).await;
 
     // The page shows no notes before the first check.
-    for _ in 0..600 {
-        if user.read("status").await.contains("last checked") {
-            return (daemon, visitor);
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    panic!("the daemon has not checked");
+    wait_for(async || user.read("status").await, |status| status.contains("last checked")).await;
+    (daemon, visitor)
 }
 
 #[tokio::test]

@@ -2,6 +2,7 @@
 
 use crate::cli::terminal::{line_at_terminal, plain};
 use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::search_path;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::requirements::installed;
 use std::fs;
@@ -104,8 +105,7 @@ impl User {
 
     /// Runs a line in the shell. A question would fail instead of waiting.
     pub(super) async fn type_in(&self, line: &str) -> (String, i32) {
-        let folder = Path::new(env!("CARGO_BIN_EXE_dynflare")).parent().expect("a folder");
-        let path = format!("{}:/usr/bin:/bin", folder.display());
+        let path = search_path();
         let home = self.lab.folder.path().display().to_string();
         let variables = [("HOME", home.as_str()), ("PATH", &path)];
 

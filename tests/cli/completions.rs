@@ -1,22 +1,19 @@
 //! Shell completion: the script in a real shell, and the program that answers it.
 
-use std::path::Path;
-use std::process::Command;
+use crate::support::program::search_path;
+use dynflare_testkit::harness::TestCommand;
 
 /// The candidates that bash shows for a command line whose last word is incomplete.
 fn candidates(line: &str) -> Vec<String> {
-    let program = Path::new(env!("CARGO_BIN_EXE_dynflare"));
     let script = "source <(dynflare completions bash); COMP_WORDS=($1); \
                   COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); COMP_TYPE=9; _clap_complete_dynflare \
                   dynflare \"${COMP_WORDS[COMP_CWORD]}\" x 2>&1; printf '%s\\n' \
                   \"${COMPREPLY[@]}\"";
-    let output = Command::new("bash")
+    let output = TestCommand::new("bash")
         .args(["--norc", "-c", script, "bash", line])
-        .env_clear()
-        .env("PATH", format!("{}:/usr/bin:/bin", program.parent().expect("a folder").display()))
-        .output()
-        .expect("bash starts");
-    String::from_utf8_lossy(&output.stdout).lines().map(|line| line.trim().to_owned()).collect()
+        .env("PATH", search_path())
+        .run_blocking();
+    output.stdout.lines().map(|line| line.trim().to_owned()).collect()
 }
 
 #[test]

@@ -1,12 +1,11 @@
 //! What the user sees about files and variables that would otherwise have no effect.
 
-use crate::support::lab::{Ran, program};
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 
-async fn run(words: &[&str], variables: &[(&str, &str)]) -> Ran {
-    let variables = variables.iter().chain(&[("CLOUDFLARE_API_TOKEN", "test-token")]);
-    let variables = variables.map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-    program(words.iter().map(|word| (*word).to_owned()).collect(), variables.collect()).await
+async fn run(words: &[&str], variables: &[(&str, &str)]) -> TestOutput {
+    dynflare(words).envs(variables).env("CLOUDFLARE_API_TOKEN", "test-token").run().await
 }
 
 #[tokio::test]
@@ -29,15 +28,14 @@ async fn the_check_refuses_a_ca_file_without_a_certificate() {
 }
 
 /// The errors and notes about `[discovery]` with these domains.
-async fn check_domains(domains: &str, variables: &[(&str, &str)]) -> Ran {
+async fn check_domains(domains: &str, variables: &[(&str, &str)]) -> TestOutput {
     let folder = Folder::new();
     let text = format!(
         "version = 1\n[discovery]\ndocker = \"http://127.0.0.1:2375\"\ntake_over = true\n\
          domains = [{domains}]\n"
     );
     let config = folder.file("dynflare.toml", &text).display().to_string();
-    let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-    program(vec!["check".into(), "--config".into(), config], variables.collect()).await
+    dynflare(["check", "--config", &config]).envs(variables).run().await
 }
 
 const CLOUDFLARE: (&str, &str) = ("CLOUDFLARE_API_TOKEN", "test-token");

@@ -1,6 +1,8 @@
 //! The hints about the owners of files, in the user namespaces that container engines create.
 
+use crate::support::program::BINARY;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::requirements::{all_user_ids, installed, privileged};
 use std::fs::{self, File, Permissions};
 use std::io::Read;
@@ -63,21 +65,19 @@ impl Container {
         }
 
         // The program is passed as an open file, because the user may not reach its folder.
-        let ran = Command::new("nsenter")
+        let ran = TestCommand::new("nsenter")
             .args(["--user", "--target", &namespace.id().to_string()])
             .args(["--setuid", "65532", "--setgid", "65532"])
             .args(["/proc/self/fd/0", "check", "home.example.org"])
-            .env_clear()
-            .envs([("PATH", "/usr/bin"), ("DYNFLARE_IN_CONTAINER", "true")])
+            .envs(&[("PATH", "/usr/bin"), ("DYNFLARE_IN_CONTAINER", "true")])
             .env("container", if self.is_podman { "podman" } else { "" })
             .env("CLOUDFLARE_API_TOKEN_FILE", &self.token)
-            .stdin(File::open(env!("CARGO_BIN_EXE_dynflare")).expect("the program exists"))
-            .output()
-            .expect("nsenter starts");
+            .stdin(File::open(BINARY).expect("the program exists"))
+            .run_blocking();
 
         // This closes its input.
         namespace.wait().expect("it ends");
-        String::from_utf8(ran.stderr).expect("UTF-8")
+        ran.stderr
     }
 }
 

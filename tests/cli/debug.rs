@@ -2,17 +2,18 @@
 //! provider.
 
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_targets::kinds::{ChannelTransport, KINDS};
+use dynflare_testkit::broker;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
-use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::harness::{TestOutput, wait_for};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use dynflare_testkit::mailbox::{Mailbox, MailboxSecurity};
+use dynflare_testkit::mailbox::{self, Mailbox, MailboxSecurity};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer};
 use dynflare_testkit::proxy::forward::{self, ForwardProxy, NAME_AT_PROXY, TunnelPorts};
 use dynflare_testkit::tls::CertificateAuthority;
-use dynflare_testkit::{broker, mailbox};
 use regex_lite::Regex;
 use std::time::Duration;
 
@@ -31,13 +32,11 @@ async fn lab() -> Lab {
 }
 
 /// Runs the program with this configuration. The variables can replace the token.
-async fn run(lab: &Lab, config: &str, words: &str, variables: &[(&str, &str)]) -> Ran {
+async fn run(lab: &Lab, config: &str, words: &str, variables: &[(&str, &str)]) -> TestOutput {
     let config = lab.folder.file("dynflare.toml", config).display().to_string();
     let state = lab.folder.path().join("state").display().to_string();
     let usual = [("DYNFLARE_CONFIG", config.as_str()), ("STATE_DIRECTORY", &state)];
-    let variables = usual.iter().chain(variables);
-    let variables = variables.map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-    program(words.split(' ').map(str::to_owned).collect(), variables.collect()).await
+    dynflare(words.split(' ')).envs(&usual).envs(variables).run().await
 }
 
 /// The lines of `--debug`, and the others.
@@ -276,19 +275,18 @@ async fn a_log_that_is_not_read_does_not_delay_the_daemon() {
     );
     daemon.says("host7").await;
 
-    // The test does not read standard error, and these entries need more than a pipe can hold.
+    daemon.process.block_output();
+    // These entries need more than a pipe can hold.
     for number in 10..45 {
         let address = format!("203.0.113.{number}");
         (0..5).for_each(|source| daemon.lab.say(source, &address));
         daemon.asked(&["kick"]).await.exits(0);
 
-        let deadline = LoopDeadline::start();
-        while daemon.lab.cloudflare.contents("example.org", "host7.example.org", "A") != [&*address]
-        {
-            deadline.check();
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        let current =
+            async || daemon.lab.cloudflare.contents("example.org", "host7.example.org", "A");
+        wait_for(current, |values| values == &[&*address]).await;
     }
-    let errors = daemon.stop().await;
-    assert!(errors.len() > 2 * 65_536, "only {} bytes", errors.len());
+    daemon.process.unblock_output();
+    let length: usize = daemon.stop().await.lines().map(str::len).sum();
+    assert!(length > 2 * 65_536, "only {length} bytes");
 }

@@ -3,7 +3,8 @@
 
 use crate::cli::terminal::{at_terminal, line_at_terminal};
 use crate::support::daemon::Daemon;
-use crate::support::lab::{Lab, OPERATED, TOKEN, program};
+use crate::support::lab::{Lab, OPERATED, TOKEN};
+use crate::support::program::{BINARY, dynflare};
 use crate::tasks::everyday::Home;
 use crate::tasks::init::talk;
 use dynflare::cli::args::clap_command;
@@ -86,10 +87,13 @@ async fn every_general_option_has_its_effect() {
 async fn an_unused_option_gets_a_note_at_a_terminal_or_with_verbose_and_the_command_runs() {
     let note = "`--owner` has no effect on `providers`";
     let words = ["providers", "desec", "--owner", "office"];
-    let piped = program(words.map(str::to_owned).to_vec(), Vec::new()).await.exits(0).warns("");
+    let piped = dynflare(words).run().await.exits(0).warns("");
 
-    let verbose = words.into_iter().chain(["-v"]).map(str::to_owned).collect();
-    program(verbose, Vec::new()).await.says(&piped.stdout).warns(&format!("note: {note}\n"));
+    dynflare(words.into_iter().chain(["-v"]))
+        .run()
+        .await
+        .says(&piped.stdout)
+        .warns(&format!("note: {note}\n"));
 
     let Some((shown, code)) = at_terminal(100, &words, &[("NO_COLOR", "1")]).await else { return };
     assert_eq!((shown.matches(note).count(), code), (1, 0), "{shown}");
@@ -98,7 +102,7 @@ async fn an_unused_option_gets_a_note_at_a_terminal_or_with_verbose_and_the_comm
 #[tokio::test]
 async fn a_script_at_a_terminal_that_reads_the_output_gets_no_note() {
     let script = "text=$(\"$0\" --config a.toml completions bash)";
-    let line = ["/bin/sh", "-c", script, env!("CARGO_BIN_EXE_dynflare")];
+    let line = ["/bin/sh", "-c", script, BINARY];
     let Some(result) = line_at_terminal(100, &line, &[]).await else { return };
     assert_eq!(result, (String::new(), 0));
 }
@@ -312,8 +316,7 @@ async fn page_says_that_the_daemon_or_a_variable_chooses_another_address() {
 
     let state = daemon.lab.folder.path().join("other").display().to_string();
     let variables = [("STATE_DIRECTORY", state.as_str()), ("DYNFLARE_LISTEN", ":8007")];
-    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    let ran = program(page.map(str::to_owned).to_vec(), variables.to_vec()).await.exits(0);
+    let ran = dynflare(page).envs(&variables).run().await.exits(0);
     assert!(ran.stderr.contains("`--listen` only applies without $DYNFLARE_LISTEN"), "{ran:?}");
 }
 
@@ -390,7 +393,6 @@ async fn a_dry_run_in_the_crontab_of_the_original_program_gets_a_note() {
     let lab = lab().await;
     let line = "*/5 * * * * dynflare -dry -r cloudflare:example.org:A:home";
     let crontab = lab.folder.file("crontab", &format!("CLOUDFLARE_API_TOKEN={TOKEN}\n{line}\n"));
-    let words = vec!["check".to_owned(), "--config".to_owned(), crontab.display().to_string()];
-    let ran = program(words, Vec::new()).await.exits(0);
+    let ran = dynflare(["check", "--config", &crontab.display().to_string()]).run().await.exits(0);
     assert!(ran.stderr.contains("`-dry`: an update applies its changes"), "{ran:?}");
 }

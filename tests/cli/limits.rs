@@ -2,13 +2,14 @@
 //! memory, and one just below needs a reasonable amount. The kernel enforces the maximum memory of
 //! the program.
 
-use crate::support::lab::{Lab, Ran, TOKEN};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::length::length;
 use std::fmt::Write as _;
 use std::fs::File;
-use std::process::{Command, Stdio};
 
 const MIB: usize = 1024 * 1024;
 
@@ -16,30 +17,14 @@ const MIB: usize = 1024 * 1024;
 const LITTLE: usize = 64;
 
 /// Runs the program with this maximum of writable memory in MiB (`ulimit -d`).
-async fn run_within(mebibytes: usize, folder: &Folder, arguments: &[&str]) -> Ran {
-    let mut command = Command::new("sh");
+async fn run_within(mebibytes: usize, folder: &Folder, arguments: &[&str]) -> TestOutput {
     let limit = (mebibytes * 1024).to_string();
-    command
-        .args([
-            "-c",
-            "ulimit -d \"$1\" && shift && exec \"$@\"",
-            "sh",
-            &limit,
-            env!("CARGO_BIN_EXE_dynflare"),
-        ])
-        .args(arguments)
-        .env_clear()
+    dynflare(arguments)
         .env("STATE_DIRECTORY", folder.path())
         .env("CLOUDFLARE_API_TOKEN", TOKEN)
-        .stdin(Stdio::null());
-    let output = tokio::task::spawn_blocking(move || command.output());
-    let output =
-        output.await.expect("the program was waited for").expect("the program can be started");
-    Ran {
-        stdout: String::from_utf8(output.stdout).expect("UTF-8"),
-        stderr: String::from_utf8(output.stderr).expect("UTF-8"),
-        code: output.status.code().expect("an exit code, not a signal"),
-    }
+        .behind(["sh", "-c", "ulimit -d \"$0\" && exec \"$@\"", &limit])
+        .run()
+        .await
 }
 
 /// Creates a file of zeros that uses no space on the disk.

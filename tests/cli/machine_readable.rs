@@ -1,19 +1,21 @@
 //! Output for other programs: always one JSON value on standard output. No output contains control
 //! characters from other servers.
 
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone, RequestFilter, ScriptedFailure};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 
 const RECORD: &str = "cloudflare:example.org:A:home";
 
-async fn bare(arguments: &[&str]) -> Ran {
-    program(arguments.iter().map(|word| (*word).to_owned()).collect(), Vec::new()).await
+async fn bare(arguments: &[&str]) -> TestOutput {
+    dynflare(arguments).run().await
 }
 
 /// The exit code in the JSON value on standard output.
 #[track_caller]
-fn exit_code(ran: &Ran) -> i64 {
+fn exit_code(ran: &TestOutput) -> i64 {
     let value: serde_json::Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|error| {
         panic!("{error}\nstdout:\n{}\nstderr:\n{}", ran.stdout, ran.stderr);
     });
@@ -132,7 +134,7 @@ async fn removes_control_characters_from_provider_texts() {
     ] {
         let ran = lab.update(&[record], arguments).await;
         assert_clean(&ran);
-        assert!(format!("{ran:?}").contains("nothing"), "{ran:?}");
+        assert!(ran.text().contains("nothing"), "{ran:?}");
     }
     let refusal = format!(
         "{{\"success\":false,\"errors\":[{{\"code\":9109,\"message\":{}}}]}}",
@@ -151,7 +153,7 @@ async fn removes_control_characters_from_provider_texts() {
 }
 
 #[track_caller]
-fn assert_clean(ran: &Ran) {
+fn assert_clean(ran: &TestOutput) {
     for text in [&ran.stdout, &ran.stderr] {
         assert!(
             !text.contains(|c: char| (c.is_control() && c != '\n') || c == '\u{202e}'),

@@ -6,6 +6,7 @@ use dynflare_config::{
 };
 use dynflare_provider::registry;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::requirements::installed;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -127,8 +128,8 @@ fn reads_the_tsig_keys_that_the_programs_of_bind_and_knot_print() {
         ("ddns-confgen", &["-k", "home", "-z", "example.org"]),
         ("keymgr", &["-t", "home"]),
     ] {
-        let output = Command::new(program).args(arguments).output().expect("the program starts");
-        let text = String::from_utf8(output.stdout).expect("UTF-8");
+        let output = TestOutput::of(Command::new(program).args(arguments));
+        let text = output.stdout;
 
         let key = read_key(&text).expect(&text);
         let secret = key.strip_prefix("hmac-sha256:home:").expect(&key);

@@ -1,7 +1,7 @@
 //! `dynflare providers ID`, which shows the settings of a provider, and the settings that `add`
 //! chooses for one.
 
-use crate::support::lab::program;
+use crate::support::program::dynflare;
 use crate::tasks::everyday::Home;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
@@ -9,7 +9,7 @@ use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 #[tokio::test]
 async fn shows_the_access_and_the_example_of_a_provider() {
     for id in ["cloudflare", "digitalocean", "exec", "get", "http", "rfc2136"] {
-        let ran = program(vec!["providers".to_owned(), id.to_owned()], Vec::new()).await.exits(0);
+        let ran = dynflare(["providers", id]).run().await.exits(0);
         let parts = ran.stdout.split_once("\n  configuration\n");
         let (about, configuration) = parts.unwrap_or_else(|| panic!("{}", ran.stdout));
         let access = if matches!(id, "get" | "http") { "update only" } else { "read and update" };
@@ -23,8 +23,7 @@ async fn shows_the_access_and_the_example_of_a_provider() {
 
 #[tokio::test]
 async fn finds_a_provider_by_its_name() {
-    let ran =
-        program(vec!["providers".to_owned(), "duck dns".to_owned()], Vec::new()).await.exits(0);
+    let ran = dynflare(["providers", "duck dns"]).run().await.exits(0);
     assert!(ran.stdout.starts_with("Duck DNS (duckdns)"), "{ran:?}");
 }
 
@@ -36,7 +35,7 @@ async fn other_names_lead_to_their_provider() {
         ("nsupdate", "rfc2136"),
         ("dedyn", "desec-dyndns"),
     ] {
-        let ran = program(vec!["providers".to_owned(), word.to_owned()], Vec::new()).await.exits(2);
+        let ran = dynflare(["providers", word]).run().await.exits(2);
         assert!(ran.stderr.contains(&format!("did you mean `{id}`?")), "{ran:?}");
     }
 }
@@ -102,7 +101,7 @@ async fn init_says_that_the_credentials_of_a_write_only_provider_are_not_tested(
     let arguments =
         ["init", "myhome.duckdns.org", "--config", &config, "--base-url", duckdns.base()];
     let token = ("DUCKDNS_TOKEN".to_owned(), "00000000-0000-0000-0000-000000000000".to_owned());
-    let ran = program(arguments.map(str::to_owned).to_vec(), vec![token]).await.exits(0);
+    let ran = dynflare(arguments).envs(&[token]).run().await.exits(0);
     assert!(
         format!("{}{}", ran.stdout, ran.stderr).contains("the credentials were not tested"),
         "{ran:?}"
@@ -111,10 +110,9 @@ async fn init_says_that_the_credentials_of_a_write_only_provider_are_not_tested(
 
 #[tokio::test]
 async fn a_provider_that_users_report_as_closed_has_a_note_and_stays_usable() {
-    let words = |line: &str| line.split(' ').map(str::to_owned).collect();
-    let ran = program(words("providers dnsomatic"), Vec::new()).await.exits(0);
+    let ran = dynflare(["providers", "dnsomatic"]).run().await.exits(0);
     assert!(ran.stdout.contains("users report that DNS-O-Matic closed"), "{ran:?}");
 
-    let login = ["DNSOMATIC_USERNAME", "DNSOMATIC_PASSWORD"].map(|name| (name.into(), "a".into()));
-    program(words("check home.example.org"), login.into()).await.exits(0).warns("");
+    let login = ["DNSOMATIC_USERNAME", "DNSOMATIC_PASSWORD"].map(|name| (name, "a"));
+    dynflare(["check", "home.example.org"]).envs(&login).run().await.exits(0).warns("");
 }

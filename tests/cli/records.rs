@@ -1,6 +1,6 @@
 //! `dynflare records`: the records in the zones.
 
-use crate::support::lab::program;
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::json;
@@ -30,9 +30,8 @@ async fn lists_disabled_records_with_all_others() {
         server.base()
     );
     let file = folder.file("dynflare.toml", &config).display().to_string();
-    let state = ("STATE_DIRECTORY".to_owned(), folder.path().display().to_string());
-    let arguments = ["records".to_owned(), "--config".to_owned(), file];
-    let ran = program(arguments.to_vec(), vec![state.clone()]).await.exits(0);
+    let records = || dynflare(["records", "--config", &file]).env("STATE_DIRECTORY", folder.path());
+    let ran = records().run().await.exits(0);
     let lines: Vec<&str> = ran.stdout.lines().map(str::trim_end).collect();
     assert!(
         lines.iter().any(|line| line.contains("home.") && line.ends_with("192.0.2.1 (disabled)")),
@@ -43,8 +42,7 @@ async fn lists_disabled_records_with_all_others() {
         "{ran:?}"
     );
 
-    let ran =
-        program([&arguments[..], &["--json".to_owned()]].concat(), vec![state]).await.exits(0);
+    let ran = records().arg("--json").run().await.exits(0);
     let listed: serde_json::Value = serde_json::from_str(&ran.stdout).expect("JSON");
     let records = listed["zones"][0]["records"].as_array().expect("a list");
     let states: Vec<_> =

@@ -1,19 +1,20 @@
 //! What a command can do, and whether `dynflare check -v` shows it. `sandbox/probe.cc` looks from
 //! inside the process.
 
-use crate::support::lab::{Lab, Ran, TOKEN};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::{TestCommand, TestOutput, wait_for};
 use dynflare_testkit::requirements::{installed, privileged};
 use dynflare_testkit::skipped::{MachineLimit, skip};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
-use std::io::{BufRead, BufReader};
 use std::os::unix::fs::symlink;
 use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::sync::OnceLock;
 
 const RECORD: &str = "records = [\"cloudflare:example.org:A:home\"]";
@@ -31,9 +32,8 @@ fn probe() -> Option<&'static Path> {
     let compile = || {
         let library = Path::new(env!("CARGO_TARGET_TMPDIR")).join("sandbox-probe.so");
         let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/sandbox/probe.cc");
-        let output =
-            Command::new("c++").args(["-shared", "-fPIC", source, "-o"]).arg(&library).output();
-        assert!(output.as_ref().is_ok_and(|output| output.status.success()), "{output:?}");
+        TestOutput::of(Command::new("c++").args(["-shared", "-fPIC", source, "-o"]).arg(&library))
+            .exits(0);
         library
     };
     installed(&["c++"]).then(|| LIBRARY.get_or_init(compile).as_path())
@@ -50,7 +50,7 @@ impl<'a> Home<'a> {
     fn new(folder: &'a Folder, config: &str) -> Self {
         folder.file("dynflare.toml", config);
         folder.file("diary", "private");
-        Self { folder, launcher: vec!["env".to_owned()] }
+        Self { folder, launcher: Vec::new() }
     }
 
     /// Starts the program in a namespace without a network, after these commands.
@@ -58,7 +58,7 @@ impl<'a> Home<'a> {
         if !privileged() {
             return None;
         }
-        let script = format!("set -e; ip link set lo up; {commands}; exec env \"$@\"");
+        let script = format!("set -e; ip link set lo up; {commands}; exec \"$@\"");
         let launcher =
             ["unshare", "--net", "--mount", "sh", "-c", &script, "sh"].map(str::to_owned).into();
         installed(&["unshare", "ip"]).then_some(Self { launcher, ..self })
@@ -66,39 +66,28 @@ impl<'a> Home<'a> {
 
     /// The variable that loads the probe. It names a link, because it cannot contain a path with
     /// spaces.
-    fn preload(&self, probe: &Path) -> String {
+    fn preload(&self, probe: &Path) -> (&'static str, String) {
         let link = self.folder.path().join("probe.so");
         if !link.exists() {
             std::os::unix::fs::symlink(probe, &link).expect("the link can be created");
         }
-        format!("LD_PRELOAD={}", link.display())
+        ("LD_PRELOAD", link.display().to_string())
     }
 
-    fn command(&self, variables: &[String], arguments: &[&str]) -> Command {
-        let mut command = Command::new(&self.launcher[0]);
-        command.args(&self.launcher[1..]).args(variables).arg(env!("CARGO_BIN_EXE_dynflare"));
-        command.args(["--config", "dynflare.toml"]).args(arguments).current_dir(self.folder.path());
-        command
-            .env_clear()
+    fn command(&self, variables: &[(&str, String)], arguments: &[&str]) -> TestCommand {
+        dynflare(["--config", "dynflare.toml"])
+            .args(arguments)
+            .current_dir(self.folder.path())
             .env("PATH", "/usr/sbin:/usr/bin:/bin")
-            .env("CLOUDFLARE_API_TOKEN", TOKEN);
-        command
+            .env("CLOUDFLARE_API_TOKEN", TOKEN)
             .env("HOME", self.folder.path())
-            .env("STATE_DIRECTORY", self.folder.path().join("state"));
-        command.stdin(Stdio::null());
-        command
+            .env("STATE_DIRECTORY", self.folder.path().join("state"))
+            .envs(variables)
+            .behind(&self.launcher)
     }
 
-    async fn run(&self, variables: &[String], arguments: &[&str]) -> Ran {
-        let mut command = self.command(variables, arguments);
-        let output = tokio::task::spawn_blocking(move || command.output()).await;
-        let output = output.expect("no panic").expect("the program starts");
-        let text = |bytes| String::from_utf8(bytes).expect("UTF-8");
-        Ran {
-            code: output.status.code().expect("no signal"),
-            stdout: text(output.stdout),
-            stderr: text(output.stderr),
-        }
+    async fn run(&self, variables: &[(&str, String)], arguments: &[&str]) -> TestOutput {
+        self.command(variables, arguments).run().await
     }
 
     /// What `check -v` shows.
@@ -122,12 +111,12 @@ impl<'a> Home<'a> {
     }
 
     /// Runs a command in which the probe tries everything.
-    async fn run_with_attempts(&self, probe: &Path, command: &str) -> Ran {
+    async fn run_with_attempts(&self, probe: &Path, command: &str) -> TestOutput {
         // The socket is outside of the home directory.
         let folder = Folder::new();
         let socket = folder.path().join("probe.sock");
         let _listener = UnixListener::bind(&socket).expect("a new socket");
-        let variables = [self.preload(probe), format!("PROBE_SOCKET={}", socket.display())];
+        let variables = [self.preload(probe), ("PROBE_SOCKET", socket.display().to_string())];
         self.run(&variables, &[command]).await
     }
 }
@@ -139,7 +128,7 @@ async fn lab() -> Lab {
 }
 
 #[track_caller]
-fn assert_attempts(ran: &Ran, thread: &str, actions: &[&str], result: &str) {
+fn assert_attempts(ran: &TestOutput, thread: &str, actions: &[&str], result: &str) {
     for action in actions {
         let line = format!("probe {thread} {action} {result}\n");
         assert!(ran.stderr.contains(&line), "{line}is missing in:\n{}", ran.stderr);
@@ -153,7 +142,7 @@ fn listed(rows: &Value, field: &str, is_selected: impl Fn(&Value) -> bool) -> BT
     items.map(|item| item.as_str().expect("a text").to_owned()).collect()
 }
 
-fn contacted(ran: &Ran) -> BTreeSet<String> {
+fn contacted(ran: &TestOutput) -> BTreeSet<String> {
     ran.stderr.lines().filter_map(|line| line.strip_prefix(HOST_LINE)).map(str::to_owned).collect()
 }
 
@@ -215,47 +204,27 @@ async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_
     };
     replace(&with_source(&file));
 
-    let dynflare = |variables: &[String], words: &[&str]| {
-        let mut command = home.command(variables, words);
-        command.current_dir(settings.path());
-        command
-    };
-    let log = lab.folder.path().join("log");
-    let variables = [home.preload(probe), "PROBE_SOCKET=/nowhere".to_owned()];
-    let mut daemon = tokio::process::Command::from(dynflare(&variables, &["run"]));
-    let output = fs::File::create(&log).expect("a new file");
-    daemon
-        .stdout(output.try_clone().expect("a file can be shared"))
-        .stderr(output)
-        .kill_on_drop(true);
-    let _daemon = daemon.spawn().expect("the program starts");
-    let wait_for = async |text: &str| {
-        let read = || fs::read_to_string(&log).expect("a file");
-        for _ in 0..600 {
-            if read().contains(text) {
-                return;
-            }
-            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-        }
-        panic!("{text} is missing in {}", read());
-    };
+    let variables = [home.preload(probe), ("PROBE_SOCKET", "/nowhere".to_owned())];
+    let daemon = home.command(&variables, &["run"]).current_dir(settings.path()).spawn();
+    let wait_for_log =
+        async |text: &str| wait_for(async || daemon.log(), |log| log.contains(text)).await;
     for action in FORBIDDEN {
-        wait_for(&format!("probe connecting {action} denied")).await;
+        wait_for_log(&format!("probe connecting {action} denied")).await;
     }
 
-    wait_for("started, managing").await;
+    wait_for_log("started, managing").await;
     fs::create_dir(later.path().join("vpn"))
         .and_then(|()| fs::write(&file, "203.0.113.8"))
         .expect("new files");
     replace(&with_source(&file).replace("nas", "git"));
-    wait_for("git.example.org A at cloudflare: created 203.0.113.8").await;
+    wait_for_log("git.example.org A at cloudflare: created 203.0.113.8").await;
 
     replace(&with_source(&lab.folder.file("address", "203.0.113.9")));
     let reason = "source mine needs more access than the sandbox allows";
-    wait_for(&format!("{reason}; restart the daemon")).await;
-    wait_for("permission denied (possibly by Dynflare's sandbox").await;
-    let status = dynflare(&[], &["status"]).output().expect("the program starts");
-    assert!(String::from_utf8_lossy(&status.stdout).contains(reason), "{status:?}");
+    wait_for_log(&format!("{reason}; restart the daemon")).await;
+    wait_for_log("permission denied (possibly by Dynflare's sandbox").await;
+    let status = home.command(&[], &["status"]).current_dir(settings.path()).run().await;
+    assert!(status.stdout.contains(reason), "{status:?}");
 }
 
 #[tokio::test]
@@ -296,7 +265,7 @@ async fn a_confined_run_uses_a_named_file_a_program_for_a_secret_and_a_link_in_i
          sources.mine.spec = \"file:{}\"",
         address.display()
     );
-    let token = format!("CLOUDFLARE_API_TOKEN=cmd:echo {TOKEN}");
+    let token = ("CLOUDFLARE_API_TOKEN", format!("cmd:echo {TOKEN}"));
     let home = Home::new(&lab.folder, &lab.config(&top));
     let state = lab.folder.path().join("state");
     fs::create_dir(&state)
@@ -353,7 +322,7 @@ async fn a_confined_run_follows_links_in_etc_and_serves_unknown_name_service_mod
     folder.file("hosts", "127.0.0.9 api.example.org\n");
     let system = "mount -t tmpfs none /etc; mount -t tmpfs none /run; mkdir /run/network \
                   /run/certificates /etc/ssl /etc/ssl/certs; touch /run/network/resolv.conf \
-                  /run/certificates/own.pem; ln -s /run/network/resolv.conf $HOME/hosts /etc; ln \
+                  /run/certificates/own.pem; ln -s /run/network/resolv.conf $PWD/hosts /etc; ln \
                   -s /run/certificates/own.pem /etc/ssl/certs";
     let Some(home) = Home::new(&folder, config).isolated(system) else { return };
     let Some(access) = home.enforced_access().await else { return };
@@ -416,19 +385,14 @@ async fn a_run_only_contacts_the_hosts_that_check_shows() {
         "smtp.example.org",
         "www.duckdns.org",
     ];
-    let mut command = home.command(&[home.preload(probe)], &["update"]);
-    let mut child =
-        command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("the program starts");
-    let mut lines =
-        BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
+    let mut update = home.command(&[home.preload(probe)], &["update"]).spawn();
     let mut contacted = BTreeSet::new();
     // Notifications are the last step, and their retries would take several seconds.
     while !expected.iter().all(|host| contacted.contains(*host)) {
-        let line =
-            lines.next().unwrap_or_else(|| panic!("the run has only contacted {contacted:?}"));
+        let line = update.warns(HOST_LINE).await;
         contacted.extend(line.strip_prefix(HOST_LINE).map(str::to_owned));
     }
-    child.kill().and_then(|()| child.wait()).expect("the test has started it");
+    update.kill();
     let of_single_runs =
         listed(&contacts, "hosts", |row| !row["purpose"].to_string().contains("daemon"));
     assert!(
@@ -466,7 +430,7 @@ async fn programs_cannot_read_the_environment_or_the_memory_of_dynflare() {
     };
     let script = format!("ulimit -Sc $(ulimit -Hc); exec {unprivileged} env \"$@\"");
     home.launcher = ["sh", "-c", &script, "sh"].map(str::to_owned).into();
-    home.run(&["DYNFLARE_PAGE_PASSWORD=0123456789".to_owned()], &["detect"]).await;
+    home.run(&[("DYNFLARE_PAGE_PASSWORD", "0123456789".to_owned())], &["detect"]).await;
     let seen = fs::read_to_string(folder.path().join("seen")).expect("the programs have run");
     let mut lines: Vec<&str> = seen.lines().collect();
     lines.dedup();

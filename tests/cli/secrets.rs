@@ -1,6 +1,7 @@
 //! Credentials do not reach child processes, output or saved state.
 
-use crate::support::lab::{Lab, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::folder::{Folder, write_program};
 use std::fs;
@@ -37,9 +38,8 @@ async fn does_not_pass_credentials_to_the_program_of_a_command_source() {
         ("THIRD_TOKEN", TOKEN),
     ];
     let kept = [("PATH", "/usr/bin:/bin"), ("HOME", "/home/somebody"), ("ROUTER", "192.0.2.1")];
-    let variables =
-        secret.iter().chain(&kept).map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-    program(arguments, variables.collect()).await.exits(0);
+    let variables: Vec<_> = secret.iter().chain(&kept).copied().collect();
+    dynflare(arguments).envs(&variables).run().await.exits(0);
     let environment =
         fs::read_to_string(folder.path().join("environment")).expect("kept by the program");
     assert!(!environment.contains(TOKEN), "{environment}");
@@ -73,7 +73,7 @@ async fn no_output_and_no_saved_state_contains_the_token() {
         // A token that the user passed as the value of a wrong argument is shown in the error
         // message.
         let mistaken = arguments.contains(&TOKEN);
-        assert!(mistaken || !format!("{ran:?}").contains(TOKEN), "{arguments:?}: {ran:?}");
+        assert!(mistaken || !ran.text().contains(TOKEN), "{arguments:?}: {ran:?}");
         assert!(!ran.stdout.is_empty() || !ran.stderr.is_empty(), "{arguments:?}");
     }
     let memory =
@@ -102,9 +102,7 @@ async fn names_the_file_of_a_rejected_token() {
     );
     for arguments in [&["update"][..], &["update", "--json"], &["doctor"]] {
         let all = [&["--config", config.as_str()], arguments].concat();
-        let all = all.into_iter().map(str::to_owned);
-        let variables = vec![("STATE_DIRECTORY".to_owned(), state.clone())];
-        let ran = program(all.collect(), variables).await.exits(1);
+        let ran = dynflare(all).env("STATE_DIRECTORY", &state).run().await.exits(1);
         let output = ran.stdout + &ran.stderr;
         assert!(output.contains(&hint), "{arguments:?}: {output}");
         assert!(!output.contains(unknown_token), "{output}");

@@ -1,12 +1,13 @@
 //! Output at a pseudo-terminal: colours, table widths and the progress line. Piped output has none
 //! of these.
 
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::{BINARY, dynflare};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::harness::{TestCommand, TestOutput};
 use dynflare_testkit::requirements::installed;
 use std::path::Path;
-use std::process::{Command, Stdio};
 use std::time::Duration;
 
 const PYTHON: &str = "/usr/bin/python3";
@@ -18,7 +19,7 @@ pub(crate) async fn at_terminal(
     arguments: &[&str],
     variables: &[(&str, &str)],
 ) -> Option<(String, i32)> {
-    let line = [&[env!("CARGO_BIN_EXE_dynflare")], arguments].concat();
+    let line = [&[BINARY], arguments].concat();
     line_at_terminal(columns, &line, variables).await
 }
 
@@ -31,19 +32,15 @@ pub(crate) async fn line_at_terminal(
     if !installed(&[PYTHON]) {
         return None;
     }
-    let mut command = Command::new(PYTHON);
-    command
+    let output = TestCommand::new(PYTHON)
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/at_terminal.py"))
         .arg(columns.to_string())
         .args(line)
-        .env_clear()
         .env("TERM", "xterm-256color")
-        .envs(variables.iter().copied())
-        .stdin(Stdio::null());
-    let run = move || command.output().expect("python starts");
-    let output = tokio::task::spawn_blocking(run).await.expect("the task does not panic");
-    let text = String::from_utf8(output.stdout).expect("UTF-8").replace("\r\n", "\n");
-    Some((text, output.status.code().expect("an exit code")))
+        .envs(variables)
+        .run()
+        .await;
+    Some((output.stdout.replace("\r\n", "\n"), output.code))
 }
 
 /// The text without colour codes.
@@ -59,10 +56,8 @@ fn seen(text: &str) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-async fn piped(arguments: &[&str], variables: &[(&str, &str)]) -> Ran {
-    let arguments = arguments.iter().map(|word| (*word).to_owned()).collect();
-    let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-    program(arguments, variables.collect()).await
+async fn piped(arguments: &[&str], variables: &[(&str, &str)]) -> TestOutput {
+    dynflare(arguments).envs(variables).run().await
 }
 
 #[tokio::test]

@@ -2,12 +2,11 @@
 //! clock.
 
 use dynflare::confirm::{ConfirmationRequest, ConfirmationSettings, Confirmer, Resolvers};
-use dynflare::report::status::confirmation_text;
-use dynflare::report::status::{Confirmation, ConfirmationState};
+use dynflare::report::status::{Confirmation, ConfirmationState, confirmation_text};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_net::{Network, NetworkSettings};
-use dynflare_testkit::deadline::LoopDeadline;
+use dynflare_testkit::harness::wait_for;
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -665,11 +664,7 @@ async fn only_some_of_many_changes_are_confirmed_at_the_same_time() {
         request.key.name = name(&format!("h{number}.{ZONE}"));
         tasks.spawn(async move { confirmer.confirm(request, |_| {}).await });
     }
-    let deadline = LoopDeadline::start();
-    while count() < 16 {
-        deadline.check();
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    wait_for(async || count(), |count| *count >= 16).await;
     tokio::time::sleep(Duration::from_millis(100)).await;
     assert_eq!(count(), 16);
     // The other confirmations do not search for the servers again, so they do not find this one.

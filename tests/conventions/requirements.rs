@@ -11,8 +11,16 @@ use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use std::collections::BTreeSet;
 
 /// The functions whose first text argument is a program.
-const STARTING_FUNCTIONS: &[&str] =
-    &["Command::new", "command", ".command_in", ".run_checked", ".run_in", ".spawn_in"];
+const STARTING_FUNCTIONS: &[&str] = &[
+    "Command::new",
+    "TestCommand::new",
+    ".behind",
+    "command",
+    ".command_in",
+    ".run_checked",
+    ".run_in",
+    ".spawn_in",
+];
 
 /// The functions whose argument is the name of a download.
 const DOWNLOAD_FUNCTIONS: &[&str] = &["downloads::folder", "downloaded"];

@@ -1,6 +1,6 @@
 //! The provider type `exec`, which runs a program of the user.
 
-use crate::custom_providers::{dynflare, key, name};
+use crate::custom_providers::{key, name, run_with_config};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Txt};
@@ -272,10 +272,10 @@ async fn a_configured_program_manages_a_record() {
          command = [\"/bin/sh\", \"{}\"]\n",
         script.display()
     );
-    let (exit, text) = dynflare(&folder, "update", &config).await;
+    let (exit, text) = run_with_config(&folder, "update", &config).await;
     assert_eq!(exit, 0, "{text}");
     assert_eq!(file_text(&folder, "set").trim(), "{\"values\":[\"203.0.113.7\"],\"ttl\":120}");
-    let (exit, text) = dynflare(&folder, "update", &config).await;
+    let (exit, text) = run_with_config(&folder, "update", &config).await;
     assert_eq!(exit, 0, "{text}");
     let writes =
         file_text(&folder, "requests").lines().filter(|line| line.contains("\"replace\"")).count();
@@ -301,7 +301,7 @@ async fn the_example_program_in_the_documentation_manages_a_record() {
     );
     for kept in ["{}", "{\"home.example.org A\": {\"values\": [\"203.0.113.9\"], \"ttl\": 60}}"] {
         folder.file("my-dns.json", kept);
-        let (exit, text) = dynflare(&folder, "update", &config).await;
+        let (exit, text) = run_with_config(&folder, "update", &config).await;
         assert_eq!(exit, 0, "{text}");
         let sets: serde_json::Value =
             serde_json::from_str(&file_text(&folder, "my-dns.json")).expect("JSON");

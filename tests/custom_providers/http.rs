@@ -1,6 +1,6 @@
 //! The provider type `http`, which sends requests defined by the user, over real sockets.
 
-use crate::custom_providers::dynflare;
+use crate::custom_providers::run_with_config;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use hyper::Request;
@@ -94,7 +94,7 @@ async fn reads_a_readable_value_first_and_writes_it_only_once() {
     let base = server.base();
     let read = format!("read = {{ url = \"{base}/show?n={{name}}\", pointer = \"/a/0/ip\" }}");
     for _ in 0..2 {
-        let (exit, text) = dynflare(&folder, "update", &config(base, &read)).await;
+        let (exit, text) = run_with_config(&folder, "update", &config(base, &read)).await;
         assert_eq!(exit, 0, "{text}");
     }
     let state = state.lock().expect("the mutex is not poisoned");
@@ -109,7 +109,7 @@ async fn remembers_the_written_value_if_it_cannot_be_read() {
     let (server, state) = server().await;
     let folder = Folder::new();
     for _ in 0..2 {
-        let (exit, text) = dynflare(&folder, "update", &config(server.base(), "")).await;
+        let (exit, text) = run_with_config(&folder, "update", &config(server.base(), "")).await;
         assert_eq!(exit, 0, "{text}");
     }
     let asked = &state.lock().expect("the mutex is not poisoned").asked;
@@ -136,7 +136,7 @@ async fn masks_secrets_that_an_error_response_repeats() {
         let folder = Folder::new();
         // The last run repeats a saved reply.
         for more in [read.as_str(), "", ""] {
-            let (exit, text) = dynflare(&folder, "update", &config(base, more)).await;
+            let (exit, text) = run_with_config(&folder, "update", &config(base, more)).await;
             assert_ne!(exit, 0, "{text}");
             assert!(text.contains(expected), "{status}: {text}");
             assert!(!text.contains("s3cr3t"), "{status}: {text}");
@@ -159,7 +159,7 @@ async fn masks_credentials_written_directly_into_a_url_or_header() {
         "records = [\"mine:example.org:A:home\"]\n[providers.mine]\ntype = \"http\"\n\
          url = \"{base}/set?host={{host}}&ip={{ip}}&key=s3cr3t%2Ftoken\"\n{read}\n"
     );
-    let (exit, text) = dynflare(&folder, "update", &config).await;
+    let (exit, text) = run_with_config(&folder, "update", &config).await;
     assert_ne!(exit, 0, "{text}");
     assert!(text.contains("no such key: /set?host=home&key=***, ***, ***, ***"), "{text}");
 }
@@ -184,6 +184,6 @@ async fn repeats_a_request_after_a_short_retry_after() {
          url = \"{}/{{name}}/{{ip}}\"\n",
         server.base()
     );
-    let (code, output) = dynflare(&Folder::new(), "update", &config).await;
+    let (code, output) = run_with_config(&Folder::new(), "update", &config).await;
     assert_eq!(code, 0, "{output}");
 }

@@ -6,6 +6,7 @@ mod exec;
 mod http;
 mod update_urls;
 
+use crate::support::program::dynflare;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_testkit::folder::Folder;
@@ -19,28 +20,19 @@ fn key(text: &str, rtype: RecordType) -> RrSetKey {
 }
 
 /// Runs the program with this configuration. The detected address is 203.0.113.7.
-async fn dynflare(folder: &Folder, command: &str, config: &str) -> (i32, String) {
+async fn run_with_config(folder: &Folder, command: &str, config: &str) -> (i32, String) {
     let config = format!(
         "version = 1\n\
          allow = [\"203.0.113.0/24\"]\n\
          pool = [\"static:203.0.113.7\"]\n\
          panel = 1\n\
          quorum = 1\n\
+         confirm = false\n\
          state_dir = \"{}\"\n\
          {config}",
         folder.path().join("state").display()
     );
     let file = folder.file("dynflare.toml", &config);
-    let output = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"))
-        .arg(command)
-        .arg("--config")
-        .arg(file)
-        .env_clear()
-        .env("PATH", "/usr/bin:/bin")
-        .output()
-        .await
-        .expect("the program starts");
-    let text =
-        [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-    (output.status.code().unwrap_or(-1), text.concat())
+    let output = dynflare([command, "--config"]).arg(file).env("PATH", "/usr/bin:/bin").run().await;
+    (output.code, output.text())
 }

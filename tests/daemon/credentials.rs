@@ -34,7 +34,7 @@ async fn warns_about_a_token_that_expires_soon_and_cannot_write_with_one_further
     daemon.shows("1 name").await;
 
     // The next start only logs the warning.
-    daemon.child.kill().await.expect("the daemon runs");
+    daemon.process.kill();
     daemon.again(&["--json"]);
     daemon.says("the token expires in").await;
     let history = daemon.asked(&["history"]).await.exits(0).stdout;

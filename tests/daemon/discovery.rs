@@ -8,9 +8,11 @@ mod restarts;
 mod taken_names;
 
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::container_host::ContainerHost;
+use dynflare_testkit::harness::{TestOutput, wait_for};
 use dynflare_testkit::web_proxies::{WebProxy, WebProxyKind};
 use fake_docker::FakeDocker;
 use serde_json::Value;
@@ -38,7 +40,7 @@ fn daemon(lab: Lab, platform: &str) -> Daemon {
 }
 
 /// A single run on the machine with this name. `platform` continues the table `[discovery]`.
-async fn single_run(lab: &Lab, machine: &str, platform: &str, arguments: &[&str]) -> Ran {
+async fn single_run(lab: &Lab, machine: &str, platform: &str, arguments: &[&str]) -> TestOutput {
     let file = lab.folder.file(
         "services.toml",
         &format!("{}\n{}", lab.config("confirm = false"), discovery(platform)),
@@ -48,8 +50,7 @@ async fn single_run(lab: &Lab, machine: &str, platform: &str, arguments: &[&str]
         ("DYNFLARE_CONFIG", file.display().to_string()),
         ("STATE_DIRECTORY", lab.folder.path().join(machine).display().to_string()),
     ];
-    let arguments = arguments.iter().map(|argument| (*argument).to_owned()).collect();
-    program(arguments, variables.map(|(name, value)| (name.to_owned(), value)).into()).await
+    dynflare(arguments).envs(&variables).run().await
 }
 
 /// Repeats single runs for longer than the grace period. Returns their messages.
@@ -86,18 +87,8 @@ fn names(lab: &Lab) -> Vec<String> {
 }
 
 /// Waits until exactly these names have a record.
-#[track_caller]
-fn reaches<'l>(lab: &'l Lab, expected: &'l [&'l str]) -> impl Future<Output = ()> + 'l {
-    let location = std::panic::Location::caller();
-    async move {
-        let reached = async {
-            while names(lab) != expected {
-                sleep(Duration::from_millis(20)).await;
-            }
-        };
-        let in_time = timeout(Duration::from_secs(60), reached).await;
-        assert!(in_time.is_ok(), "{location}: expected {expected:?}, found {:?}", names(lab));
-    }
+async fn reaches(lab: &Lab, expected: &[&str]) {
+    wait_for(async || names(lab), |names| names == expected).await;
 }
 
 /// Checks that these names keep their records for longer than the grace period.
@@ -161,7 +152,7 @@ async fn an_unreachable_platform_deletes_nothing_and_the_next_daemon_remembers_i
     host.stop_api();
     host.remove("web");
     keeps(&daemon.lab, &["web.example.org"]).await;
-    daemon.child.kill().await.expect("the daemon runs");
+    daemon.process.kill();
     // The record is also kept up to date.
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.20"));
     daemon.again(&[]);
@@ -194,7 +185,7 @@ async fn the_status_warns_while_an_invalid_label_keeps_a_name_from_being_updated
     assert!(status.contains("web.example.org of container web: `source`"), "{status}");
 
     // The next daemon finds the app in the saved state, and warns again.
-    daemon.child.kill().await.expect("the daemon runs");
+    daemon.process.kill();
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.20"));
     daemon.again(&[]);
     daemon.says("203.0.113.20").await;

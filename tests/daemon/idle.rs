@@ -4,12 +4,12 @@ use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, TOKEN};
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
 use dynflare_testkit::dyndns2::FakeDyndns2;
+use dynflare_testkit::harness::wait_for;
 use dynflare_testkit::requirements::installed;
 use serde_json::Value;
 use std::fs;
 use std::time::Duration;
-use tokio::process::Command;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 const HOME: &str = "records = [\"cloudflare:example.org:A:home\"]";
 
@@ -21,16 +21,10 @@ async fn new_lab() -> Lab {
 
 /// Runs an update, and returns its calls that wait for the disk or replace a file.
 async fn disk_calls(lab: &Lab, settings: &str, exit_code: i32) -> Vec<&'static str> {
-    let config = lab.folder.file("dynflare.toml", &lab.config(settings));
     let trace = lab.folder.path().join("trace");
-    let mut strace = Command::new("strace");
-    strace.args(["--follow-forks", "--trace=/sync,/^rename", "--output"]).arg(&trace);
-    strace.args([env!("CARGO_BIN_EXE_dynflare"), "--config"]).arg(config).env_clear();
-    strace
-        .env("CLOUDFLARE_API_TOKEN", TOKEN)
-        .env("STATE_DIRECTORY", lab.folder.path().join("state"));
-    let output = strace.output().await.expect("strace is installed");
-    assert_eq!(output.status.code(), Some(exit_code), "{output:?}");
+    let file = trace.to_str().expect("UTF-8");
+    let strace = ["strace", "--follow-forks", "--trace=/sync,/^rename", "--output", file];
+    lab.command(&lab.config(settings), &[]).behind(strace).run().await.exits(exit_code);
     let trace = fs::read_to_string(trace).expect("strace has written the file");
     let names = trace.lines().filter_map(|line| Some(line.split_once('(')?.0));
     names
@@ -97,12 +91,7 @@ pub(super) async fn wait_for_checks(daemon: &Daemon, count: u64) {
             serde_json::from_str(&daemon.asked(&["status", "--json"]).await.stdout).ok()?;
         status["status"]["counters"]["rounds"].as_u64()
     };
-    let wait = async {
-        while completed().await < Some(count) {
-            sleep(Duration::from_millis(250)).await;
-        }
-    };
-    timeout(Duration::from_secs(90), wait).await.expect("the daemon checks every 10 s");
+    wait_for(completed, |completed| *completed >= Some(count)).await;
 }
 
 #[tokio::test]

@@ -10,27 +10,23 @@
 //! numbers.
 
 use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_core::random::Random;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeResponse, FakeZone};
 use dynflare_testkit::deadline::LoopDeadline;
+use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::{TestHttpServer, handler};
 use dynflare_testkit::length::length;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
-use dynflare_testkit::signal::{Signal, send_signal};
+use dynflare_testkit::signal::Signal;
 use std::fs;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::process::Stdio;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::net::UdpSocket;
-use tokio::process::{Child, ChildStdout, Command};
-use tokio::time::{sleep, timeout};
-
-/// A generous time limit for a round on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+use tokio::time::sleep;
 
 /// The value of another client.
 const FOREIGN: &str = "198.51.100.200";
@@ -68,8 +64,7 @@ struct World {
 
 /// A running process that will be killed.
 struct Victim {
-    child: Child,
-    lines: Lines<BufReader<ChildStdout>>,
+    process: TestProcess,
     /// When it started, or began its current round.
     before: Instant,
 }
@@ -77,7 +72,7 @@ struct Victim {
 impl Victim {
     /// Makes the daemon start a round.
     fn kick(&mut self) {
-        send_signal(self.child.id(), Signal::USR1);
+        self.process.signal(Signal::USR1);
         self.before = Instant::now();
     }
 }
@@ -165,41 +160,23 @@ impl World {
         (0..5).for_each(|source| self.lab.say(source, address));
     }
 
-    /// Prepares the program with this command.
-    fn program(&self, what: &str) -> Command {
+    fn start(&self, what: &str) -> Victim {
         let key = &KEYS[0];
-        let errors = fs::File::options()
-            .create(true)
-            .append(true)
-            .open(self.lab.folder.path().join("errors"));
-        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        command
-            .args([what, "-v", "--config"])
+        let process = dynflare([what, "-v", "--config"])
             .arg(self.lab.folder.path().join("dynflare.toml"))
-            .env_clear()
             .env("CLOUDFLARE_API_TOKEN", TOKEN)
             .env("RFC2136_SERVER", self.relay.to_string())
             .env("RFC2136_KEY", format!("{}:{}:{}", key.algorithm, key.name, key.secret))
             .env("STATE_DIRECTORY", &self.state)
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(errors.expect("the file can be opened"))
-            .kill_on_drop(true);
-        command
-    }
-
-    fn start(&self, what: &str) -> Victim {
-        let mut child = self.program(what).spawn().expect("the program can be started");
-        let lines = BufReader::new(child.stdout.take().expect("a pipe")).lines();
-        Victim { child, lines, before: Instant::now() }
+            .spawn();
+        Victim { process, before: Instant::now() }
     }
 
     /// Kills the process after a while. Returns whether it was still running.
     async fn kill(&self, victim: &mut Victim, after: Duration) -> bool {
         sleep(after).await;
-        let running =
-            victim.child.try_wait().expect("the process is a child of the test").is_none();
-        victim.child.kill().await.expect("the process is a child of the test");
+        let running = victim.process.is_running();
+        victim.process.kill();
         self.quiet().await;
         running
     }
@@ -208,21 +185,14 @@ impl World {
     async fn until_right(&self, victim: &mut Victim, address: &str) -> Duration {
         let mut waiting =
             vec!["home.example.org A at cloudflare: ", "home.example.org A at rfc2136: "];
-        let notified = async {
-            while !waiting.is_empty() {
-                let line =
-                    victim.lines.next_line().await.expect("text").expect("the program continues");
-                if line.split(|c: char| c != '.' && !c.is_ascii_digit()).any(|word| word == address)
-                {
-                    waiting.retain(|record| !line.contains(record));
-                }
+
+        while !waiting.is_empty() {
+            let line = victim.process.says(address).await;
+            if line.split(|c: char| c != '.' && !c.is_ascii_digit()).any(|word| word == address) {
+                waiting.retain(|record| !line.contains(record));
             }
-        };
-        if timeout(PATIENCE, notified).await.is_err() {
-            let errors =
-                fs::read_to_string(self.lab.folder.path().join("errors")).unwrap_or_default();
-            panic!("{address} is not reported for {waiting:?}: {errors}");
         }
+
         victim.before.elapsed()
     }
 

@@ -51,7 +51,7 @@ async fn memory_does_not_grow_over_many_rounds() {
         &Start { config: &config, arguments: &["-v"], variables: &variables, behind: &[] },
     );
     daemon.says("created 203.0.113.7").await;
-    let (pid, rounds) = (daemon.child.id().expect("the process is running"), rounds());
+    let (pid, rounds) = (daemon.process.id(), rounds());
     let mut early = 0;
     for round in 0..rounds {
         if round == rounds / 3 {

@@ -1,20 +1,18 @@
 //! The metrics of a running daemon, checked by promtool and collected by a real Prometheus.
 
 use crate::support::daemon::Daemon;
+use dynflare_testkit::harness::wait_for;
 use dynflare_testkit::requirements::installed;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::Stdio;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::process::{Child, Command};
 
 const PROMTOOL: &str = "/usr/bin/promtool";
 const PROMETHEUS: &str = "/usr/bin/prometheus";
-
-/// A generous time limit for busy machines.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Metrics that have a value after the first round. Users refer to these names in alert rules and
 /// dashboards.
@@ -46,11 +44,8 @@ async fn daemon() -> (Daemon, String) {
 
     // The last request verifies the token, after the round.
     let (name, count) = SERIES[0];
-    let end = Instant::now() + PATIENCE;
-    while !get(&at, "/metrics").await.contains(&format!("{name} {count}\n")) {
-        assert!(Instant::now() < end, "{:?}", daemon.lab.cloudflare.log());
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    let line = format!("{name} {count}\n");
+    wait_for(async || get(&at, "/metrics").await, |page| page.contains(&line)).await;
     (daemon, at)
 }
 
@@ -128,18 +123,14 @@ impl Prometheus {
     /// Returns the result of a query as soon as there is one.
     async fn value(&self, query: &str) -> String {
         let query: String = form_urlencoded::byte_serialize(query.as_bytes()).collect();
-        let end = Instant::now() + PATIENCE;
-        loop {
+        let read = async || {
             let answer = get(&self.at, &format!("/api/v1/query?query={query}")).await;
             let (_, body) = answer.split_once("\r\n\r\n").expect("a body");
             let status: serde_json::Value = serde_json::from_str(body).expect("JSON");
             assert_eq!(status["status"], "success", "{body}");
-            if let Some(value) = status["data"]["result"][0]["value"][1].as_str() {
-                return value.to_owned();
-            }
-            assert!(Instant::now() < end, "{query} never has a value: {body}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+            status["data"]["result"][0]["value"][1].as_str().map(str::to_owned)
+        };
+        wait_for(read, Option::is_some).await.expect("a value")
     }
 }
 

@@ -7,23 +7,24 @@ mod regular_checks;
 mod slow_network;
 mod start_without_network;
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::{TestProcess, wait_until_blocking};
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology, echo};
+use dynflare_testkit::lab::{Lab, LabHost, LabTopology, echo};
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+/// How long to wait for a packet or a request on a busy machine.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(crate) const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
 /// Three operators and the provider. The number is the last part of their IPv4 and IPv6 addresses.
 pub(crate) const SOURCES: [u8; 3] = [10, 20, 30];
 pub(crate) const PROVIDER: u8 = 40;
-
-/// A generous time limit for busy machines.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(crate) fn v4(server: u8) -> String {
     format!("198.51.100.{server}")
@@ -60,7 +61,7 @@ impl World {
     }
 
     /// Starts the daemon on a host with these sources and this provider.
-    fn run(&self, place: LabHost, sources: [&str; 3], provider: &str) -> LabProcess {
+    fn run(&self, place: LabHost, sources: [&str; 3], provider: &str) -> TestProcess {
         self.run_with(place, &self.config(sources, provider))
     }
 
@@ -96,20 +97,17 @@ impl World {
         std::fs::write(&file, config).expect("the file can be written");
         std::fs::set_permissions(&file, Permissions::from_mode(0o600)).expect("a new file");
         let output =
-            dynflare(&self.lab, LabHost::HOME, &[arguments, &["--config", &file]].concat());
-        let text = combined_output(&output);
-        assert_eq!(output.status.code(), Some(exit), "{arguments:?}: {text}");
+            self.lab.run(LabHost::HOME, dynflare([arguments, &["--config", &file]].concat()));
+        let text = output.text();
+        assert_eq!(output.code, exit, "{arguments:?}: {text}");
         text
     }
 
     /// Starts the daemon on a host with this configuration.
-    pub(crate) fn run_with(&self, place: LabHost, config: &str) -> LabProcess {
+    pub(crate) fn run_with(&self, place: LabHost, config: &str) -> TestProcess {
         let file = self.folder.path().join("dynflare.toml").display().to_string();
         std::fs::write(&file, config).expect("the file can be written");
-        self.lab.spawn_in(
-            place,
-            &["env", "-i", env!("CARGO_BIN_EXE_dynflare"), "run", "--config", &file],
-        )
+        self.lab.spawn(place, dynflare(["run", "--config", &file]))
     }
 
     pub(crate) fn contents(&self) -> Vec<String> {
@@ -117,11 +115,7 @@ impl World {
     }
 
     /// Waits until the provider has received a request.
-    fn until_asked(&self, daemon: &LabProcess) {
-        let end = Instant::now() + PATIENCE;
-        while self.fake.log().is_empty() {
-            assert!(Instant::now() < end, "the provider was never asked: {}", daemon.log());
-            std::thread::sleep(Duration::from_millis(10));
-        }
+    fn until_asked(&self) {
+        wait_until_blocking("the provider is asked", || !self.fake.log().is_empty());
     }
 }

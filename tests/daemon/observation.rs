@@ -1,17 +1,15 @@
 //! A daemon observed from outside: its log, control socket, status pages and history.
 
-#[cfg(target_os = "linux")]
-use crate::serve::configuration::fill_output;
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeZone, RequestFilter, ScriptedFailure};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::harness::wait_for;
 use std::fs;
-use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::time::{sleep, timeout};
 
 async fn get(at: &str, path: &str) -> String {
     let mut stream = TcpStream::connect(at).await.expect("the server listens");
@@ -72,21 +70,15 @@ async fn a_daemon_answers_status_kick_metrics_and_history() {
 async fn updates_records_while_nothing_reads_its_log() {
     let mut daemon = Daemon::start(&[]).await;
     daemon.says("created 203.0.113.7").await;
-    fill_output(daemon.stdout());
+    daemon.process.block_output();
     let current =
         |daemon: &Daemon| daemon.lab.cloudflare.contents("example.org", "home.example.org", "A");
     for address in ["203.0.113.8", "203.0.113.9"] {
         (0..5).for_each(|source| daemon.lab.say(source, address));
         daemon.asked(&["kick"]).await.exits(0);
-        let is_updated = async {
-            while current(&daemon) != [address] {
-                sleep(Duration::from_millis(20)).await;
-            }
-        };
-        tokio::time::timeout(Duration::from_secs(60), is_updated)
-            .await
-            .expect("the record is updated");
+        wait_for(async || current(&daemon), |values| values == &[address]).await;
     }
+    daemon.process.unblock_output();
     daemon.says("203.0.113.7 -> 203.0.113.8").await;
     daemon.says("203.0.113.8 -> 203.0.113.9").await;
     daemon.stop().await;
@@ -97,25 +89,16 @@ async fn the_status_page_shows_changes_from_before_a_restart() {
     let arguments = ["--json", "--listen", "127.0.0.1:0"];
     let mut daemon = Daemon::start(&arguments).await;
     // The change is logged before it is saved.
-    let is_saved = async {
-        while !daemon.asked(&["history"]).await.stdout.contains("created 203.0.113.7") {
-            sleep(Duration::from_millis(50)).await;
-        }
-    };
-    timeout(Duration::from_secs(60), is_saved).await.expect("the change is saved");
-    daemon.child.kill().await.expect("the process belongs to the test");
+    let history = async || daemon.asked(&["history"]).await.stdout;
+    wait_for(history, |history| history.contains("created 203.0.113.7")).await;
+    daemon.process.kill();
     daemon.again(&arguments);
     let note = daemon.says("status pages at http://").await;
     let note: serde_json::Value = serde_json::from_str(&note).expect("an object per line");
     let at =
         note["text"].as_str().expect("a text").rsplit('/').next().expect("an address").to_owned();
     // The history is read in the background.
-    let is_shown = async {
-        while get(&at, "/").await.contains("not changed yet") {
-            sleep(Duration::from_millis(50)).await;
-        }
-    };
-    timeout(Duration::from_secs(60), is_shown).await.expect("the page shows the change");
+    wait_for(async || get(&at, "/").await, |page| !page.contains("not changed yet")).await;
     assert!(get(&at, "/").await.contains("home.example.org"));
     daemon.stop().await;
 }
@@ -133,14 +116,8 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
     let mut daemon = Daemon::start_in(lab, &Start { config: &both, ..Start::default() });
     daemon.says("created 203.0.113.7").await;
     daemon.lab.folder.file("dynflare.toml", &one);
-    let is_reloaded = async {
-        while !daemon.asked(&["status"]).await.stdout.starts_with("up to date; 1 name is no") {
-            sleep(Duration::from_millis(100)).await;
-        }
-    };
-    timeout(Duration::from_secs(60), is_reloaded)
-        .await
-        .expect("the daemon uses the new configuration");
+    let status = async || daemon.asked(&["status"]).await.stdout;
+    wait_for(status, |status| status.starts_with("up to date; 1 name is no")).await;
     let output = daemon.stop().await;
     let notice =
         "nas.example.org A is not in this configuration, and was last written as 203.0.113.7";
@@ -154,13 +131,14 @@ async fn refuses_to_start_a_second_daemon_with_the_same_state_directory() {
     daemon.says("created 203.0.113.7").await;
     let config = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
     let state = daemon.state.display().to_string();
-    let variables = vec![
-        ("STATE_DIRECTORY".to_owned(), state.clone()),
-        ("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned()),
-    ];
-    let all = ["run", "--config", &config].map(str::to_owned).to_vec();
-    let second = program(all, variables).await.exits(1).says("");
-    let pid = daemon.child.id().expect("the process is running");
+    let second = dynflare(["run", "--config", &config])
+        .env("STATE_DIRECTORY", &state)
+        .env("CLOUDFLARE_API_TOKEN", TOKEN)
+        .run()
+        .await
+        .exits(1)
+        .says("");
+    let pid = daemon.process.id();
     let expected = format!(
         "error: cannot start\n  cause: already running (pid {pid}) with the state directory \
          {state}\n  hint: stop it, or give each its own `state_dir`\n"
@@ -200,7 +178,7 @@ async fn retries_a_listen_address_that_is_in_use() {
 async fn a_new_daemon_replaces_the_socket_of_a_killed_one() {
     let mut daemon = Daemon::start(&[]).await;
     daemon.says("created 203.0.113.7").await;
-    daemon.child.kill().await.expect("the process can be killed");
+    daemon.process.kill();
     assert!(daemon.state.join("control.sock").exists());
     daemon.asked(&["status", "--check"]).await.exits(1);
     daemon.again(&["-v"]);
@@ -239,11 +217,7 @@ async fn a_daemon_never_logs_shows_or_saves_the_token() {
         let start = Start { config: &config, arguments, ..Start::default() };
         let mut daemon = Daemon::start_in(lab, &start);
         let (mut output, mut shown) = (String::new(), String::new());
-        let deadline = LoopDeadline::start();
-        while !daemon.asked(&["status"]).await.stdout.contains(MASKED) {
-            deadline.check();
-            sleep(Duration::from_millis(20)).await;
-        }
+        daemon.shows(MASKED).await;
         for words in
             [["status", "-v"], ["status", "--json"], ["history", "-v"], ["history", "--json"]]
         {

@@ -2,8 +2,9 @@
 //! outage.
 
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, TOKEN, program};
-use crate::support::receiver::{receiver, wait_for};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
+use crate::support::receiver::{receiver, wait_for_request};
 use dynflare_testkit::cloudflare::FakeZone;
 
 async fn lab() -> Lab {
@@ -36,14 +37,11 @@ async fn a_platform_that_does_not_answer_is_a_failure_everywhere() {
         "{status}"
     );
     assert!(daemon.asked(&["status", "--check"]).await.exits(1).stdout.contains(cause));
-    assert!(wait_for(&mut requests, "/ping/fail").await.contains(cause));
-    assert!(wait_for(&mut requests, "/hook").await.contains(cause));
+    assert!(wait_for_request(&mut requests, "/ping/fail").await.contains(cause));
+    assert!(wait_for_request(&mut requests, "/hook").await.contains(cause));
 
     let file = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
-    let plan = program(
-        vec!["plan".into(), "--config".into(), file],
-        vec![("CLOUDFLARE_API_TOKEN".into(), TOKEN.into())],
-    );
+    let plan = dynflare(["plan", "--config", &file]).env("CLOUDFLARE_API_TOKEN", TOKEN).run();
     assert!(plan.await.exits(75).stderr.contains(cause));
 
     daemon
@@ -65,7 +63,7 @@ async fn monitoring_gets_its_pings_while_all_names_are_paused() {
     );
     let daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
 
-    wait_for(&mut requests, "/ping ").await;
+    wait_for_request(&mut requests, "/ping ").await;
     daemon.stop().await;
 }
 
@@ -79,15 +77,12 @@ async fn the_next_check_notices_the_write_of_another_process_without_dns() {
     daemon.says("created 203.0.113.7").await;
 
     let file = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
-    let words = ["update", "--config", &file, "--source", "static:203.0.113.9", "--panel", "1"]
-        .map(str::to_owned);
+    let words = ["update", "--config", &file, "--source", "static:203.0.113.9", "--panel", "1"];
     let variables = [
         ("CLOUDFLARE_API_TOKEN", TOKEN.to_owned()),
         ("STATE_DIRECTORY", daemon.state.display().to_string()),
     ];
-    program(words.into(), variables.map(|(name, value)| (name.to_owned(), value)).into())
-        .await
-        .exits(0);
+    dynflare(words).envs(&variables).run().await.exits(0);
 
     daemon.says("203.0.113.9 -> 203.0.113.7").await;
     daemon.stop().await;

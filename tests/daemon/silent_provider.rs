@@ -5,9 +5,10 @@ use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
+use dynflare_testkit::harness::wait_for;
 use rustix::process::Signal;
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 /// The credentials `somebody:password` in Base64.
 const BASIC: &str = "Basic c29tZWJvZHk6cGFzc3dvcmQ=";
@@ -61,9 +62,7 @@ async fn status_and_shutdown_report_an_update_without_an_answer() {
     daemon.signal(Signal::USR1);
     let shown = async {
         let waits = "  203.0.113.7  waiting for the provider for ";
-        while !daemon.asked(&["status"]).await.stdout.contains(waits) {
-            sleep(Duration::from_millis(20)).await;
-        }
+        daemon.shows(waits).await;
     };
     // A request times out after 20 s.
     timeout(Duration::from_secs(18), shown).await.expect("status shows the record as waiting");
@@ -79,14 +78,12 @@ async fn a_write_whose_answer_is_missing_stays_in_the_status_until_the_next_daem
     server.set_behaviour(Dyndns2Behaviour::Mute);
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     daemon.signal(Signal::USR1);
-    while server.address("home.example.org") != "203.0.113.8" {
-        sleep(Duration::from_millis(5)).await;
-    }
+    wait_for(async || server.address("home.example.org"), |address| address == "203.0.113.8").await;
     daemon.signal(Signal::TERM);
-    let ended = timeout(AT_THE_LATEST, daemon.child.wait())
+    let ended = timeout(AT_THE_LATEST, daemon.process.finish())
         .await
         .expect("the daemon does not wait for the answer");
-    assert_eq!(ended.expect("the process ends").code(), Some(0));
+    ended.exits(0);
 
     let status = daemon.asked(&["status"]).await.stdout;
     assert!(status.starts_with("1 name failing"), "{status}");

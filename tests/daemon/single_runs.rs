@@ -1,7 +1,8 @@
 //! Single runs that share a state directory with a running daemon.
 
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
 use rustix::process::Signal;
@@ -33,12 +34,9 @@ async fn daemon_recognizes_values_written_by_a_single_run() {
     let config = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
     let state = ("STATE_DIRECTORY", daemon.state.display().to_string());
     let more = [state, ("CLOUDFLARE_API_TOKEN", TOKEN.to_owned())];
-    let variables: Vec<_> =
-        variables.into_iter().chain(more).map(|(name, value)| (name.to_owned(), value)).collect();
+    let variables: Vec<_> = variables.into_iter().chain(more).collect();
     let update = async || {
-        program(["update", "--config", &config].map(str::to_owned).to_vec(), variables.clone())
-            .await
-            .exits(0);
+        dynflare(["update", "--config", &config]).envs(&variables).run().await.exits(0);
     };
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     update().await;
@@ -75,9 +73,12 @@ async fn daemon_resumes_updates_after_a_single_run_with_retry_stopped() {
 
     server.set_behaviour(Dyndns2Behaviour::Protocol);
     let config = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
-    let update = ["update", "--retry-stopped", "--config", &config].map(str::to_owned).to_vec();
     let state = ("STATE_DIRECTORY".to_owned(), daemon.state.display().to_string());
-    program(update, vec![state]).await.exits(0);
+    dynflare(["update", "--retry-stopped", "--config", &config])
+        .envs(&[state])
+        .run()
+        .await
+        .exits(0);
 
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.9"));
     daemon.signal(Signal::USR1);

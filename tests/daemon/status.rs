@@ -1,13 +1,15 @@
 //! `dynflare status` and `dynflare kick`, with and without a running daemon.
 
 use crate::cli::terminal::{at_terminal, plain};
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare::daemon::trigger::Trigger;
 use dynflare::report::status::{DaemonStatus, NextRound, RecordState, RecordStatus, RoundStatus};
 use dynflare::status_server::control::ControlSocket;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -67,15 +69,15 @@ impl Played {
         Self { status, triggers, _control: control, folder }
     }
 
-    async fn asked(&self, arguments: &[&str]) -> Ran {
+    async fn asked(&self, arguments: &[&str]) -> TestOutput {
         ask(self.folder.path(), arguments).await
     }
 }
 
-async fn ask(folder: &Path, arguments: &[&str]) -> Ran {
+async fn ask(folder: &Path, arguments: &[&str]) -> TestOutput {
     let mut all: Vec<String> = arguments.iter().map(|word| (*word).to_owned()).collect();
     all.extend(["--state-dir".to_owned(), folder.display().to_string()]);
-    program(all, Vec::new()).await
+    dynflare(all).run().await
 }
 
 #[tokio::test]

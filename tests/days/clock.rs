@@ -1,6 +1,7 @@
 //! The time of a day, and a process that runs in this time. Its clock only moves while it has
 //! nothing to do, so a busy machine causes no timeouts, and a wait takes no real time.
 
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::signal::{Signal, send_signal};
 use std::fs;
@@ -44,11 +45,11 @@ impl ClockLibrary {
     }
 
     /// The arguments of `env` that give a program this clock.
-    pub(super) fn variables(&self, now: Time, seed: u64) -> [String; 3] {
+    pub(super) fn variables(&self, now: Time, seed: u64) -> [(&'static str, String); 3] {
         [
-            format!("LD_PRELOAD={}", self.0.display()),
-            format!("CLOCK_START={}", START + now),
-            format!("CLOCK_SEED={seed}"),
+            ("LD_PRELOAD", self.0.display().to_string()),
+            ("CLOCK_START", (START + now).to_string()),
+            ("CLOCK_SEED", seed.to_string()),
         ]
     }
 }
@@ -59,9 +60,8 @@ fn compile_clock() -> PathBuf {
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("clock.so");
     let new_file = file.with_extension(std::process::id().to_string());
 
-    let output =
-        Command::new("c++").args(["-shared", "-fPIC", source, "-o"]).arg(&new_file).output();
-    assert!(output.as_ref().is_ok_and(|output| output.status.success()), "{output:?}");
+    TestOutput::of(Command::new("c++").args(["-shared", "-fPIC", source, "-o"]).arg(&new_file))
+        .exits(0);
     fs::rename(new_file, &file).expect("the file was created");
     file
 }

@@ -2,7 +2,9 @@
 
 use super::clock::{ClockLibrary, SteppedProcess, Time, format_time};
 use super::variable;
+use crate::support::program::BINARY;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::lab::{Lab, LabHost};
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
@@ -156,8 +158,7 @@ pub(super) struct TestedProgram {
 impl TestedProgram {
     /// This build, or `DYNFLARE_TEST_PROGRAM`. `None` if the clock cannot be compiled.
     pub(super) fn new() -> Option<Self> {
-        let path = variable("DYNFLARE_TEST_PROGRAM")
-            .unwrap_or_else(|| env!("CARGO_BIN_EXE_dynflare").to_owned());
+        let path = variable("DYNFLARE_TEST_PROGRAM").unwrap_or_else(|| BINARY.to_owned());
         Some(Self { path, clock: ClockLibrary::new()? })
     }
 
@@ -172,16 +173,19 @@ impl TestedProgram {
         let Installation { folder, state, .. } = installation;
         let [output, errors] = installation.note_process(arguments, now);
 
-        let mut command = lab.command_in(LabHost::HOME, "env");
+        let mut command = TestCommand::new(&self.path)
+            .args(arguments)
+            .envs(&self.clock.variables(now, seed))
+            .env("DYNFLARE_CONFIG", folder.path().join("dynflare.toml"))
+            .env("STATE_DIRECTORY", state.path().join("state"));
         if installation.is_state_read_only() {
             // Permissions do not stop root.
-            let script = "mount --bind -o ro \"$0\" \"$0\" && exec env \"$@\"";
-            command.args(["unshare", "--mount", "sh", "-c", script]).arg(state.path());
+            let script = "mount --bind -o ro \"$0\" \"$0\" && exec \"$@\"";
+            let state = state.path().to_str().expect("UTF-8");
+            command = command.behind(["unshare", "--mount", "sh", "-c", script, state]);
         }
-        command.arg("-i").args(self.clock.variables(now, seed));
-        command.arg(format!("DYNFLARE_CONFIG={}/dynflare.toml", folder.path().display()));
-        command.arg(format!("STATE_DIRECTORY={}/state", state.path().display()));
-        command.arg(&self.path).args(arguments);
+
+        let mut command = command.behind(lab.wrapper(LabHost::HOME)).into_command();
         command.stdout(output).stderr(errors);
         SteppedProcess::start(command)
     }

@@ -3,12 +3,13 @@
 //! nothing to do.
 
 use super::accounts::{Account, Name};
-use super::clock::{PATIENCE, Time, format_time};
+use super::clock::{Time, format_time};
 use super::providers::{ProviderRequest, Providers};
 use domain::base::iana::Rcode;
 use domain::base::{Message, MessageBuilder, Name as DnsName, Rtype};
 use domain::rdata::{A, Aaaa, Ns};
 use dynflare_core::address::Family;
+use dynflare_testkit::harness::wait_for_blocking;
 use dynflare_testkit::http_server::reply;
 use dynflare_testkit::lab::{Lab, LabHost};
 use hyper::body::Bytes;
@@ -16,7 +17,6 @@ use hyper::{Request, Response};
 use std::collections::BTreeMap;
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream, UdpSocket};
-use std::time::{Duration, Instant};
 
 /// The resolver, which is also the name server of all zones.
 pub(super) const NAME_SERVER: Ipv4Addr = Ipv4Addr::new(198, 51, 100, 53);
@@ -282,14 +282,7 @@ impl Servers {
 /// Waits for the port. A process that another test is starting has copies of the sockets of the
 /// previous day, until it runs its program.
 fn bind(address: SocketAddr) -> TcpListener {
-    let end = Instant::now() + PATIENCE;
-    loop {
-        match TcpListener::bind(address) {
-            Ok(listener) => return listener,
-            Err(error) => assert!(Instant::now() < end, "{address}: {error}"),
-        }
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    wait_for_blocking(|| TcpListener::bind(address), Result::is_ok).expect("the port is free")
 }
 
 fn describe_request(http: &Request<Bytes>, now: Time) -> String {

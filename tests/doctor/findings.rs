@@ -1,8 +1,10 @@
 //! `dynflare doctor`: its findings if everything works, and for one problem at a time.
 
-use crate::support::lab::{Lab, OPERATED, Ran, TOKEN, program};
+use crate::support::lab::{Lab, OPERATED, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::harness::TestOutput;
 use serde_json::Value;
 
 const RECORD: &str = "records = [\"cloudflare:example.org:A:home\"]";
@@ -22,7 +24,7 @@ async fn right() -> Lab {
 }
 
 /// The findings about a subject, without their hints.
-fn about<'r>(ran: &'r Ran, subject: &str) -> Vec<&'r str> {
+fn about<'r>(ran: &'r TestOutput, subject: &str) -> Vec<&'r str> {
     let of_subject =
         |line: &&str| line.split(": ").nth(1) == Some(subject) && !line.starts_with(' ');
     ran.stdout.lines().filter(of_subject).collect()
@@ -30,7 +32,7 @@ fn about<'r>(ran: &'r Ran, subject: &str) -> Vec<&'r str> {
 
 /// Checks that each finding that is not `ok` is followed by a hint.
 #[track_caller]
-fn advises(ran: &Ran) {
+fn advises(ran: &TestOutput) {
     let mut lines = ran.stdout.lines().peekable();
     while let Some(line) = lines.next() {
         let told = ["error:", "warning:", "note:"].iter().any(|level| line.starts_with(level));
@@ -42,14 +44,14 @@ fn advises(ran: &Ran) {
 /// Checks the exit code. A warning about the test machine's own connection is ignored: a machine
 /// with a public address gets one, because the sources of the lab report a different address.
 #[track_caller]
-fn exits(ran: Ran, code: i32) -> Ran {
+fn exits(ran: TestOutput, code: i32) -> TestOutput {
     advises(&ran);
     let warned = ran.stdout.contains("warning: connection");
     ran.exits(if warned && code == 0 { 5 } else { code })
 }
 
 /// The first line, with the number of problems.
-fn headline(ran: &Ran) -> &str {
+fn headline(ran: &TestOutput) -> &str {
     ran.stdout.lines().next().unwrap_or_default()
 }
 
@@ -246,8 +248,7 @@ async fn notes_a_token_with_access_to_other_zones_and_warns_about_a_global_key()
     lab.cloudflare.global_key(email, key, FakePermissions::all());
     let flags = ["doctor", "-v", "--cloudflare-email", email, "--cloudflare-api-key", key];
     let config = lab.folder.file("key.toml", &lab.config(RECORD)).display().to_string();
-    let arguments = ["--config", &config].into_iter().chain(flags).map(str::to_owned).collect();
-    let ran = exits(program(arguments, Vec::new()).await, 5);
+    let ran = exits(dynflare(["--config", &config].into_iter().chain(flags)).run().await, 5);
     let said = "the global API key gives full access to the user's account";
     assert!(
         about(&ran, "credential")[0].starts_with("warning:") && ran.stdout.contains(said),
@@ -337,7 +338,7 @@ async fn reports_a_configuration_error_and_still_runs_the_other_checks() {
     let config = lab.folder.file("dynflare.toml", &lab.config(RECORD)).display().to_string();
     let run = |arguments: &[&str]| {
         let all = ["--config", &config].into_iter().chain(arguments.iter().copied());
-        program(all.map(str::to_owned).collect(), Vec::new())
+        dynflare(all).run()
     };
     // No token is configured.
     let ran = run(&["doctor", "-v"]).await.exits(2);
@@ -425,8 +426,7 @@ async fn reports_a_machine_without_internet_access_once() {
          [providers.cloudflare]\nbase_url = \"http://api.invalid\"\ntoken = \"{TOKEN}\"\n"
     );
     let config = lab.folder.file("offline.toml", &config).display().to_string();
-    let arguments = ["--config", &config, "doctor"].map(str::to_owned).to_vec();
-    let ran = exits(program(arguments, Vec::new()).await, 1);
+    let ran = exits(dynflare(["--config", &config, "doctor"]).run().await, 1);
     let expected = "error: connection: this machine cannot reach the Internet, or its DNS server does not work";
     let is_problem = |line: &&str| line.starts_with("error:") || line.starts_with("warning:");
     let problems = ran.stdout.lines().filter(is_problem).filter(|line| !line.contains(": files: "));
@@ -503,9 +503,9 @@ async fn warns_about_a_secret_that_other_users_can_read_and_suggests_chmod() {
     let file = lab.folder.file("dynflare.toml", &config);
     let state = lab.folder.path().join("state").display().to_string();
     let run = |file: &std::path::Path| {
-        let arguments =
-            ["--config", &file.display().to_string(), "doctor", "-v"].map(str::to_owned).to_vec();
-        program(arguments, vec![("STATE_DIRECTORY".to_owned(), state.clone())])
+        dynflare(["--config", &file.display().to_string(), "doctor", "-v"])
+            .env("STATE_DIRECTORY", &state)
+            .run()
     };
     let mode = |path: &std::path::Path, mode: u32| {
         std::fs::set_permissions(path, std::fs::Permissions::from_mode(mode))
@@ -645,12 +645,15 @@ async fn works_with_arguments_and_variables_only() {
         ("CLOUDFLARE_API_TOKEN", TOKEN),
         ("STATE_DIRECTORY", &state),
     ];
-    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
-    let arguments =
-        ["doctor", "-v", "-r", "cloudflare:example.org:A:home"].map(str::to_owned).to_vec();
-    let ran = exits(program(arguments, variables.clone()).await, 0);
+    let ran = exits(
+        dynflare(["doctor", "-v", "-r", "cloudflare:example.org:A:home"])
+            .envs(&variables)
+            .run()
+            .await,
+        0,
+    );
     assert_eq!(about(&ran, "configuration"), ["ok: configuration: valid: 1 name at 1 account"]);
-    let ran = exits(program(vec!["doctor".to_owned()], variables).await, 2);
+    let ran = exits(dynflare(["doctor"]).envs(&variables).run().await, 2);
     assert!(
         about(&ran, "configuration")[0].contains("no records are configured"),
         "{}",

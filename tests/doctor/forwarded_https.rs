@@ -1,11 +1,12 @@
 //! `dynflare doctor` with a hostname that is proxied at Cloudflare, and has a LAN address in
 //! Pi-hole. Pi-hole's DNS server is derived from dnsmasq, which stands in for it here.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabProcess, LabTopology, echo};
+use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, echo};
 use dynflare_testkit::requirements::installed;
 use serde_json::json;
 
@@ -14,13 +15,13 @@ const PIHOLE: &str = "192.168.77.1";
 const NAME: &str = "cloud.example.org";
 const RULE: &str = r"`(^|\.)example\.org$;querytype=AAAA,HTTPS;reply=nodata`";
 
-fn start_dnsmasq(lab: &Lab, options: &[&str]) -> LabProcess {
+fn start_dnsmasq(lab: &Lab, options: &[&str]) -> TestProcess {
     let upstream = format!("--server={}", LabBind::V4);
     let entry = format!("--host-record={NAME},192.168.77.50");
     let usual = ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts"];
 
     let server = lab.spawn_in(LabHost::ROUTER, &[&usual, options, &[&upstream, &entry]].concat());
-    server.wait_for("using nameserver");
+    server.logs_blocking("using nameserver");
     server
 }
 
@@ -70,8 +71,7 @@ async fn warns_only_while_the_local_server_returns_the_https_record() {
         folder.path().display()
     );
     let config = folder.file("dynflare.toml", &text).display().to_string();
-    let doctor =
-        || combined_output(&dynflare(&lab, LabHost::HOME, &["doctor", "-v", "--config", &config]));
+    let doctor = || lab.run(LabHost::HOME, dynflare(["doctor", "-v", "--config", &config])).text();
 
     let unasked = doctor();
     assert!(unasked.contains("note: record: browsers at home may be unable"), "{unasked}");

@@ -5,7 +5,7 @@ mod certificate;
 mod guide;
 mod site;
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{LabHost, LabTopology, PacketAction};
@@ -326,10 +326,8 @@ async fn init_and_add_warn_only_if_the_router_has_no_public_address() {
         );
         let warns = |command: &str| {
             let words: Vec<&str> = command.split(' ').chain(["--config", &config]).collect();
-            let output = dynflare(&site.lab, LabHost::HOME, &words);
-            assert!(output.status.success(), "{}", combined_output(&output));
-            combined_output(&output)
-                .contains("may not reach the name over IPv4: the router has no public")
+            let output = site.lab.run(LabHost::HOME, dynflare(words)).exits(0);
+            output.text().contains("may not reach the name over IPv4: the router has no public")
         };
         assert_eq!([warns(&init), warns("add nas.example.org")], [is_shared; 2]);
 
@@ -349,11 +347,9 @@ fn the_page_checks_a_port_of_a_configured_name() {
     site.publish("home", &[WAN, HOME6]);
     let (_service, _server) = (site.listen("[::]:8000"), site.start_server());
     let (config, cookies) = (site.config("home"), site.path("cookies"));
-    let run =
-        [env!("CARGO_BIN_EXE_dynflare"), "run", "--config", &config, "--listen", "127.0.0.1:9153"];
-    let daemon = [["env", "-i", "DYNFLARE_PAGE_PASSWORD=correct-horse"].as_slice(), &run].concat();
-    let daemon = site.lab.spawn_in(LabHost::HOME, &daemon);
-    daemon.wait_for("status pages at");
+    let run = dynflare(["run", "--config", &config, "--listen", "127.0.0.1:9153"]);
+    let daemon = site.lab.spawn(LabHost::HOME, run.env("DYNFLARE_PAGE_PASSWORD", "correct-horse"));
+    daemon.logs_blocking("status pages at");
     let request = |path: &str, form: &[&str]| {
         let url = format!("http://127.0.0.1:9153/{path}");
         let curl = [
@@ -367,7 +363,7 @@ fn the_page_checks_a_port_of_a_configured_name() {
             &cookies,
             &url,
         ];
-        combined_output(&site.lab.run_in(LabHost::HOME, &[curl.as_slice(), form].concat()))
+        site.lab.run_in(LabHost::HOME, &[curl.as_slice(), form].concat()).text()
     };
     request("login", &["--data", "password=correct-horse"]);
     let page = request("name?name=home.example.org", &[]);

@@ -1,7 +1,7 @@
 //! `dynflare doctor` with a resolver that returns SERVFAIL for some queries.
 
 use crate::confirm::simulated::{HOME, answer, asked, server_failure};
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
@@ -45,8 +45,7 @@ fn doctor(settings: &str, fails: FailureRule) -> Option<String> {
     );
     let config = folder.file("dynflare.toml", &text).display().to_string();
 
-    let output =
-        combined_output(&dynflare(&lab, LabHost::HOME, &["doctor", "-v", "--config", &config]));
+    let output = lab.run(LabHost::HOME, dynflare(["doctor", "-v", "--config", &config])).text();
     assert!(output.contains("home.example.org A at "), "{output}");
     Some(output)
 }

@@ -1,9 +1,11 @@
 //! `dynflare doctor --write`: the scratch record, its deletion, and the report.
 
-use crate::support::lab::{Lab, Ran, TOKEN};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{
     FakePermissions, FakeRecord, FakeZone, RequestFilter, ScriptedFailure,
 };
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, TestTsigKey};
 
@@ -21,7 +23,7 @@ async fn lab() -> Lab {
 }
 
 /// The last line without the version.
-fn report(ran: &Ran) -> &str {
+fn report(ran: &TestOutput) -> &str {
     let start = concat!("dynflare ", env!("CARGO_PKG_VERSION"), " at ");
     ran.stdout.lines().last().and_then(|line| line.strip_prefix(start)).unwrap_or(&ran.stdout)
 }
@@ -128,8 +130,7 @@ async fn says_that_a_provider_cannot_create_names() {
         lab.api()
     );
     let config = lab.folder.file("dynflare.toml", &config).display().to_string();
-    let arguments = ["--config", &config].into_iter().chain(WRITE).map(str::to_owned).collect();
-    let ran = crate::support::lab::program(arguments, Vec::new()).await.exits(5);
+    let ran = dynflare(["--config", &config].into_iter().chain(WRITE)).run().await.exits(5);
     assert_eq!(
         report(&ran),
         "duckdns: not tested, because the provider cannot create and delete names"
@@ -153,17 +154,10 @@ async fn deletes_the_record_after_an_interruption() {
     }))
     .await;
     let config = lab.folder.file("dynflare.toml", &lab.config_at(RECORD, server.base()));
-    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    command.arg("--config").arg(config).args(WRITE).env_clear().env("CLOUDFLARE_API_TOKEN", TOKEN);
-    let child =
-        command.stdout(std::process::Stdio::piped()).spawn().expect("the program can be started");
-    let pid = child.id();
-    process.set(pid).expect("it is set once");
-    let output = child.wait_with_output().await.expect("the program ends");
-    let stdout = String::from_utf8(output.stdout).expect("UTF-8");
-    let ran =
-        Ran { stdout, stderr: String::new(), code: output.status.code().expect("an exit code") }
-            .exits(1);
+    let command = dynflare(["--config"]).arg(config).args(WRITE);
+    let mut doctor = command.env("CLOUDFLARE_API_TOKEN", TOKEN).spawn();
+    process.set(doctor.id()).expect("it is set once");
+    let ran = doctor.finish().await.exits(1);
     assert_eq!(report(&ran), "cloudflare: prepare ok, create ok, interrupted, delete ok");
     assert!(lab.cloudflare.records(ZONE).is_empty());
 }
@@ -248,9 +242,11 @@ async fn an_unclear_write_is_not_repeated_after_a_foreign_address_of_the_other_f
         .file("dynflare.toml", &lab.config_at(RECORD, server.base()))
         .display()
         .to_string();
-    let arguments = ["--config", &config].into_iter().chain(WRITE).map(str::to_owned).collect();
-    let variables = vec![("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned())];
-    let ran = crate::support::lab::program(arguments, variables).await.exits(1);
+    let ran = dynflare(["--config", &config].into_iter().chain(WRITE))
+        .env("CLOUDFLARE_API_TOKEN", TOKEN)
+        .run()
+        .await
+        .exits(1);
 
     assert!(ran.stdout.contains("the name has other records"), "{ran:?}");
     assert_eq!(lab.cloudflare.writes().len(), 1);

@@ -1,14 +1,14 @@
 //! Dynflare with dyndns2 servers that handle the two addresses of a name differently. No update may
 //! remove an address.
 
-use super::run;
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use hyper::{Request, Response, body::Bytes};
+use hyper::body::Bytes;
+use hyper::{Request, Response};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::os::unix::fs::PermissionsExt;
-use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 const V4: &str = "203.0.113.7";
@@ -100,14 +100,10 @@ async fn update(kind: Kind, settings: &str) -> (String, String) {
     std::fs::write(&file, text).expect("the file can be written");
     std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o600))
         .expect("the test owns the file");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    command
-        .arg("--config")
-        .arg(file)
-        .env_clear()
-        .env("STATE_DIRECTORY", folder.path().join("state"));
-    let output = run(command).await.unwrap_or_else(std::convert::identity);
-    (records.text(), output)
+    let command =
+        dynflare(["--config"]).arg(file).env("STATE_DIRECTORY", folder.path().join("state"));
+    let output = command.run().await;
+    (records.text(), output.text())
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@
 
 mod families;
 
+use crate::support::program::dynflare;
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_endpoints::update::account::UpdateAccount;
@@ -23,12 +24,12 @@ use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::metrics;
 use dynflare_net::secret::Secret;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::requirements::{downloaded, installed};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 use tokio::net::TcpListener;
 
@@ -157,11 +158,9 @@ impl Stage {
 
 /// Runs a program to its end while the server continues. Returns its output, as an error if the
 /// exit code is not 0.
-async fn run(mut command: Command) -> Result<String, String> {
-    let done = tokio::task::spawn_blocking(move || command.stdin(Stdio::null()).output());
-    let output = done.await.expect("the task does not panic").expect("the program is there");
-    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-    if output.status.success() { Ok(text) } else { Err(text) }
+async fn run(command: TestCommand) -> Result<String, String> {
+    let output = command.run().await;
+    if output.code == 0 { Ok(output.text()) } else { Err(output.text()) }
 }
 
 /// Tests a client that sets the address of a name with a password. Each call uses a client without
@@ -211,8 +210,11 @@ async fn ddclient_updates_a_name_and_reports_errors() {
         let file = stage.file("ddclient.conf", &text);
         let cache = stage.folder.path().join("ddclient.cache");
         std::fs::remove_file(&cache).ok();
-        let mut command = Command::new("/usr/bin/ddclient");
-        command.args(["-daemon=0", "-noquiet", "-file"]).arg(file).arg("-cache").arg(cache);
+        let command = TestCommand::new("/usr/bin/ddclient")
+            .args(["-daemon=0", "-noquiet", "-file"])
+            .arg(file)
+            .arg("-cache")
+            .arg(cache);
         run(command).await
     })
     .await;
@@ -243,9 +245,10 @@ async fn inadyn_updates_a_name_and_reports_errors() {
         let cache = stage.folder.path().join("inadyn");
         std::fs::remove_dir_all(&cache).ok();
         std::fs::create_dir_all(&cache).expect("a folder");
-        let mut command = Command::new("/usr/sbin/inadyn");
-        command.args(["-1", "-n", "--no-pidfile", "-f"]).arg(file);
-        command.arg(format!("--cache-dir={}", cache.display()));
+        let command = TestCommand::new("/usr/sbin/inadyn")
+            .args(["-1", "-n", "--no-pidfile", "-f"])
+            .arg(file)
+            .arg(format!("--cache-dir={}", cache.display()));
         run(command).await
     })
     .await;
@@ -258,15 +261,15 @@ async fn the_pypi_client_ddns_updates_a_name_and_reports_errors() {
     let stage = Stage::new().await;
     let at = stage.at();
     walk(&stage, async |name, password| {
-        let mut command = Command::new(&program);
-        command.args(["--dns", "noip", "--id", "router", "--token", password, "--no-cache"]);
-        command.args([
-            "--endpoint",
-            &format!("http://{at}"),
-            "--index4",
-            &format!("shell:echo {ADDRESS}"),
-        ]);
-        command.args(["--ipv4", name]);
+        let command = TestCommand::new(&program)
+            .args(["--dns", "noip", "--id", "router", "--token", password, "--no-cache"])
+            .args([
+                "--endpoint",
+                &format!("http://{at}"),
+                "--index4",
+                &format!("shell:echo {ADDRESS}"),
+            ])
+            .args(["--ipv4", name]);
         run(command).await
     })
     .await;
@@ -300,14 +303,10 @@ async fn dynflare_updates_a_name_with_a_password_or_a_token() {
                 credentials.replace("PASSWORD", password)
             );
             let file = stage.file("dynflare.toml", &text);
-            let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
+
             // Each run has its own state directory, so that it sends the update again.
-            command
-                .arg("--config")
-                .arg(file)
-                .env_clear()
-                .env("STATE_DIRECTORY", stage.folder.path().join(run_of));
-            run(command).await
+            let state = stage.folder.path().join(run_of);
+            run(dynflare(["--config"]).arg(file).env("STATE_DIRECTORY", state)).await
         };
         let first = run_with(right, name, "first").await.expect(provider);
         let whole = format!("{name}.example.org");

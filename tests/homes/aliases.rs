@@ -1,17 +1,18 @@
 //! A name that is an alias (CNAME) of a configured one is an error, and its hint says why the name
 //! is not needed.
 
+use super::home::Home;
 use super::home::Operation::{Cron, Daemon};
-use super::home::{CommandOutput, Home};
 use super::network::HomeNetwork::OnlyIpv4;
 use super::provider::ProviderKind::{Direct, DuckDns, NameServer, NoIp};
 use super::provider::{ALIAS, API, API_V4, DUCK_DNS_API, NAME};
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::lab::LabHost;
 
 #[track_caller]
-fn assert_advises_removal(output: &CommandOutput, code: i32, target: &str) {
+fn assert_advises_removal(output: &TestOutput, code: i32, target: &str) {
     let hint = format!("from the list, because it already follows {target}");
-    assert!(output.code == code && output.text.contains(&hint), "{output:?}");
+    assert!(output.code == code && output.text().contains(&hint), "{output:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -47,12 +48,12 @@ async fn an_alias_of_a_duck_dns_name_needs_no_other_account() {
     for name in ["shop.example.org", "app.lab.example.org"] {
         let output = home.run(&["add", name]);
         assert!(
-            output.text.contains("--provider") && !output.text.contains("follows"),
+            output.text().contains("--provider") && !output.text().contains("follows"),
             "{output:?}"
         );
     }
 
     home.delete_config();
-    home.variables.push("DUCKDNS_TOKEN=secret");
+    home.variables.push(("DUCKDNS_TOKEN", "secret"));
     assert_advises_removal(&home.run(&["init", TARGET, ALIAS, "--provider", "duckdns"]), 2, TARGET);
 }

@@ -116,7 +116,7 @@ fn no_internet() -> Option<String> {
 /// The router still resolves names, as it does from its cache.
 fn unreachable_network() -> Option<String> {
     let mut home = new_home(OnlyIpv4, Direct)?;
-    home.variables.push("DYNFLARE_IN_CONTAINER=true");
+    home.variables.push(("DYNFLARE_IN_CONTAINER", "true"));
     home.add_name();
 
     let packets = format!("iifname lan0 ip daddr != {API_V4}");
@@ -152,7 +152,7 @@ fn vpn() -> Option<String> {
 
 fn container_without_ipv6() -> Option<String> {
     let mut home = new_home(OnlyIpv4, Direct)?;
-    home.variables.push("DYNFLARE_IN_CONTAINER=true");
+    home.variables.push(("DYNFLARE_IN_CONTAINER", "true"));
     home.set_record("cloudflare:example.org:AAAA:home");
     home.start_daemon();
     Some(after_alarm(home))
@@ -223,7 +223,7 @@ fn after_alarms(mut home: Home, count: usize) -> String {
 
 /// `None` during a check.
 fn seconds_to_next_check(home: &Home) -> Option<u64> {
-    let report: Value = serde_json::from_str(&home.get("/status").text).ok()?;
+    let report: Value = serde_json::from_str(&home.get("/status").text()).ok()?;
     let status = report.get("status").unwrap_or(&report);
     if status["in_round"] == true {
         return None;

@@ -2,9 +2,11 @@
 //! jumps back and forth while several threads look up names.
 
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::requirements::installed;
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
+use std::path::PathBuf;
 use std::process::Command;
 
 pub(super) struct FakeClock {
@@ -24,11 +26,12 @@ impl FakeClock {
 
         let folder = Folder::new();
         let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/homes/clock.cc");
-        let output = Command::new("c++")
-            .args(["-shared", "-fPIC", &format!("-DMOVES_DATE={moves_date}"), source, "-o"])
-            .arg(folder.path().join("clock.so"))
-            .output();
-        assert!(output.as_ref().is_ok_and(|output| output.status.success()), "{output:?}");
+        TestOutput::of(
+            Command::new("c++")
+                .args(["-shared", "-fPIC", &format!("-DMOVES_DATE={moves_date}"), source, "-o"])
+                .arg(folder.path().join("clock.so")),
+        )
+        .exits(0);
 
         let file = File::create(folder.path().join("offset")).expect("the file can be created");
         file.set_len(8).expect("the file can be written");
@@ -46,8 +49,8 @@ impl FakeClock {
     }
 
     /// The arguments of `env` that give a program this clock.
-    pub(super) fn variables(&self) -> [String; 2] {
-        let folder = self.folder.path().display();
-        [format!("LD_PRELOAD={folder}/clock.so"), format!("CLOCK_FILE={folder}/offset")]
+    pub(super) fn variables(&self) -> [(&'static str, PathBuf); 2] {
+        let folder = self.folder.path();
+        [("LD_PRELOAD", folder.join("clock.so")), ("CLOCK_FILE", folder.join("offset"))]
     }
 }

@@ -4,9 +4,11 @@ use super::clock::FakeClock;
 use super::network::HomeNetwork;
 use super::provider::{NAME, PROXY, Provider, ProviderKind};
 use super::state::StateDirectory;
+use crate::support::program::dynflare;
 use dynflare_source::SOURCES;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabProcess, LabUnbound, PublicServices};
+use dynflare_testkit::harness::{TestCommand, TestOutput, TestProcess, wait_until_blocking};
+use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabUnbound, PublicServices};
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use regex_lite::Regex;
@@ -33,29 +35,20 @@ pub(super) enum Operation {
     Cron,
 }
 
-#[derive(Clone, Debug)]
-pub(super) struct CommandOutput {
-    pub(super) code: i32,
-    /// Standard output, followed by standard error.
-    pub(super) text: String,
-}
-
-impl CommandOutput {
-    /// Whether it has a warning about the name.
-    pub(super) fn has_warning(&self) -> bool {
-        self.text.lines().any(|line| line.starts_with("warning:") && line.contains(NAME))
-    }
+/// Whether an output has a warning about the name.
+pub(super) fn has_warning(output: &TestOutput) -> bool {
+    output.text().lines().any(|line| line.starts_with("warning:") && line.contains(NAME))
 }
 
 pub(super) struct Home {
     pub(super) network: HomeNetwork,
     pub(super) operation: Operation,
-    pub(super) cron_runs: Vec<CommandOutput>,
-    /// Further environment variables of the program, as `NAME=value`.
-    pub(super) variables: Vec<&'static str>,
-    daemon: Option<LabProcess>,
+    pub(super) cron_runs: Vec<TestOutput>,
+    /// Further environment variables of the program.
+    pub(super) variables: Vec<(&'static str, &'static str)>,
+    daemon: Option<TestProcess>,
     pub(super) provider: Provider,
-    _servers: (PublicServices, LabUnbound, LabProcess, CertificateAuthority),
+    _servers: (PublicServices, LabUnbound, TestProcess, CertificateAuthority),
     pub(super) lab: Lab,
     pub(super) clock: FakeClock,
     pub(super) state: StateDirectory,
@@ -126,7 +119,7 @@ impl Home {
         }
 
         let added = self.run(&["update"]);
-        assert_eq!(added.code, 0, "{}", added.text);
+        assert_eq!(added.code, 0, "{}", added.text());
         self.provider.publish(&self.lab);
 
         if self.operation == Operation::Daemon {
@@ -135,9 +128,7 @@ impl Home {
     }
 
     pub(super) fn start_daemon(&mut self) {
-        let command = self.command(&["run"]);
-        let command: Vec<&str> = command.iter().map(String::as_str).collect();
-        self.daemon = Some(self.lab.spawn_in(LabHost::HOME, &command));
+        self.daemon = Some(self.lab.spawn(LabHost::HOME, self.command(&["run"])));
         self.wait_for_daemon(1);
     }
 
@@ -183,7 +174,7 @@ impl Home {
     }
 
     /// Lets this time pass, and runs a line of the crontab.
-    pub(super) fn run_from_cron(&mut self, seconds: u32, arguments: &[&str]) -> CommandOutput {
+    pub(super) fn run_from_cron(&mut self, seconds: u32, arguments: &[&str]) -> TestOutput {
         self.clock.advance(seconds);
         if self.provider.kind == ProviderKind::NameServer {
             // The date of this home does not move.
@@ -197,9 +188,9 @@ impl Home {
 
     /// Lets this time pass, and expects an exit code from the next run from cron.
     #[track_caller]
-    pub(super) fn expect_run(&mut self, seconds: u32, code: i32) -> CommandOutput {
+    pub(super) fn expect_run(&mut self, seconds: u32, code: i32) -> TestOutput {
         let output = self.run_from_cron(seconds, &[]);
-        assert_eq!(output.code, code, "{}\nall runs:\n{}", output.text, self.log());
+        assert_eq!(output.code, code, "{}\nall runs:\n{}", output.text(), self.log());
         output
     }
 
@@ -215,7 +206,10 @@ impl Home {
             .nft(LabHost::HOME, &format!("table inet count {{ counter sent {{ }}; {chain}; }}"));
         action(self);
 
-        let counter = self.run_program(&["nft", "list", "counter", "inet", "count", "sent"]).text;
+        let counter = self
+            .lab
+            .run_in(LabHost::HOME, &["nft", "list", "counter", "inet", "count", "sent"])
+            .text();
         self.lab.nft(LabHost::HOME, "delete table inet count");
         counter.split_whitespace().find_map(|word| word.parse().ok()).expect("a number")
     }
@@ -224,12 +218,13 @@ impl Home {
     /// clocks.
     #[track_caller]
     pub(super) fn wait_until(&self, description: &str, condition: impl Fn() -> bool) {
-        let end = Instant::now() + PATIENCE;
-        while !condition() {
-            assert!(Instant::now() < end, "this did not happen: {description}\n{}", self.log());
-            self.poll_status();
-            std::thread::sleep(Duration::from_millis(200));
-        }
+        wait_until_blocking(description, || {
+            let is_met = condition();
+            if !is_met {
+                self.poll_status();
+            }
+            is_met
+        });
     }
 
     /// Gives the home other addresses. The daemon notices a new IPv6 address by itself.
@@ -313,23 +308,20 @@ impl Home {
     pub(super) fn log(&self) -> String {
         match &self.daemon {
             Some(daemon) => daemon.log(),
-            None => self.cron_runs.iter().map(|run| run.text.as_str()).collect(),
+            None => self.cron_runs.iter().map(TestOutput::text).collect(),
         }
     }
 
-    pub(super) fn run(&self, arguments: &[&str]) -> CommandOutput {
-        self.run_program(&self.command(arguments).iter().map(String::as_str).collect::<Vec<_>>())
+    pub(super) fn run(&self, arguments: &[&str]) -> TestOutput {
+        self.lab.run(LabHost::HOME, self.command(arguments))
     }
 
     /// What a command shows at a terminal with this many columns.
     pub(super) fn run_at_terminal(&self, columns: usize, arguments: &[&str]) -> String {
         let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/at_terminal.py");
         let columns = columns.to_string();
-        let mut command = vec!["/usr/bin/python3", script, &columns];
-
-        let program = self.command(arguments);
-        command.extend(program.iter().map(String::as_str));
-        let text = self.run_program(&command).text.replace("\r\n", "\n");
+        let command = self.command(arguments).behind(["/usr/bin/python3", script, &columns]);
+        let text = self.lab.run(LabHost::HOME, command).stdout.replace("\r\n", "\n");
 
         // Progress lines are overwritten.
         let hidden = Regex::new(r"[^\n]*\r|\x1b\[[0-9;]*[a-zA-Z]").expect("a pattern");
@@ -337,13 +329,11 @@ impl Home {
     }
 
     /// Requests a page of the daemon. The exit code is 0 for a successful status.
-    pub(super) fn get(&self, path: &str) -> CommandOutput {
-        self.run_program(&[
-            "curl",
-            "--silent",
-            "--fail-with-body",
-            &format!("http://127.0.0.1:9153{path}"),
-        ])
+    pub(super) fn get(&self, path: &str) -> TestOutput {
+        self.lab.run_in(
+            LabHost::HOME,
+            &["curl", "--silent", "--fail-with-body", &format!("http://127.0.0.1:9153{path}")],
+        )
     }
 
     /// The daemon's status, if it answers. Starting curl for each request would be slow.
@@ -356,24 +346,12 @@ impl Home {
         serde_json::from_str(response.split_once("\r\n\r\n")?.1).ok()
     }
 
-    fn run_program(&self, command: &[&str]) -> CommandOutput {
-        let output = self.lab.run_in(LabHost::HOME, command);
-        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        CommandOutput { code: output.status.code().expect("an exit code, not a signal"), text }
-    }
-
-    fn command(&self, arguments: &[&str]) -> Vec<String> {
-        let folder = self.folder.path().display();
-        let mut command = self.state.wrapper();
-        command.extend(["env".to_owned(), "-i".to_owned()]);
-        command.extend(self.clock.variables());
-        command.extend(self.variables.iter().map(ToString::to_string));
-        command.extend([
-            format!("DYNFLARE_CONFIG={folder}/dynflare.toml"),
-            format!("STATE_DIRECTORY={}", self.state.path().display()),
-        ]);
-        command.push(env!("CARGO_BIN_EXE_dynflare").to_owned());
-        command.extend(arguments.iter().map(ToString::to_string));
-        command
+    fn command(&self, arguments: &[&str]) -> TestCommand {
+        dynflare(arguments)
+            .envs(&self.clock.variables())
+            .envs(&self.variables)
+            .env("DYNFLARE_CONFIG", self.folder.path().join("dynflare.toml"))
+            .env("STATE_DIRECTORY", self.state.path())
+            .behind(self.state.wrapper())
     }
 }

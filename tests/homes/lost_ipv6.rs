@@ -1,7 +1,7 @@
 //! The machine loses IPv6, so the AAAA record of its name leads nowhere.
 
-use super::home::Operation::{Cron, Daemon};
-use super::home::{DAY, HOUR, Home, Operation};
+use super::home::Operation::{self, Cron, Daemon};
+use super::home::{DAY, HOUR, Home, has_warning};
 use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
 use super::provider::NAME;
 use super::provider::ProviderKind::Direct;
@@ -87,10 +87,10 @@ async fn the_error_of_a_separate_entry_names_the_command_that_makes_ipv6_optiona
     let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
     home.set_records(&["cloudflare:example.org:A:home", "cloudflare:example.org:AAAA:home"]);
     let failed = home.expect_run(0, 75);
-    assert!(failed.text.contains(&format!("set {NAME} type=A+AAAA")), "{}", failed.text);
+    assert!(failed.text().contains(&format!("set {NAME} type=A+AAAA")), "{}", failed.text());
 
     let set = home.run(&["set", NAME, "type=A+AAAA"]);
-    assert_eq!(set.code, 0, "{}", set.text);
+    assert_eq!(set.code, 0, "{}", set.text());
     home.provider.publish(&home.lab);
     home.expect_run(HOUR, 0);
 }
@@ -101,5 +101,5 @@ async fn add_does_not_warn_about_a_record_that_has_never_existed() {
     home.add_name();
 
     let added = home.run(&["add", NAME, "--type", "A"]);
-    assert!(added.code == 0 && !added.has_warning(), "{}", added.text);
+    assert!(added.code == 0 && !has_warning(&added), "{}", added.text());
 }

@@ -2,9 +2,8 @@
 //! those that are reserved for documentation. No packet leaves the lab.
 
 use super::provider::NAME;
-use dynflare_testkit::lab::{
-    Lab, LabBind, LabHost, LabProcess, LabTopology, LabUnbound, PacketAction,
-};
+use dynflare_testkit::harness::TestProcess;
+use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, LabUnbound, PacketAction};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 const ROUTER: &str = "192.168.77.1";
@@ -33,7 +32,7 @@ impl HomeNetwork {
     }
 
     /// Sets it up. Returns the resolver on the router.
-    pub(super) fn build(self, lab: &Lab) -> LabProcess {
+    pub(super) fn build(self, lab: &Lab) -> TestProcess {
         self.reconnect(lab, 1);
         lab.hosts(LabHost::HOME, &[]);
         lab.resolver(LabHost::HOME, if self == Self::OnlyIpv6 { LabUnbound::V6 } else { ROUTER });
@@ -73,7 +72,7 @@ impl HomeNetwork {
         ];
         dnsmasq.extend(entries.iter().map(String::as_str));
         let resolver = lab.spawn_in(LabHost::ROUTER, &dnsmasq);
-        resolver.wait_for("using nameserver");
+        resolver.logs_blocking("using nameserver");
         resolver
     }
 

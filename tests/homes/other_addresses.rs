@@ -2,11 +2,12 @@
 //! note, and follows the advice that the program prints.
 
 use super::home::Operation::{self, Cron, Daemon};
-use super::home::{CommandOutput, Home, INTERVAL};
+use super::home::{Home, INTERVAL};
 use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
 use super::provider::ProviderKind::{self, Direct, NameServer, Proxied, WriteOnly};
 use super::provider::{NAME, OTHER_ADDRESS};
 use RecordList::{File, Variable};
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::length::is_long_run;
 
 const OTHER_IPV6: &str = "2a00:1122:99::80";
@@ -53,7 +54,7 @@ async fn a_name_that_is_added_again_gets_a_warning_about_the_address_that_it_los
 
     let add = home.run(&["add", &ipv4, "--dry-run"]);
     let is_warning = |line: &str| line.contains("no longer leads to") && line.contains(OTHER_IPV6);
-    assert!(add.text.lines().any(is_warning), "{}", add.text);
+    assert!(add.text().lines().any(is_warning), "{}", add.text());
 }
 
 #[expect(clippy::print_stderr, reason = "a failure needs the home in which it happened")]
@@ -89,7 +90,7 @@ impl User {
         self.expect_no_note(OTHER_IPV6);
 
         let doctor = self.home.run(&["doctor"]);
-        assert!(doctor.code == 0 && doctor.text.contains("; 1 note\n"), "{}", doctor.text);
+        assert!(doctor.code == 0 && doctor.text().contains("; 1 note\n"), "{}", doctor.text());
         let advice = last_advice(&doctor, OTHER_IPV6);
         match self.list {
             File => self.follow(&advice),
@@ -108,7 +109,7 @@ impl User {
         }
 
         let doctor = self.home.run(&["doctor"]);
-        assert!(doctor.code == 5 && doctor.text.starts_with("1 warning\n"), "{}", doctor.text);
+        assert!(doctor.code == 5 && doctor.text().starts_with("1 warning\n"), "{}", doctor.text());
         let advice = last_advice(&doctor, OTHER_IPV6);
         match self.list {
             File => {
@@ -142,9 +143,9 @@ impl User {
             self.home.provider.delete_address(&self.home.lab, deleted);
             let doctor = self.home.run(&["doctor"]);
             assert!(
-                doctor.code == 0 && doctor.text.contains("no longer has the"),
+                doctor.code == 0 && doctor.text().contains("no longer has the"),
                 "{}",
-                doctor.text
+                doctor.text()
             );
         }
         self.follow(&advice(&status, deleted)[0]);
@@ -154,18 +155,18 @@ impl User {
     }
 
     /// Lets Dynflare write an AAAA record, and takes it out of the list. Returns the status.
-    fn write_and_remove(&mut self, address: &str) -> CommandOutput {
+    fn write_and_remove(&mut self, address: &str) -> TestOutput {
         let ipv4 = self.record("A");
         self.configure(&[&ipv4, &format!("{}?source={address}", self.record("AAAA"))]);
         self.configure(&[&ipv4]);
 
         let status = self.expect_counted_note(address, "; 1 record is no longer updated");
-        assert!(status.text.contains("last written"), "{}", status.text);
+        assert!(status.text().contains("last written"), "{}", status.text());
         let doctor = self.home.run(&["doctor"]);
-        assert!(doctor.code == 0 && doctor.text.contains(address), "{}", doctor.text);
+        assert!(doctor.code == 0 && doctor.text().contains(address), "{}", doctor.text());
 
         let with_name = self.home.run(&["plan", &ipv4]);
-        assert!(with_name.code == 0 && !with_name.text.contains(address), "{}", with_name.text);
+        assert!(with_name.code == 0 && !with_name.text().contains(address), "{}", with_name.text());
         status
     }
 
@@ -174,7 +175,7 @@ impl User {
         self.home.check_now();
         let status = self.expect_note(OTHER_ADDRESS);
         let doctor = self.home.run(&["doctor"]);
-        assert!(doctor.code == 0 && doctor.text.contains(OTHER_ADDRESS), "{}", doctor.text);
+        assert!(doctor.code == 0 && doctor.text().contains(OTHER_ADDRESS), "{}", doctor.text());
 
         if self.home.provider.kind == Direct {
             self.home.provider.set_comment(OTHER_ADDRESS, &advice(&status, OTHER_ADDRESS)[0]);
@@ -206,14 +207,14 @@ impl User {
         self.home.stop_daemon();
         match self.list {
             File => self.home.set_records(records),
-            Variable => self.home.variables = vec![format!("RECORDS={}", records.join(",")).leak()],
+            Variable => self.home.variables = vec![("RECORDS", records.join(",").leak())],
         }
 
         match self.home.operation {
             Daemon => self.home.start_daemon(),
             Cron => {
                 let run = self.home.run(&[]);
-                assert!(run.code == 0 && !run.text.contains("note:"), "{}", run.text);
+                assert!(run.code == 0 && !run.text().contains("note:"), "{}", run.text());
             }
         }
         self.home.provider.publish(&self.home.lab);
@@ -227,30 +228,30 @@ impl User {
         assert!(words.contains(&"--config"), "{command}");
 
         let output = self.home.run(&words[1..]);
-        assert_eq!(output.code, 0, "{command}: {}", output.text);
+        assert_eq!(output.code, 0, "{command}: {}", output.text());
     }
 
     /// All reports for people have the note, and nothing else reacts to it. Returns the status.
     #[track_caller]
-    fn expect_note(&mut self, address: &str) -> CommandOutput {
+    fn expect_note(&mut self, address: &str) -> TestOutput {
         self.expect_counted_note(address, COUNT)
     }
 
     /// The same with this end of the headline.
     #[track_caller]
-    fn expect_counted_note(&mut self, address: &str, count: &str) -> CommandOutput {
+    fn expect_counted_note(&mut self, address: &str, count: &str) -> TestOutput {
         let headline = format!("up to date{count}");
         let status = self.home.run(&["status"]);
         let is_row = |line: &str| line.starts_with(&format!("  {NAME}")) && line.contains(address);
-        assert!(status.text.starts_with(&headline), "{}", status.text);
-        assert!(status.text.lines().any(is_row), "{}", status.text);
+        assert!(status.text().starts_with(&headline), "{}", status.text());
+        assert!(status.text().lines().any(is_row), "{}", status.text());
 
         let plan = self.home.run(&["plan"]);
-        assert!(plan.code == 0 && plan.text.contains(count), "{}", plan.text);
+        assert!(plan.code == 0 && plan.text().contains(count), "{}", plan.text());
         assert_eq!(advice(&plan, address), advice(&status, address));
 
         if self.home.operation == Daemon {
-            let page = self.home.get("/").text;
+            let page = self.home.get("/").text();
             for text in ["up to date", count.trim_start_matches("; "), address] {
                 assert!(page.contains(text), "{text}: {page}");
             }
@@ -259,7 +260,7 @@ impl User {
             let log = self.home.log();
             assert_eq!(log.lines().filter(|line| line.contains(address)).count(), 1, "{log}");
         } else {
-            assert_eq!(self.home.expect_run(0, 0).text, "");
+            assert_eq!(self.home.expect_run(0, 0).text(), "");
             let update = self.home.run_at_terminal(300, &["update"]);
             assert!(update.contains(count) && update.contains(address), "{update}");
         }
@@ -270,34 +271,35 @@ impl User {
     fn expect_no_note(&self, address: &str) {
         // The daemon learns of a command's choice a moment after its end.
         self.home.wait_until("the note ends", || {
-            !self.home.run(&["status"]).text.contains("up to date; ")
+            !self.home.run(&["status"]).text().contains("up to date; ")
         });
 
         let plan = self.home.run(&["plan"]);
-        assert!(plan.code == 0 && !plan.text.contains(address), "{}", plan.text);
+        assert!(plan.code == 0 && !plan.text().contains(address), "{}", plan.text());
     }
 
     #[track_caller]
     fn expect_silent_doctor(&self, address: &str) {
         let doctor = self.home.run(&["doctor"]);
-        assert!(doctor.text.starts_with("no problems found\n"), "{}", doctor.text);
-        assert!(!doctor.text.contains(address), "{}", doctor.text);
+        assert!(doctor.text().starts_with("no problems found\n"), "{}", doctor.text());
+        assert!(!doctor.text().contains(address), "{}", doctor.text());
     }
 }
 
 /// The texts in backquotes in the hint below the message about an address.
 #[track_caller]
-fn advice(output: &CommandOutput, address: &str) -> Vec<String> {
-    let mut lines = output.text.lines().skip_while(|line| !line.contains(address));
+fn advice(output: &TestOutput, address: &str) -> Vec<String> {
+    let text = output.text();
+    let mut lines = text.lines().skip_while(|line| !line.contains(address));
     let hint = lines.find(|line| line.starts_with("  hint: "));
-    let hint = hint.unwrap_or_else(|| panic!("no hint about {address}: {}", output.text));
+    let hint = hint.unwrap_or_else(|| panic!("no hint about {address}: {}", output.text()));
     hint.split('`').skip(1).step_by(2).map(str::to_owned).collect()
 }
 
 /// The advice for keeping an address, which comes after that for deleting it.
 #[track_caller]
-fn last_advice(output: &CommandOutput, address: &str) -> String {
-    advice(output, address).pop().unwrap_or_else(|| panic!("no advice: {}", output.text))
+fn last_advice(output: &TestOutput, address: &str) -> String {
+    advice(output, address).pop().unwrap_or_else(|| panic!("no advice: {}", output.text()))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -307,19 +309,19 @@ async fn only_the_owner_sees_the_other_origins_of_a_proxied_name() {
     home.provider.add_proxied_record(OTHER_IPV6);
     home.add_name();
 
-    let status = home.run(&["status"]).text;
+    let status = home.run(&["status"]).text();
     assert!(status.contains(OTHER_ADDRESS) && status.contains(OTHER_IPV6), "{status}");
     assert!(status.contains("Cloudflare's proxy may send visitors there"), "{status}");
 
     for (path, shows_note) in [("/", true), ("/status", true), ("/metrics", false)] {
-        let text = home.get(path).text;
+        let text = home.get(path).text();
         assert!(!text.contains(OTHER_ADDRESS) && !text.contains(OTHER_IPV6), "{path}: {text}");
         assert_eq!(text.contains("at the provider; to keep it"), shows_note, "{path}: {text}");
     }
 
     // The proxy's addresses in DNS do not show that the others are gone.
     home.check();
-    assert!(home.run(&["status"]).text.contains(OTHER_ADDRESS));
+    assert!(home.run(&["status"]).text().contains(OTHER_ADDRESS));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -332,9 +334,9 @@ async fn add_notes_the_old_addresses_next_to_the_current_one() {
     for option in ["--dry-run", "--yes"] {
         let added = home.run(&["add", NAME, option]);
         let note = format!("note: {NAME} also has the A record {OTHER_ADDRESS}");
-        assert!(added.code == 0 && added.text.matches(&note).count() == 1, "{}", added.text);
+        assert!(added.code == 0 && added.text().matches(&note).count() == 1, "{}", added.text());
     }
-    assert!(home.run(&["status"]).text.starts_with(HEADLINE));
+    assert!(home.run(&["status"]).text().starts_with(HEADLINE));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -343,12 +345,12 @@ async fn the_address_of_a_skipped_family_is_taken_over_once_the_machine_has_one(
     home.provider.add_address(&home.lab, OTHER_IPV6);
     home.set_record(&format!("{NAME}?source={}", home.lab.wan()));
     home.add_name();
-    assert!(home.run(&["status"]).text.starts_with(HEADLINE));
+    assert!(home.run(&["status"]).text().starts_with(HEADLINE));
 
     home.set_records(&[NAME]);
     home.check_and_publish();
     assert!(home.is_reachable(), "{:?}", home.provider.records());
-    assert!(home.run(&["status"]).text.starts_with("up to date: 1 name"));
+    assert!(home.run(&["status"]).text().starts_with("up to date: 1 name"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -358,11 +360,11 @@ async fn a_task_that_removes_a_record_causes_no_note_in_the_log() {
 
     // The daemon's check of the A record also lists the AAAA record, while the task deletes it.
     let removed = home.run(&["set", NAME, "type=A", "--yes"]);
-    assert_eq!(removed.code, 0, "{}", removed.text);
+    assert_eq!(removed.code, 0, "{}", removed.text());
     home.check_now();
 
     assert!(!home.log().contains("last written"), "{}", home.log());
-    assert!(home.run(&["status"]).text.starts_with("up to date: 1 name"));
+    assert!(home.run(&["status"]).text().starts_with("up to date: 1 name"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -374,7 +376,7 @@ async fn the_skipped_family_of_a_removed_name_has_no_row() {
 
     home.set_records(&[NAME]);
     home.check_and_publish();
-    let status = home.run(&["status"]).text;
+    let status = home.run(&["status"]).text();
     assert!(status.contains("old.example.org  ") && !status.contains("skipped"), "{status}");
 }
 
@@ -391,10 +393,9 @@ async fn add_warns_before_it_replaces_a_private_address_at_a_write_only_provider
         ("198.18.0.5", false),
     ] {
         home.provider.add_address(&home.lab, address);
-        let CommandOutput { text, code, .. } = home.run(&["add", &record, "--dry-run"]);
+        let text = home.run(&["add", &record, "--dry-run"]).exits(0).text();
         home.provider.delete_address(&home.lab, address);
 
-        assert_eq!(code, 0, "{text}");
         assert_eq!(text.contains(&format!("no longer leads to {address}")), warns, "{text}");
         assert_eq!(text.contains("?source=interface:lan0"), address == "192.168.77.50", "{text}");
     }

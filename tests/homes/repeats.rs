@@ -2,7 +2,7 @@
 //! updates.
 
 use super::home::Operation::{Cron, Daemon};
-use super::home::{DAY, HOUR, Home, INTERVAL};
+use super::home::{DAY, HOUR, Home, INTERVAL, has_warning};
 use super::name_servers::{Reaction, ScriptedServer};
 use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
 use super::provider::ProviderKind::{NoIp, WriteOnly};
@@ -123,7 +123,11 @@ async fn a_read_only_state_causes_no_notifications_and_only_repeats_to_replace_a
     for pause in [INTERVAL, INTERVAL, HOUR] {
         let run = home.run_from_cron(pause, &[]);
         assert_eq!((home.provider.writes(), home.provider.alarms()), (1, 0), "{}", home.log());
-        assert!(run.code == 75 && run.text.contains("make `state_dir` writable"), "{}", run.text);
+        assert!(
+            run.code == 75 && run.text().contains("make `state_dir` writable"),
+            "{}",
+            run.text()
+        );
     }
 
     // The state never learns of the new address, but DNS has it.
@@ -160,7 +164,7 @@ async fn a_read_only_state_causes_no_repeat_with_an_unconfirmed_address_of_the_o
     let writes = home.provider.writes();
     let run = home.run_from_cron(HOUR, &[]);
     assert_eq!(home.provider.writes(), writes, "{}", home.log());
-    assert!(run.text.contains("make `state_dir` writable"), "{}", run.text);
+    assert!(run.text().contains("make `state_dir` writable"), "{}", run.text());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -173,7 +177,7 @@ async fn a_run_with_a_read_only_state_says_that_it_cannot_wait_after_a_refusal()
     home.reconnect(2);
 
     for _ in 0..2 {
-        let text = home.expect_run(INTERVAL, 1).text;
+        let text = home.expect_run(INTERVAL, 1).text();
         assert!(text.contains("badauth") && text.contains("each run sends a failed"), "{text}");
         assert!(!text.contains("next attempt") && !text.contains("until you act"), "{text}");
     }
@@ -192,7 +196,7 @@ async fn a_run_with_a_read_only_state_warns_if_only_one_server_has_the_address()
     home.provider.publish(&home.lab);
 
     let run = home.run_from_cron(HOUR, &[]);
-    assert!(run.has_warning() && run.text.contains(OTHER_ADDRESS), "{}", run.text);
+    assert!(has_warning(&run) && run.text().contains(OTHER_ADDRESS), "{}", run.text());
     assert_eq!(home.provider.updates_with(home.lab.wan()), 1, "{}", home.log());
 }
 

@@ -1,8 +1,9 @@
 //! Collects everything that tells a user or a monitor whether the name works, and compares it with
 //! the truth.
 
-use super::home::{CommandOutput, Home, Operation};
+use super::home::{Home, Operation};
 use super::provider::ProviderKind;
+use dynflare_testkit::harness::TestOutput;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
@@ -14,13 +15,13 @@ struct Report {
 }
 
 impl Report {
-    fn by_exit_code(name: &'static str, output: CommandOutput) -> Self {
-        Self { name, is_green: output.code == 0, text: output.text }
+    fn by_exit_code(name: &'static str, output: &TestOutput) -> Self {
+        Self { name, is_green: output.code == 0, text: output.text() }
     }
 
-    fn by_text(name: &'static str, output: CommandOutput, is_green: impl Fn(&str) -> bool) -> Self {
-        assert_eq!(output.code, 0, "{name}: {}", output.text);
-        Self { name, is_green: is_green(&output.text), text: output.text }
+    fn by_text(name: &'static str, output: &TestOutput, is_green: impl Fn(&str) -> bool) -> Self {
+        assert_eq!(output.code, 0, "{name}: {}", output.text());
+        Self { name, is_green: is_green(&output.text()), text: output.text() }
     }
 }
 
@@ -76,7 +77,7 @@ impl Home {
         }
 
         let doctor = self.run(&["doctor"]);
-        assert!(doctor.code == 5 && doctor.text.contains(expected), "{}", doctor.text);
+        assert!(doctor.code == 5 && doctor.text().contains(expected), "{}", doctor.text());
     }
 
     #[track_caller]
@@ -90,12 +91,12 @@ impl Home {
     }
 
     /// Runs `doctor`. Its warning about the moved clock does not count.
-    pub(super) fn doctor(&self) -> CommandOutput {
+    pub(super) fn doctor(&self) -> TestOutput {
         let output = self.run(&["doctor", "-v"]);
         let only_warns_of_clock = output.code == 5
-            && output.text.starts_with("1 warning\n")
-            && output.text.contains("warning: clock:");
-        if only_warns_of_clock { CommandOutput { code: 0, ..output } } else { output }
+            && output.text().starts_with("1 warning\n")
+            && output.text().contains("warning: clock:");
+        if only_warns_of_clock { TestOutput { code: 0, ..output } } else { output }
     }
 
     /// The pings. After many checks in a row, the limit of Healthchecks delays the daemon's last
@@ -114,24 +115,26 @@ impl Home {
 
     fn reports(&self) -> Vec<Report> {
         let mut reports = vec![
-            Report::by_text("status", self.run(&["status"]), |text| text.starts_with("up to date")),
-            Report::by_text("JSON", self.run(&["status", "--json"]), are_records_right),
-            Report::by_exit_code("plan", self.run(&["plan", "-v"])),
-            Report::by_exit_code("doctor", self.doctor()),
+            Report::by_text("status", &self.run(&["status"]), |text| {
+                text.starts_with("up to date")
+            }),
+            Report::by_text("JSON", &self.run(&["status", "--json"]), are_records_right),
+            Report::by_exit_code("plan", &self.run(&["plan", "-v"])),
+            Report::by_exit_code("doctor", &self.doctor()),
         ];
 
         match self.cron_runs.last() {
-            Some(run) => reports.push(Report::by_exit_code("update", run.clone())),
+            Some(run) => reports.push(Report::by_exit_code("update", run)),
             None => reports.extend([
-                Report::by_exit_code("status --check", self.run(&["status", "--check"])),
-                Report::by_exit_code("/healthz", self.get("/healthz")),
-                Report::by_text("page", self.get("/"), |text| {
+                Report::by_exit_code("status --check", &self.run(&["status", "--check"])),
+                Report::by_exit_code("/healthz", &self.get("/healthz")),
+                Report::by_text("page", &self.get("/"), |text| {
                     text.contains("The name is up to date")
                 }),
-                Report::by_text("health metric", self.get("/metrics"), |text| {
+                Report::by_text("health metric", &self.get("/metrics"), |text| {
                     is_one(text, "dynflare_healthy ")
                 }),
-                Report::by_text("record metric", self.get("/metrics"), |text| {
+                Report::by_text("record metric", &self.get("/metrics"), |text| {
                     is_one(text, "dynflare_record_right{")
                 }),
             ]),

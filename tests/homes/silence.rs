@@ -53,13 +53,13 @@ async fn lost_answers_neither_end_an_error_nor_repeat_its_notification() {
     // Silence does not keep an agreement.
     public.always(Reaction::Ignore);
     home.expect_run(HOUR, 0);
-    let status = home.run(&["status"]).text;
+    let status = home.run(&["status"]).text();
     assert!(status.contains("DNS cannot tell"), "{status}");
 
     // Now it does, except with `--force`.
     public.always(Reaction::Forward);
     assert_eq!(home.run_from_cron(INTERVAL, &["update", "--force"]).code, 0);
-    let status = home.run(&["status"]).text;
+    let status = home.run(&["status"]).text();
     assert!(!status.contains("DNS cannot tell"), "{status}");
 }
 
@@ -74,9 +74,9 @@ async fn status_and_doctor_show_that_the_resolver_fails_for_the_zone() {
     home.add_name();
     home.expect_run(INTERVAL, 0);
 
-    let status = home.run(&["status"]).text;
+    let status = home.run(&["status"]).text();
     assert!(status.contains("DNS cannot tell"), "{status}");
-    let doctor = home.run(&["doctor"]).text;
+    let doctor = home.run(&["doctor"]).text();
     assert!(doctor.contains("SERVFAIL"), "{doctor}");
 }
 

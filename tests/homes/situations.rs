@@ -19,7 +19,7 @@ async fn detect_and_doctor_name_the_missing_ipv6_route() {
         ("doctor", "plain DNS queries are not intercepted"),
     ] {
         let output = home.run(&[command, "-v"]);
-        assert!(output.code == 0 && output.text.contains(expected), "{}", output.text);
+        assert!(output.code == 0 && output.text().contains(expected), "{}", output.text());
     }
 }
 
@@ -32,7 +32,7 @@ async fn tailscale_is_not_blamed_if_the_router_withdraws_its_prefix() {
     home.lab
         .ip(LabHost::HOME, &format!("addr change {}/64 dev lan0 preferred_lft 0", home.lab.wan6()));
     let update = home.run(&["update"]);
-    assert_eq!(update.code, 0, "{}", update.text);
+    assert_eq!(update.code, 0, "{}", update.text());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -59,7 +59,7 @@ async fn a_name_is_proxied_as_long_as_one_of_its_records_is() {
         home.provider.records().iter().map(|record| record.proxied).collect::<Vec<_>>()
     };
 
-    let status = home.run(&["status"]).text;
+    let status = home.run(&["status"]).text();
     assert_eq!(is_proxied(&home), [true, false], "existing records stay as they are");
     assert!(
         status.starts_with("up to date") && status.matches("(proxied)").count() == 2,
@@ -71,7 +71,7 @@ async fn a_name_is_proxied_as_long_as_one_of_its_records_is() {
     home.provider.add_record(FakeRecord::new("A", NAME, &home.lab.wan().to_string()).proxied());
     assert_eq!(home.run(&["set", NAME, "proxied=false", "--yes"]).code, 0);
 
-    let status = home.run(&["status"]).text;
+    let status = home.run(&["status"]).text();
     assert_eq!(is_proxied(&home), [false, false]);
     assert!(!status.contains("prox"), "{status}");
 }
@@ -107,7 +107,7 @@ async fn the_port_check_recognizes_the_entry_of_a_router_that_answers_all_querie
     let Some(mut home) = Home::new(HomeNetwork::DnsRedirected, Direct, Cron) else { return };
     home.add_name();
 
-    let output = home.run(&["doctor", &format!("{NAME}:443"), "-v"]).text;
+    let output = home.run(&["doctor", &format!("{NAME}:443"), "-v"]).text();
     assert!(output.contains("has its own entry for the home network: 192.168.77.50"), "{output}");
 }
 
@@ -134,16 +134,16 @@ async fn add_and_doctor_name_the_ipv6_address_of_a_web_host() {
         let added = home.run(&["add", NAME, "--yes"]);
         assert!(
             added.code == 0
-                && added.text.contains(warning)
-                && added.text.contains("198.51.100.80")
-                && !added.text.contains("no longer leads to 198.51.100.80 and"),
+                && added.text().contains(warning)
+                && added.text().contains("198.51.100.80")
+                && !added.text().contains("no longer leads to 198.51.100.80 and"),
             "{}",
-            added.text
+            added.text()
         );
 
         home.provider.publish(&home.lab);
         let doctor = home.run(&["doctor"]);
-        assert!(doctor.code == 5 && doctor.text.contains(warning), "{}", doctor.text);
+        assert!(doctor.code == 5 && doctor.text().contains(warning), "{}", doctor.text());
     }
 }
 
@@ -154,5 +154,5 @@ async fn add_warns_about_an_alias_at_a_write_only_provider() {
     home.provider.publish(&home.lab);
 
     let preview = home.run(&["add", NAME, "--dry-run"]);
-    assert!(preview.text.contains("is an alias for host.example.net"), "{}", preview.text);
+    assert!(preview.text().contains("is an alias for host.example.net"), "{}", preview.text());
 }

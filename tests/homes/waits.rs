@@ -17,7 +17,7 @@ async fn single_runs_look_hourly_after_an_agreement_or_silence_but_plan_and_doct
             .map(|pause| home.count_queries(|home| drop(home.expect_run(pause, 0))) > 0);
         assert_eq!(looks, [true, false, false, true, false], "{network:?}, {kind:?}");
 
-        let status = home.run(&["status"]).text;
+        let status = home.run(&["status"]).text();
         assert_eq!(status.contains("DNS cannot tell"), network == DnsBlocked, "{status}");
         for command in ["plan", "doctor"] {
             assert!(

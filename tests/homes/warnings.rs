@@ -1,7 +1,7 @@
 //! Differences in DNS that do not prove that a name has stopped working.
 
 use super::home::Operation::Cron;
-use super::home::{DAY, HOUR, Home, INTERVAL};
+use super::home::{DAY, HOUR, Home, INTERVAL, has_warning};
 use super::name_servers::{Reaction, ScriptedServer};
 use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
 use super::provider::ProviderKind::{Direct, Failover, NameServer, Proxied};
@@ -10,9 +10,9 @@ use dynflare_testkit::cloudflare::FakeRecord;
 
 /// The next run succeeds, and prints a warning if it is new.
 #[track_caller]
-fn expect_success(home: &mut Home, seconds: u32, has_warning: bool) {
+fn expect_success(home: &mut Home, seconds: u32, warns: bool) {
     let run = home.expect_run(seconds, 0);
-    assert_eq!(run.has_warning(), has_warning, "{}\nall runs:\n{}", run.text, home.log());
+    assert_eq!(has_warning(&run), warns, "{}\nall runs:\n{}", run.text(), home.log());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -31,12 +31,12 @@ async fn an_internal_zone_is_a_warning_until_the_name_has_confirm_false() {
     assert_eq!(home.provider.alarms(), alarms, "{}", home.log());
 
     let set = home.run(&["set", NAME, "confirm=false", "--yes"]);
-    assert_eq!(set.code, 0, "{}", set.text);
+    assert_eq!(set.code, 0, "{}", set.text());
     expect_success(&mut home, INTERVAL, false);
-    let status = home.run(&["status"]).text;
+    let status = home.run(&["status"]).text();
     assert!(status.starts_with("up to date") && !status.contains("not confirmed"), "{status}");
     let doctor = home.doctor();
-    assert_eq!(doctor.code, 0, "{}", doctor.text);
+    assert_eq!(doctor.code, 0, "{}", doctor.text());
     assert_eq!((home.provider.alarms(), home.provider.recoveries()), (alarms, 0), "{}", home.log());
 }
 
@@ -80,7 +80,7 @@ async fn an_error_needs_three_wrong_answers_from_all_servers_and_becomes_a_warni
 
     anycast.always(Reaction::OtherAddress);
     let run = home.expect_run(HOUR, 75);
-    assert!(run.text.contains("DNS is wrong for"), "{}", run.text);
+    assert!(run.text().contains("DNS is wrong for"), "{}", run.text());
     home.assert_no_report_is_green();
 
     anycast.always(Reaction::Forward);
@@ -132,11 +132,11 @@ async fn with_an_empty_state_all_commands_warn_of_a_difference_and_none_notifies
 
         home.state.clear();
         let plan = home.run(&["plan"]);
-        assert!(plan.code == 0 && plan.has_warning(), "{}", plan.text);
+        assert!(plan.code == 0 && has_warning(&plan), "{}", plan.text());
 
         home.state.clear();
         let doctor = home.doctor();
-        assert!(doctor.code == 5 && doctor.text.contains(OTHER_ADDRESS), "{}", doctor.text);
+        assert!(doctor.code == 5 && doctor.text().contains(OTHER_ADDRESS), "{}", doctor.text());
     }
     assert_eq!((home.provider.writes(), home.provider.alarms()), (1, 0), "{}", home.log());
 }

@@ -1,6 +1,6 @@
 //! The files that containers refer to are read from the disk, by `import` and with `--config`.
 
-use super::{private, run, text};
+use super::{private, run};
 use dynflare_testkit::folder::Folder;
 use std::fs;
 
@@ -28,26 +28,16 @@ fn the_env_file_beside_a_compose_file_has_priority_over_defaults() {
         ("ddns.env", variables),
     ]);
     let output = run(folder.path(), &["import", "stack/compose.yml"]);
-    assert!(
-        text(&output.stdout).contains("\"cloudflare:example.com:A:home?proxied=true\""),
-        "{output:?}"
-    );
+    assert!(output.stdout.contains("\"cloudflare:example.com:A:home?proxied=true\""), "{output:?}");
     let output = run(folder.path(), &["config", "--config", "stack/compose.yml"]);
-    assert!(
-        output.status.success() && text(&output.stdout).contains("A:home?proxied=true"),
-        "{output:?}"
-    );
+    assert!(output.code == 0 && output.stdout.contains("A:home?proxied=true"), "{output:?}");
 
     fs::write(folder.path().join("stack/ddns.env"), format!("{variables}COLOUR=blue\n"))
         .expect("a file");
-    let output = run(folder.path(), &["check", "--config", "stack/compose.yml"]);
-    assert_eq!(output.status.code(), Some(2));
-    assert!(
-        text(&output.stderr).contains("cannot use `COLOUR` in `ddns.env`, line 3: "),
-        "{output:?}"
-    );
+    let output = run(folder.path(), &["check", "--config", "stack/compose.yml"]).exits(2);
+    assert!(output.stderr.contains("cannot use `COLOUR` in `ddns.env`, line 3: "), "{output:?}");
     let output = run(folder.path(), &["import", "stack/compose.yml", "--json"]);
-    let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let result: serde_json::Value = serde_json::from_str(&output.stdout).expect("JSON");
     assert_eq!(
         (&result["findings"][0]["file"], &result["findings"][0]["line"]),
         (&"ddns.env".into(), &3.into())
@@ -63,16 +53,15 @@ fn a_variable_that_the_compose_file_uses_is_not_an_unknown_setting() {
     let folder = stack(&[("compose.yml", compose), (".env", variables)]);
 
     let output = run(folder.path(), &["config", "--config", "stack/compose.yml"]);
-    assert!(text(&output.stdout).contains("cloudflare:example.com:A:home"), "{output:?}");
+    assert!(output.stdout.contains("cloudflare:example.com:A:home"), "{output:?}");
     let output = run(folder.path(), &["import", "stack/compose.yml", "stack/.env"]);
-    assert!(output.status.success() && !text(&output.stderr).contains("MY_"), "{output:?}");
+    assert!(output.code == 0 && !output.stderr.contains("MY_"), "{output:?}");
 
     // A variable that only the container gets could affect the records.
     fs::write(folder.path().join("stack/.env"), format!("{variables}COLOUR=blue\n"))
         .expect("a file");
-    let output = run(folder.path(), &["check", "--config", "stack/compose.yml"]);
-    assert_eq!(output.status.code(), Some(2));
-    assert!(text(&output.stderr).contains("cannot use `COLOUR`"), "{output:?}");
+    let output = run(folder.path(), &["check", "--config", "stack/compose.yml"]).exits(2);
+    assert!(output.stderr.contains("cannot use `COLOUR`"), "{output:?}");
 }
 
 #[test]
@@ -92,18 +81,16 @@ fn a_secret_of_a_container_is_read_from_its_file_on_this_machine() {
     ];
     let folder = stack(&files);
     for file in ["stack/secret.yml", "stack/volume.yml"] {
-        assert!(
-            run(folder.path(), &["import", file, "--output", "dynflare.toml", "--force"])
-                .status
-                .success()
+        assert_eq!(
+            run(folder.path(), &["import", file, "--output", "dynflare.toml", "--force"]).code,
+            0
         );
         let output = run(folder.path(), &["check", "--config", "dynflare.toml"]);
-        assert!(output.status.success(), "{file}: {output:?}");
+        assert_eq!(output.code, 0, "{file}: {output:?}");
     }
     let output = run(folder.path(), &["import", "stack/none.yml"]);
     assert!(
-        text(&output.stderr)
-            .contains("`CLOUDFLARE_API_TOKEN_FILE`: this path is inside the container")
+        output.stderr.contains("`CLOUDFLARE_API_TOKEN_FILE`: this path is inside the container")
     );
 }
 
@@ -117,5 +104,5 @@ fn reports_a_value_that_dynflare_would_refuse() {
     let output = run(folder.path(), &["import", "stack/ddns.env"]);
     let expected =
         "Action required:\n  ddns.env:3 `value`: the new configuration would be invalid: ";
-    assert!(text(&output.stderr).contains(expected), "{output:?}");
+    assert!(output.stderr.contains(expected), "{output:?}");
 }

@@ -1,6 +1,6 @@
 //! Providers at which the other client sends the account's password, whereas Dynflare needs a key.
 
-use super::{run, text};
+use super::run;
 use dynflare_testkit::folder::Folder;
 
 fn openwrt(service: &str) -> String {
@@ -21,14 +21,13 @@ fn import_asks_for_the_key_and_direct_use_keeps_the_value() {
         let folder = Folder::new();
         folder.file("other", file);
 
-        let output = run(folder.path(), &["import", "other", "--include-secrets"]);
-        assert_eq!(output.status.code(), Some(1), "{output:?}");
-        assert!(text(&output.stderr).contains("needs `key`"), "{output:?}");
-        assert!(!text(&output.stdout).contains("hushhush"), "{output:?}");
+        let output = run(folder.path(), &["import", "other", "--include-secrets"]).exits(1);
+        assert!(output.stderr.contains("needs `key`"), "{output:?}");
+        assert!(!output.stdout.contains("hushhush"), "{output:?}");
 
         let output = run(folder.path(), &["check", "--config", "other"]);
-        let printed = text(&output.stderr);
-        assert!(output.status.success(), "{output:?}");
+        let printed = &output.stderr;
+        assert_eq!(output.code, 0, "{output:?}");
         assert!(printed.contains("`password`: Dynflare sends this value as the key"), "{printed}");
         assert!(!printed.contains("hushhush"), "{printed}");
     }
@@ -39,7 +38,6 @@ fn a_key_without_a_user_name_is_imported() {
     let folder = Folder::new();
     folder.file("update.sh", "curl 'https://ddnss.de/upd.php?key=hushhush&host=a.ddnss.de'\n");
 
-    let output = run(folder.path(), &["import", "update.sh", "--include-secrets"]);
-    assert!(output.status.success(), "{output:?}");
-    assert!(text(&output.stdout).contains("key = \"hushhush\""), "{output:?}");
+    let output = run(folder.path(), &["import", "update.sh", "--include-secrets"]).exits(0);
+    assert!(output.stdout.contains("key = \"hushhush\""), "{output:?}");
 }

@@ -1,7 +1,8 @@
 //! The user learns beforehand that a setting of another client will change an existing record.
 
-use super::{run, text};
-use crate::support::lab::{Lab, TOKEN, program};
+use super::run;
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
 use std::fs;
@@ -27,9 +28,9 @@ async fn an_existing_record_only_gets_the_proxy_after_a_remark() {
         lab.folder.file("compose.yml", &compose_file(proxied));
 
         let output =
-            run(lab.folder.path(), &["import", "compose.yml", "--output", "dynflare.toml"]);
-        assert!(output.status.success(), "{output:?}");
-        assert_eq!(text(&output.stderr).contains(REMARK), is_changed, "{output:?}");
+            run(lab.folder.path(), &["import", "compose.yml", "--output", "dynflare.toml"])
+                .exits(0);
+        assert_eq!(output.stderr.contains(REMARK), is_changed, "{output:?}");
 
         // The account is the last table of the file.
         let config = lab.folder.path().join("dynflare.toml");
@@ -37,14 +38,13 @@ async fn an_existing_record_only_gets_the_proxy_after_a_remark() {
         fs::write(&config, format!("{imported}base_url = \"{}/client/v4\"\n", lab.api()))
             .expect("a file");
 
-        let arguments =
-            vec!["update".to_owned(), "--config".to_owned(), config.display().to_string()];
-        let variables = vec![
-            ("STATE_DIRECTORY".to_owned(), lab.folder.path().join("state").display().to_string()),
-            ("DYNFLARE_CONFIRM".to_owned(), "false".to_owned()),
-            ("DYNFLARE_ALLOW".to_owned(), "203.0.113.0/24".to_owned()),
-        ];
-        program(arguments, variables).await.exits(0);
+        dynflare(["update", "--config", &config.display().to_string()])
+            .env("STATE_DIRECTORY", lab.folder.path().join("state"))
+            .env("DYNFLARE_CONFIRM", "false")
+            .env("DYNFLARE_ALLOW", "203.0.113.0/24")
+            .run()
+            .await
+            .exits(0);
 
         let records = lab.cloudflare.records("example.org");
         let proxies: Vec<bool> = records.iter().map(|record| record.proxied).collect();
@@ -58,9 +58,7 @@ fn the_remark_is_also_shown_if_the_file_is_used_directly() {
         let folder = Folder::new();
         folder.file("compose.yml", &compose_file(proxied));
 
-        let output = run(folder.path(), &["check", "--config", "compose.yml"]);
-
-        assert!(output.status.success(), "{output:?}");
-        assert_eq!(text(&output.stderr).contains(REMARK), is_changed, "{output:?}");
+        let output = run(folder.path(), &["check", "--config", "compose.yml"]).exits(0);
+        assert_eq!(output.stderr.contains(REMARK), is_changed, "{output:?}");
     }
 }

@@ -1,8 +1,10 @@
 //! Runs the commands on the migration page with the sample file of each client, and those that the
 //! program prints.
 
-use super::{dynflare, samples, text};
+use super::{VARIABLES, run, samples};
+use crate::support::program::search_path;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestCommand;
 use std::fs;
 use std::path::Path;
 
@@ -74,21 +76,18 @@ fn every_command_on_the_migration_page_works_for_every_client() {
             .map_or_else(|| usual[0].replace("ddclient.conf", file), |line| (*line).to_owned());
         // The secret for FreeDNS is still missing.
         let code = i32::from(*client == "Inadyn");
-        let printed = run(
-            client,
-            folder.path(),
-            &format!("code=0; {import} || code=$?; test $code = {code}"),
-        );
+        let printed =
+            run_line(folder.path(), &format!("code=0; {import} || code=$?; test $code = {code}"));
         assert!(printed.starts_with("wrote dynflare.toml\n"), "{client}: {printed}");
         for line in further.into_iter().chain([usual[1]]) {
-            run(client, folder.path(), line);
+            run_line(folder.path(), line);
         }
         // Other systems have a different `install` command and no systemd.
         if cfg!(target_os = "linux") {
             is_installed(
                 client,
                 folder.path(),
-                &run(client, folder.path(), &format!("{import} --generate systemd --force")),
+                &run_line(folder.path(), &format!("{import} --generate systemd --force")),
             );
         }
     }
@@ -102,9 +101,9 @@ fn a_file_that_only_root_can_read_is_imported_from_standard_input() {
     let folder = Folder::new();
     fs::copy(samples().join("ddclient.conf"), folder.path().join("ddclient.conf")).expect("a copy");
     let command = command.expect("the page shows it").replace("sudo cat /etc/", "cat ");
-    let printed = run("ddclient", folder.path(), &command);
+    let printed = run_line(folder.path(), &command);
     assert!(printed.starts_with("wrote dynflare.toml\n"), "{printed}");
-    run("ddclient", folder.path(), "dynflare check --config dynflare.toml");
+    run_line(folder.path(), "dynflare check --config dynflare.toml");
 }
 
 #[cfg(unix)]
@@ -115,24 +114,15 @@ fn the_import_names_the_command_of_the_page_that_starts_the_service() {
     let folder = Folder::new();
     fs::copy(samples().join("oznu.yml"), folder.path().join("oznu.yml")).expect("a copy");
     let output = super::run(folder.path(), &["import", "oznu.yml", "--output", "dynflare.toml"]);
-    assert!(text(&output.stderr).ends_with(&format!("{command}`\n")), "{output:?}");
+    assert!(output.stderr.ends_with(&format!("{command}`\n")), "{output:?}");
 }
 
 /// Runs a command line in a directory, and returns its output.
 #[cfg(unix)]
 #[track_caller]
-fn run(client: &str, folder: &Path, line: &str) -> String {
-    let binary = Path::new(env!("CARGO_BIN_EXE_dynflare")).parent().expect("a folder");
-    let mut command = std::process::Command::new("/bin/sh");
-    command.args(["-euc", line]).current_dir(folder).env_clear();
-    command.env("PATH", format!("{}:/usr/bin:/bin", binary.display()));
-    for variable in ["CF_TOKEN", "MY_CLOUDFLARE_TOKEN"] {
-        command.env(variable, "from-the-environment");
-    }
-    let output = command.output().expect("a shell");
-    let printed = text(&output.stdout);
-    assert!(output.status.success(), "{client}:\n{line}\n{printed}{}", text(&output.stderr));
-    printed
+fn run_line(folder: &Path, line: &str) -> String {
+    let shell = TestCommand::new("/bin/sh").args(["-euc", line]).current_dir(folder);
+    shell.env("PATH", search_path()).envs(VARIABLES).run_blocking().exits(0).stdout
 }
 
 /// Runs the printed commands that install the service, with another directory instead of the real
@@ -146,8 +136,7 @@ fn is_installed(client: &str, system: &Path, printed: &str) {
     fs::create_dir_all(system.join("etc/systemd/system")).expect("the test owns the folder");
     assert!(!install.is_empty(), "{client}: {printed}");
     for line in install {
-        run(
-            client,
+        run_line(
             system,
             &line
                 .replace(" -g dynflare", "")
@@ -155,8 +144,5 @@ fn is_installed(client: &str, system: &Path, printed: &str) {
         );
     }
     assert!(system.join("etc/systemd/system/dynflare.service").is_file(), "{client}: {printed}");
-    let mut command = dynflare(system);
-    command.args(["check", "--config", "etc/dynflare/dynflare.toml"]);
-    let output = command.output().expect("the program starts");
-    assert_eq!(output.status.code(), Some(0), "{client}: {}", text(&output.stderr));
+    run(system, &["check", "--config", "etc/dynflare/dynflare.toml"]).exits(0);
 }

@@ -1,6 +1,6 @@
 //! The files that `inadyn.conf` includes are read, by `import` and with `--config`.
 
-use super::{private, run, text};
+use super::{private, run};
 use dynflare_testkit::folder::Folder;
 use std::fs;
 
@@ -23,14 +23,10 @@ fn included_settings_are_imported_with_their_places() {
     let folder = including("login", &files);
 
     let output = run(folder.path(), &["import", "inadyn.conf"]);
-    assert!(
-        output.status.success() && text(&output.stdout).contains("username = \"me\""),
-        "{output:?}"
-    );
-    assert!(text(&output.stderr).contains("noip-password: the value at secret:2"), "{output:?}");
+    assert!(output.code == 0 && output.stdout.contains("username = \"me\""), "{output:?}");
+    assert!(output.stderr.contains("noip-password: the value at secret:2"), "{output:?}");
 
-    let output = run(folder.path(), &["check", "--config", "inadyn.conf"]);
-    assert!(output.status.success(), "{output:?}");
+    run(folder.path(), &["check", "--config", "inadyn.conf"]).exits(0);
 }
 
 #[test]
@@ -38,14 +34,13 @@ fn a_file_that_is_elsewhere_is_asked_for_and_can_be_passed() {
     for path in ["/nonexistent/login", "~/login"] {
         let folder = including(path, &[("login", "username = me\npassword = made\n")]);
 
-        let output = run(folder.path(), &["import", "inadyn.conf"]);
-        assert_eq!(output.status.code(), Some(1), "{output:?}");
-        assert!(text(&output.stderr).contains("to `import` as well"), "{output:?}");
+        let output = run(folder.path(), &["import", "inadyn.conf"]).exits(1);
+        assert!(output.stderr.contains("to `import` as well"), "{output:?}");
 
         for [first, second] in [["inadyn.conf", "login"], ["login", "inadyn.conf"]] {
             let output = run(folder.path(), &["import", first, second, "--include-secrets"]);
-            assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
-            assert!(text(&output.stdout).contains("password = \"made\""), "{output:?}");
+            assert!(output.code == 0 && output.stderr.is_empty(), "{output:?}");
+            assert!(output.stdout.contains("password = \"made\""), "{output:?}");
         }
     }
 }
@@ -53,10 +48,9 @@ fn a_file_that_is_elsewhere_is_asked_for_and_can_be_passed() {
 #[test]
 fn a_file_must_not_include_itself() {
     let folder = including("a", &[("a", "include(\"b\")"), ("b", "\ninclude(\"a\")")]);
-    let output = run(folder.path(), &["import", "inadyn.conf"]);
-    assert_eq!(output.status.code(), Some(2));
+    let output = run(folder.path(), &["import", "inadyn.conf"]).exits(2);
     assert!(
-        text(&output.stderr).contains("b`, line 2: with this `include`, a file includes itself"),
+        output.stderr.contains("b`, line 2: with this `include`, a file includes itself"),
         "{output:?}"
     );
 }
@@ -67,7 +61,7 @@ fn files_that_are_included_many_times_count_towards_the_limit() {
     let many = "include(\"large\")\n".repeat(20);
     let folder = including("many", &[("many", &many), ("large", &large)]);
     let output = run(folder.path(), &["import", "inadyn.conf"]);
-    assert!(text(&output.stderr).contains("more than 16 MiB of other files"), "{output:?}");
+    assert!(output.stderr.contains("more than 16 MiB of other files"), "{output:?}");
 }
 
 #[test]
@@ -83,10 +77,10 @@ fn a_missing_file_causes_the_same_warning_as_a_provider_that_is_not_imported() {
         fs::write(folder.path().join("inadyn.conf"), format!("{start}\n{section}"))
             .expect("a file");
         let output =
-            run(folder.path(), &["import", "inadyn.conf", "--output", "dynflare.toml", "--force"]);
-        assert!(output.status.success(), "{output:?}");
+            run(folder.path(), &["import", "inadyn.conf", "--output", "dynflare.toml", "--force"])
+                .exits(0);
         assert_eq!(
-            text(&output.stderr).contains("warning: records may be missing"),
+            output.stderr.contains("warning: records may be missing"),
             has_warning,
             "{output:?}"
         );
@@ -98,7 +92,6 @@ fn a_missing_file_with_all_sections_is_named() {
     let folder = Folder::new();
     fs::write(folder.path().join("inadyn.conf"), "include(\"/nonexistent/file\")\n")
         .expect("a file");
-    let output = run(folder.path(), &["import", "inadyn.conf", "--from", "inadyn"]);
-    assert_eq!(output.status.code(), Some(1), "{output:?}");
-    assert!(text(&output.stderr).contains("cannot read `/nonexistent/file`"), "{output:?}");
+    let output = run(folder.path(), &["import", "inadyn.conf", "--from", "inadyn"]).exits(1);
+    assert!(output.stderr.contains("cannot read `/nonexistent/file`"), "{output:?}");
 }

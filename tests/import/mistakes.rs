@@ -1,6 +1,6 @@
 //! The exact error messages for files that cannot be imported.
 
-use super::{dynflare, run, text};
+use super::run;
 use dynflare_testkit::folder::Folder;
 use std::fs;
 
@@ -43,24 +43,17 @@ fn names_the_file_and_line_of_an_import_error() {
     for (name, octets, expected) in cases {
         fs::write(folder.path().join(name), octets).expect("a file");
         let output = run(folder.path(), &["import", name]);
-        assert_eq!(
-            (text(&output.stderr).as_str(), output.status.code()),
-            (expected, Some(2)),
-            "{name}"
-        );
+        assert_eq!((output.stderr.as_str(), output.code), (expected, 2), "{name}");
         assert!(output.stdout.is_empty(), "{name}");
     }
     let huge = fs::File::create(folder.path().join("huge.conf")).expect("a file");
     huge.set_len(1 << 30).expect("a sparse file");
     let output = run(folder.path(), &["import", "huge.conf"]);
-    assert_eq!(text(&output.stderr), "error: cannot import `huge.conf`: it is larger than 4 MiB\n");
+    assert_eq!(output.stderr, "error: cannot import `huge.conf`: it is larger than 4 MiB\n");
     let output = run(folder.path(), &["import", "nowhere.conf"]);
-    assert_eq!(
-        text(&output.stderr),
-        "error: cannot read `nowhere.conf`: no such file or directory\n"
-    );
+    assert_eq!(output.stderr, "error: cannot read `nowhere.conf`: no such file or directory\n");
     let output = run(folder.path(), &["import", "."]);
-    assert_eq!(text(&output.stderr), "error: cannot read `.`: it is a directory\n");
+    assert_eq!(output.stderr, "error: cannot read `.`: it is a directory\n");
 }
 
 #[test]
@@ -71,13 +64,13 @@ fn a_name_needs_its_provider_if_there_are_credentials_of_several() {
             format!("RECORDS={records}\nCLOUDFLARE_API_TOKEN=made\nDUCKDNS_TOKEN=made\n");
         fs::write(folder.path().join("own.env"), variables).expect("a file");
         let output = run(folder.path(), &["import", "own.env"]);
-        (output.status.code(), text(&output.stdout), text(&output.stderr))
+        (output.code, output.stdout, output.stderr)
     };
     let (code, _, report) = import("home.example.org");
-    assert_eq!(code, Some(1), "{report}");
+    assert_eq!(code, 1, "{report}");
     assert!(report.contains("write the one of this record in front of its name"), "{report}");
     let (code, written, report) = import("duckdns:home.duckdns.org");
-    assert_eq!(code, Some(0), "{report}");
+    assert_eq!(code, 0, "{report}");
     assert!(written.contains("\n    \"home.duckdns.org\", # line 1\n"), "{written}");
     assert!(written.contains("[providers.duckdns] # line 1\ntoken = "), "{written}");
 }
@@ -87,22 +80,22 @@ fn prints_errors_as_json_if_requested() {
     let folder = Folder::new();
     fs::write(folder.path().join("empty.conf"), "").expect("a file");
     let output = run(folder.path(), &["import", "empty.conf", "--json"]);
-    let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let result: serde_json::Value = serde_json::from_str(&output.stdout).expect("JSON");
     assert_eq!(result["mistakes"][0]["message"], "cannot import `empty.conf`: it is empty");
-    assert_eq!((result["exit"].as_i64(), output.status.code()), (Some(2), Some(2)));
+    assert_eq!((result["exit"].as_i64(), output.code), (Some(2), 2));
 }
 
 #[test]
 fn suggests_a_correction_for_a_misspelled_client() {
     let folder = Folder::new();
     let output = run(folder.path(), &["import", "--from", "ddclinet", "x"]);
-    let warnings = text(&output.stderr);
+    let warnings = output.stderr;
     assert!(
         warnings.starts_with("error: invalid value 'ddclinet' for '--from <CLIENT>'"),
         "{warnings}"
     );
     assert!(warnings.contains("tip: a similar value exists: 'ddclient'"), "{warnings}");
-    assert_eq!(output.status.code(), Some(2));
+    assert_eq!(output.code, 2);
 }
 
 #[test]
@@ -113,11 +106,9 @@ fn a_file_without_any_usable_record_is_an_error() {
         "protocol=googledomains, login=me, password=x home.example.org\n",
     )
     .expect("a file");
-    let output =
-        dynflare(folder.path()).args(["import", "a.conf"]).output().expect("the program starts");
-    assert_eq!(output.status.code(), Some(1));
-    assert!(text(&output.stdout).contains("records = [] # no record could be imported"));
-    let warnings = text(&output.stderr);
+    let output = run(folder.path(), &["import", "a.conf"]).exits(1);
+    assert!(output.stdout.contains("records = [] # no record could be imported"));
+    let warnings = output.stderr;
     assert!(
         warnings.contains("  a.conf:1 `protocol`: the service has been shut down\n"),
         "{warnings}"
@@ -146,8 +137,8 @@ fn names_the_settings_file_of_a_container_unless_it_is_imported_as_well() {
             format!("services:\n  ddns:\n    image: {image}\n    volumes: [./config:/config]\n");
         fs::write(folder.path().join("compose.yml"), compose).expect("a file");
         let output = run(folder.path(), &["import", "compose.yml"]);
-        assert_eq!(output.status.code(), Some(1), "{client}");
-        assert!(text(&output.stderr).contains(&message(client, file)), "{}", text(&output.stderr));
+        assert_eq!(output.code, 1, "{client}");
+        assert!(output.stderr.contains(&message(client, file)), "{}", output.stderr);
     }
     let compose = "services:\n  ddns:\n    image: linuxserver/ddclient\n";
     fs::write(folder.path().join("compose.yml"), compose).expect("a file");
@@ -156,9 +147,8 @@ fn names_the_settings_file_of_a_container_unless_it_is_imported_as_well() {
         "use=web\nprotocol=noip, login=me, password=x home.example.org\n",
     )
     .expect("a file");
-    let output = run(folder.path(), &["import", "compose.yml", "ddclient.conf"]);
-    assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
-    assert!(!text(&output.stderr).contains("import that file"), "{}", text(&output.stderr));
+    let output = run(folder.path(), &["import", "compose.yml", "ddclient.conf"]).exits(0);
+    assert!(!output.stderr.contains("import that file"), "{}", output.stderr);
 }
 
 #[test]
@@ -169,12 +159,10 @@ fn a_device_with_an_invalid_host_id_does_not_get_the_address_of_this_machine() {
     for (prefix, expected) in [("", 2), ("IP6_DEFAULT_PREFIX_LEN=128\n", 1)] {
         fs::write(folder.path().join("ddns.env"), format!("{variables}{prefix}")).expect("a file");
         let output = run(folder.path(), &["import", "ddns.env"]);
-        let configuration = text(&output.stdout);
+        let configuration = output.stdout;
         assert!(configuration.contains("\"cloudflare:auto:A:nas.example.org\""), "{configuration}");
         assert!(!configuration.contains("AAAA:nas"), "{configuration}");
         assert_eq!(configuration.matches(":tv.example.org").count(), expected, "{configuration}");
-        assert!(
-            text(&output.stderr).contains("the AAAA record of `nas.example.org` is not imported")
-        );
+        assert!(output.stderr.contains("the AAAA record of `nas.example.org` is not imported"));
     }
 }

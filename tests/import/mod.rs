@@ -18,12 +18,13 @@ mod remarks;
 mod results;
 mod unused_settings;
 
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use std::ffi::OsStr;
 use std::fs;
-use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::Stdio;
 
 fn samples() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/import/samples")
@@ -42,22 +43,12 @@ fn names() -> Vec<String> {
     names
 }
 
-/// The program with only those environment variables that the samples refer to.
-fn dynflare(folder: &Path) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    command.current_dir(folder).env_clear().stdin(Stdio::null());
-    for variable in ["CF_TOKEN", "MY_CLOUDFLARE_TOKEN"] {
-        command.env(variable, "from-the-environment");
-    }
-    command
-}
+/// The environment variables that the samples refer to.
+const VARIABLES: &[(&str, &str)] =
+    &[("CF_TOKEN", "from-the-environment"), ("MY_CLOUDFLARE_TOKEN", "from-the-environment")];
 
-fn run(folder: &Path, arguments: &[&str]) -> Output {
-    dynflare(folder).args(arguments).output().expect("the program starts")
-}
-
-fn text(octets: &[u8]) -> String {
-    String::from_utf8(octets.to_vec()).expect("UTF-8")
+fn run(folder: &Path, arguments: &[&str]) -> TestOutput {
+    dynflare(arguments).current_dir(folder).envs(VARIABLES).run_blocking()
 }
 
 /// Additional arguments that a sample needs.
@@ -74,7 +65,7 @@ fn further(name: &str) -> &'static [&'static str] {
     }
 }
 
-/// The samples that need a secret which neither they nor the variables of [`dynflare`] contain.
+/// The samples that need a secret which neither they nor [`VARIABLES`] contain.
 const INCOMPLETE: &[&str] = &[
     "ddclient-4.conf",
     "dynflare-names.crontab",
@@ -104,8 +95,8 @@ fn every_sample_has_the_expected_configuration_and_report() {
             vec!["import", &name, "--report", report_file.to_str().expect("a UTF-8 path")];
         arguments.extend(further(&name));
         let output = run(&samples(), &arguments);
-        let (configuration, printed) = (text(&output.stdout), text(&output.stderr));
-        assert_eq!(output.status.code(), Some(expected_exit_code(&name)), "{name}: {printed}");
+        let (configuration, printed) = (output.stdout, output.stderr);
+        assert_eq!(output.code, expected_exit_code(&name), "{name}: {printed}");
         assert!(!printed.contains("made"), "{name} shows a secret:\n{printed}");
         // The remaining errors depend on the files of this machine.
         let report = printed
@@ -134,10 +125,10 @@ fn the_import_of_every_sample_reports_the_same_errors_as_check() {
         let folder = Folder::new();
         fs::copy(samples().join(&name), folder.path().join(&name)).expect("a copy");
         let without_variables = |arguments: &[&str]| {
-            let output = dynflare(folder.path()).env_clear().args(arguments).arg("--json").output();
-            let output = output.expect("the program starts");
-            let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
-            (output.status.code(), result)
+            let output =
+                dynflare(arguments).arg("--json").current_dir(folder.path()).run_blocking();
+            let result: serde_json::Value = serde_json::from_str(&output.stdout).expect("JSON");
+            (output.code, result)
         };
 
         let (code, result) = without_variables(
@@ -145,10 +136,10 @@ fn the_import_of_every_sample_reports_the_same_errors_as_check() {
         );
         let (check_code, checked) = without_variables(&["check", "--config", "dynflare.toml"]);
 
-        if check_code == Some(0) {
-            assert_eq!((code, &result["remaining"]), (Some(0), &serde_json::json!([])), "{name}");
+        if check_code == 0 {
+            assert_eq!((code, &result["remaining"]), (0, &serde_json::json!([])), "{name}");
         } else {
-            assert_eq!((code, &result["remaining"]), (Some(1), &checked["mistakes"]), "{name}");
+            assert_eq!((code, &result["remaining"]), (1, &checked["mistakes"]), "{name}");
             incomplete.push(name);
         }
     }
@@ -172,13 +163,8 @@ fn check_accepts_the_configuration_of_every_sample() {
         let mut arguments = vec!["import", &name, "--output", "dynflare.toml", "--json"];
         arguments.extend(further(&name));
         let output = run(folder.path(), &arguments);
-        assert_eq!(
-            output.status.code(),
-            Some(expected_exit_code(&name)),
-            "{name}: {}",
-            text(&output.stderr)
-        );
-        let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+        assert_eq!(output.code, expected_exit_code(&name), "{name}: {}", output.stderr);
+        let result: serde_json::Value = serde_json::from_str(&output.stdout).expect("JSON");
         for secret in result["secrets"].as_array().expect("a list") {
             let file = folder
                 .path()
@@ -210,8 +196,8 @@ fn check_accepts_the_configuration_of_every_sample() {
             .replace("file:/run/secrets/cloudflare", &format!("file:{}", secret.display()));
         fs::write(folder.path().join("dynflare.toml"), here).expect("a file");
         let checked = run(folder.path(), &["check", "--config", "dynflare.toml"]);
-        let output_text = format!("{}{}", text(&checked.stdout), text(&checked.stderr));
-        assert_eq!(checked.status.code(), Some(0), "{name}: {output_text}\n{written}");
+        let output_text = checked.text();
+        assert_eq!(checked.code, 0, "{name}: {output_text}\n{written}");
         assert!(output_text.starts_with("the configuration is valid"), "{name}: {output_text}");
     }
 }
@@ -241,7 +227,7 @@ fn a_zone_that_no_name_uses_gets_a_note() {
     let note = "has no effect, because no imported name uses it";
     for (zone, has_note) in [("Example.com.", false), ("example.test", true)] {
         let output = run(&samples(), &["import", "inadyn.conf", "--zone", zone, "-v"]);
-        assert_eq!(text(&output.stderr).contains(note), has_note, "{output:?}");
+        assert_eq!(output.stderr.contains(note), has_note, "{output:?}");
     }
 }
 
@@ -254,13 +240,11 @@ fn writes_a_secret_only_to_its_file() {
     )
     .expect("a file");
     let printed = run(folder.path(), &["import", "ddclient.conf"]);
-    assert!(
-        !text(&printed.stdout).contains("hushhush") && !text(&printed.stderr).contains("hushhush")
-    );
+    assert!(!printed.stdout.contains("hushhush") && !printed.stderr.contains("hushhush"));
     let json = run(folder.path(), &["import", "ddclient.conf", "--json"]);
-    assert!(!text(&json.stdout).contains("hushhush"));
+    assert!(!json.stdout.contains("hushhush"));
     let whole = run(folder.path(), &["import", "ddclient.conf", "--include-secrets"]);
-    assert!(text(&whole.stdout).contains("password = \"hushhush\""), "{}", text(&whole.stdout));
+    assert!(whole.stdout.contains("password = \"hushhush\""), "{}", whole.stdout);
     let output = run(
         folder.path(),
         &["import", "ddclient.conf", "--output", "dynflare.toml", "--report", "report.txt"],
@@ -274,8 +258,8 @@ fn writes_a_secret_only_to_its_file() {
             "{file}"
         );
     }
-    assert_eq!(text(&output.stdout), "wrote dynflare.toml\nwrote dynflare.secrets/noip-password\n");
-    assert!(!text(&output.stderr).contains("hushhush"), "{}", text(&output.stderr));
+    assert_eq!(output.stdout, "wrote dynflare.toml\nwrote dynflare.secrets/noip-password\n");
+    assert!(!output.stderr.contains("hushhush"), "{}", output.stderr);
 }
 
 #[test]
@@ -287,11 +271,10 @@ fn does_not_overwrite_files_without_force() {
     )
     .expect("a file");
     let arguments = ["import", "ddclient.conf", "--output", "dynflare.toml"];
-    assert_eq!(run(folder.path(), &arguments).status.code(), Some(0));
-    let again = run(folder.path(), &arguments);
-    assert_eq!(again.status.code(), Some(2));
+    assert_eq!(run(folder.path(), &arguments).code, 0);
+    let again = run(folder.path(), &arguments).exits(2);
     assert_eq!(
-        text(&again.stderr),
+        again.stderr,
         "error: `dynflare.toml` already exists; nothing was written\n  hint: use `--force` to \
          overwrite it\n"
     );
@@ -299,7 +282,7 @@ fn does_not_overwrite_files_without_force() {
     fs::remove_file(folder.path().join("dynflare.toml")).expect("a file");
     let again = run(folder.path(), &arguments);
     assert_eq!(
-        text(&again.stderr),
+        again.stderr,
         "error: `dynflare.secrets/noip-password` already exists; nothing was written\n  hint: use \
          `--force` to overwrite it\n"
     );
@@ -309,9 +292,9 @@ fn does_not_overwrite_files_without_force() {
         "protocol=noip, login=me, password=two home.example.org\n",
     )
     .expect("a file");
-    let forced =
-        run(folder.path(), &["import", "ddclient.conf", "--output", "dynflare.toml", "--force"]);
-    assert_eq!(forced.status.code(), Some(0), "{}", text(&forced.stderr));
+
+    run(folder.path(), &["import", "ddclient.conf", "--output", "dynflare.toml", "--force"])
+        .exits(0);
     let secret = folder.path().join("dynflare.secrets/noip-password");
     assert_eq!(fs::read_to_string(&secret).expect("the secret"), "two\n");
     assert!(mode_is_private(&secret));
@@ -332,14 +315,10 @@ fn creates_the_directory_for_secrets_that_the_user_must_add() {
          }\n",
     )
     .expect("a file");
-    let output = run(folder.path(), &["import", "inadyn.conf", "--output", "dynflare.toml"]);
-    assert_eq!(output.status.code(), Some(1), "{}", text(&output.stderr));
-    assert_eq!(text(&output.stdout), "wrote dynflare.toml\n");
-    assert!(
-        text(&output.stderr).contains("  dynflare.secrets/freedns-token: "),
-        "{}",
-        text(&output.stderr)
-    );
+    let output =
+        run(folder.path(), &["import", "inadyn.conf", "--output", "dynflare.toml"]).exits(1);
+    assert_eq!(output.stdout, "wrote dynflare.toml\n");
+    assert!(output.stderr.contains("  dynflare.secrets/freedns-token: "), "{}", output.stderr);
     fs::write(folder.path().join("dynflare.secrets/freedns-token"), "filled-in")
         .expect("the folder is there");
 }
@@ -362,12 +341,11 @@ fn generates_a_systemd_configuration_with_credentials() {
         "--include-secrets",
     ];
     assert_eq!(
-        run(folder.path(), &arguments).status.code(),
-        Some(2),
+        run(folder.path(), &arguments).code,
+        2,
         "`--include-secrets` and credentials exclude each other"
     );
-    let output = run(folder.path(), &arguments[..6]);
-    assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
+    let output = run(folder.path(), &arguments[..6]).exits(0);
     let original = folder.path().join("dynflare.toml");
     let expected = "wrote dynflare.toml\n\
                     wrote dynflare.secrets/noip-password\n\
@@ -384,7 +362,7 @@ fn generates_a_systemd_configuration_with_credentials() {
                     /etc/systemd/system/\n  systemctl enable --now dynflare\n\
                     The service uses /etc/dynflare/dynflare.toml. Edit that file from now on, not ";
     // The program must also be installed if the service cannot run it in the build folder.
-    let printed = text(&output.stdout);
+    let printed = output.stdout;
     let lines =
         printed.split_inclusive('\n').filter(|line| !line.ends_with(" /usr/local/bin/dynflare\n"));
     assert_eq!(lines.collect::<String>(), format!("{expected}{}.\n", original.display()));
@@ -406,17 +384,10 @@ fn imports_standard_input_and_several_files_into_one_configuration() {
         r#"{"settings": [{"provider": "duckdns", "domain": "a.duckdns.org", "token": "t"}]}"#,
     )
     .expect("a file");
-    let mut command = dynflare(folder.path());
-    command
-        .args(["import", "config.json", "-"])
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped());
-    let mut child = command.spawn().expect("the program starts");
-    let mut stdin = child.stdin.take().expect("a pipe");
-    stdin.write_all(b"PERIOD=10m\nUPDATE_COOLDOWN_PERIOD=5m\n").expect("written");
-    drop(stdin);
-    let output = child.wait_with_output().expect("the process ends");
+    let command = dynflare(["import", "config.json", "-"]).current_dir(folder.path());
+    let mut import = command.stdin(Stdio::piped()).spawn();
+    import.type_in("PERIOD=10m\nUPDATE_COOLDOWN_PERIOD=5m\n");
+    let output = import.finish_blocking();
     let expected = "# Created by `dynflare import` from config.json (ddns-updater), standard input \
                     (ddns-updater).\n\
                     # Run `dynflare check` to check this file, then `dynflare plan` to see pending \
@@ -429,6 +400,6 @@ fn imports_standard_input_and_several_files_into_one_configuration() {
                     \n\
                     [providers.duckdns] # config.json:1\n\
                     token = \"file:/etc/dynflare/duckdns-token\"\n";
-    assert_eq!(text(&output.stdout), expected);
-    assert!(text(&output.stderr).contains("Not needed: 1 setting;"), "{}", text(&output.stderr));
+    assert_eq!(output.stdout, expected);
+    assert!(output.stderr.contains("Not needed: 1 setting;"), "{}", output.stderr);
 }

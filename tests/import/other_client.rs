@@ -1,6 +1,8 @@
 //! Uses configuration files of other clients without importing them.
 
-use crate::support::lab::{Lab, Ran, program};
+use crate::support::lab::Lab;
+use crate::support::program::dynflare;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use std::sync::{Arc, Mutex};
 
@@ -14,7 +16,7 @@ fn ddns_go(server: &str, source: &str, more: &str) -> String {
     )
 }
 
-async fn run(lab: &Lab, arguments: &[&str], variables: &[(&str, &str)]) -> Ran {
+async fn run(lab: &Lab, arguments: &[&str], variables: &[(&str, &str)]) -> TestOutput {
     let state = lab.folder.path().join("state").display().to_string();
     // The name servers of example.org do not know the records of the tests.
     let always = [
@@ -22,11 +24,8 @@ async fn run(lab: &Lab, arguments: &[&str], variables: &[(&str, &str)]) -> Ran {
         ("DYNFLARE_CONFIRM", "false"),
         ("DYNFLARE_ALLOW", "203.0.113.0/24"),
     ];
-    let variables = always
-        .iter()
-        .chain(variables)
-        .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-    program(arguments.iter().map(|word| (*word).to_owned()).collect(), variables.collect()).await
+    let variables: Vec<_> = always.iter().chain(variables).copied().collect();
+    dynflare(arguments).envs(&variables).run().await
 }
 
 #[tokio::test]
@@ -118,9 +117,7 @@ async fn an_address_that_can_differ_from_that_of_the_other_client_gets_a_remark(
     ] {
         let path = folder.file("other", text).display().to_string();
         let ran =
-            program(command.split(' ').map(str::to_owned).chain([path]).collect(), Vec::new())
-                .await
-                .exits(0);
+            dynflare(command.split(' ').map(str::to_owned).chain([path])).run().await.exits(0);
         assert!(ran.stderr.contains(expected), "{ran:?}");
     }
 }

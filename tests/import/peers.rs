@@ -1,24 +1,26 @@
 //! Checks that the other clients accept their sample files. They run without a network, so nothing
 //! is sent.
 
-use super::{samples, text};
+use super::samples;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::skipped::{MachineLimit, skip};
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Command;
 
 /// Runs a program without a network. Returns `None` if it is not installed or a network namespace
 /// cannot be created.
-fn without_network(program: &str, arguments: &[&str]) -> Option<Output> {
+fn without_network(program: &str, arguments: &[&str]) -> Option<TestOutput> {
     if !installed(&[program]) {
         return None;
     }
-    let try_with =
-        |flags: &str| Command::new("unshare").args([flags, program]).args(arguments).output().ok();
-    let worked = |output: &Output| !text(&output.stderr).contains("unshare:");
-    let output = try_with("-n").filter(worked).or_else(|| try_with("-rn").filter(worked));
+    let try_with = |flags: &str| {
+        TestOutput::of(Command::new("unshare").args([flags, program]).args(arguments))
+    };
+    let worked = |output: &TestOutput| !output.stderr.contains("unshare:");
+    let output = ["-n", "-rn"].into_iter().map(try_with).find(worked);
     if output.is_none() {
         skip(MachineLimit::NoNamespaces);
     }
@@ -32,7 +34,7 @@ fn inadyn_accepts_its_sample() {
     let Some(output) = without_network("/usr/sbin/inadyn", &["--check-config", "-f", file]) else {
         return;
     };
-    assert!(output.status.success(), "{}", text(&output.stderr));
+    assert_eq!(output.code, 0, "{}", output.stderr);
 }
 
 #[test]
@@ -55,7 +57,7 @@ fn ddclient_accepts_its_sample_except_for_the_intentional_mistake() {
     let Some(output) = without_network("/usr/bin/ddclient", &arguments) else {
         return;
     };
-    let output_text = format!("{}{}", text(&output.stdout), text(&output.stderr));
+    let output_text = output.text();
     let about_file: Vec<&str> =
         output_text.lines().filter(|line| line.contains(", line ")).collect();
     assert!(!about_file.is_empty(), "{output_text}");
@@ -113,13 +115,12 @@ fn the_imported_names_are_those_that_ddclient_updates() {
     };
     let mut names: Vec<String> = imported.lines().filter_map(record).collect();
     names.sort();
-    let output_text = format!("{}{}", text(&output.stdout), text(&output.stderr));
+    let output_text = output.text();
     assert_eq!(names, names_in_requests(&output_text), "{imported}\n{output_text}");
 }
 
 /// The configuration that Dynflare makes of `ddclient.conf`.
 fn text_of_import(folder: &Path) -> String {
-    let output = super::run(folder, &["import", "ddclient.conf"]);
-    assert!(output.status.success(), "{}", text(&output.stderr));
-    text(&output.stdout)
+    let output = super::run(folder, &["import", "ddclient.conf"]).exits(0);
+    output.stdout
 }

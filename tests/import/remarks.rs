@@ -1,6 +1,6 @@
 //! Remarks about what Dynflare lacks become false when it gets a new setting, command or provider.
 
-use super::{run, samples, text};
+use super::{run, samples};
 use dynflare_config::{KEYS, OPTIONS};
 use dynflare_testkit::folder::Folder;
 use std::fs;
@@ -72,7 +72,7 @@ fn no_remark_denies_a_setting_or_command_that_exists() {
     }
 
     let folder = Folder::new();
-    let help = text(&run(folder.path(), &["--help"]).stdout);
+    let help = run(folder.path(), &["--help"]).stdout;
     let commands = help.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     let names = KEYS.iter().map(|key| key.name).chain(OPTIONS.iter().map(|option| option.key));
     let words: Vec<&str> = names.chain(commands).flat_map(|name| name.split('_')).collect();
@@ -87,6 +87,6 @@ fn no_remark_denies_a_setting_or_command_that_exists() {
 
 #[test]
 fn users_of_a_web_interface_learn_about_the_page() {
-    let printed = text(&run(&samples(), &["import", "ddns-go.yaml"]).stderr);
+    let printed = run(&samples(), &["import", "ddns-go.yaml"]).stderr;
     assert_eq!(printed.matches("`dynflare page`").count(), 1, "{printed}");
 }

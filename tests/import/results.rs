@@ -1,16 +1,16 @@
 //! An import either writes a valid configuration, or no file.
 
-use super::{run, text};
+use super::run;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use std::fs;
 use std::path::Path;
-use std::process::Output;
 
 const DDCLIENT: &str =
     "use=web\nprotocol=cloudflare, zone=example.com, password=made home.example.com\n";
 
 /// Imports a text with `--output` and these further arguments.
-fn import(folder: &Path, contents: &str, further: &[&str]) -> Output {
+fn import(folder: &Path, contents: &str, further: &[&str]) -> TestOutput {
     fs::write(folder.join("input"), contents).expect("a file");
     run(folder, &[&["import", "input", "--output", "dynflare.toml"], further].concat())
 }
@@ -64,11 +64,11 @@ fn ordinary_files_work_after_an_import_and_as_they_are() {
         ),
     ] {
         let folder = Folder::new();
-        assert!(import(folder.path(), &contents, &[]).status.success(), "{contents}");
+        assert_eq!(import(folder.path(), &contents, &[]).code, 0, "{contents}");
         for file in ["dynflare.toml", "input"] {
             let output = run(folder.path(), &["check", "--config", file]);
             let expected = format!("the configuration is valid: {records} record");
-            assert!(text(&output.stdout).starts_with(&expected), "{contents}\n{output:?}");
+            assert!(output.stdout.starts_with(&expected), "{contents}\n{output:?}");
         }
     }
 }
@@ -84,8 +84,8 @@ fn a_failed_import_leaves_no_file() {
     ] {
         let folder = Folder::new();
         let output = import(folder.path(), &contents, &["--report", report]);
-        assert_eq!(output.status.code(), Some(code), "{contents}\n{output:?}");
-        assert!(output.stdout.is_empty() && !text(&output.stderr).contains("made"), "{output:?}");
+        assert_eq!(output.code, code, "{contents}\n{output:?}");
+        assert!(output.stdout.is_empty() && !output.stderr.contains("made"), "{output:?}");
         assert_eq!(fs::read_dir(folder.path()).expect("a folder").count(), 1, "{contents}");
     }
 }
@@ -95,10 +95,7 @@ fn a_failed_import_keeps_an_existing_configuration() {
     let folder = Folder::new();
     fs::write(folder.path().join("dynflare.toml"), "earlier").expect("a file");
     let output = import(folder.path(), "protocol=unknown\nhome.example.org\n", &["--force"]);
-    assert!(
-        output.status.code() == Some(2) && text(&output.stderr).contains("was not replaced"),
-        "{output:?}"
-    );
+    assert!(output.code == 2 && output.stderr.contains("was not replaced"), "{output:?}");
     assert_eq!(
         fs::read_to_string(folder.path().join("dynflare.toml")).expect("the file"),
         "earlier"
@@ -109,11 +106,10 @@ fn a_failed_import_keeps_an_existing_configuration() {
 fn remarks_that_need_no_action_are_only_counted_without_a_report() {
     let folder = Folder::new();
     let contents = format!("syslog=yes\npid=/run/ddclient.pid\n{DDCLIENT}");
-    let printed = text(&import(folder.path(), &contents, &[]).stderr);
+    let printed = import(folder.path(), &contents, &[]).stderr;
     assert!(printed.contains("Not needed: 2 settings;") && !printed.contains("`pid`"), "{printed}");
 
-    let printed =
-        text(&import(folder.path(), &contents, &["--force", "--report", "report.txt"]).stderr);
+    let printed = import(folder.path(), &contents, &["--force", "--report", "report.txt"]).stderr;
     let report = fs::read_to_string(folder.path().join("report.txt")).expect("the report");
     assert!(printed.contains("`pid`") && report.contains("`pid`"), "{printed}{report}");
 }
@@ -123,7 +119,7 @@ fn the_service_is_not_recommended_while_an_action_is_required() {
     let contents =
         "provider freedns {\nusername = a\npassword = made\nhostname = a.example.org\n}\n";
     let folder = Folder::new();
-    let printed = text(&import(folder.path(), contents, &[]).stderr);
+    let printed = import(folder.path(), contents, &[]).stderr;
     assert!(
         printed.contains("`dynflare plan --config") && !printed.contains("service install"),
         "{printed}"
@@ -142,7 +138,7 @@ fn a_file_of_inadyn_1_is_named_as_such() {
             import(folder.path(), contents, &["--from", "inadyn"]),
         );
         for output in [detected, named, run(folder.path(), &["check", "--config", "input"])] {
-            assert!(text(&output.stderr).contains("it has the format of Inadyn 1"), "{output:?}");
+            assert!(output.stderr.contains("it has the format of Inadyn 1"), "{output:?}");
         }
     }
 }
@@ -167,7 +163,7 @@ fn an_excerpt_shows_the_keys_of_its_line_but_no_values() {
         ("provider duckdns.org {\npassword = \"made\n}", "| password ***"),
     ] {
         fs::write(folder.path().join("input"), contents).expect("a file");
-        let printed = text(&run(folder.path(), &["check", "--config", "input"]).stderr);
+        let printed = run(folder.path(), &["check", "--config", "input"]).stderr;
         assert!(printed.contains(excerpt) && !printed.contains("made"), "{printed}");
     }
 }
@@ -177,12 +173,9 @@ fn neither_the_report_nor_the_result_replaces_another_file() {
     let folder = Folder::new();
     fs::write(folder.path().join("notes"), "my notes").expect("a file");
     for further in [&["--report", "notes"][..], &["--report", "./input", "--force"]] {
-        assert_eq!(import(folder.path(), DDCLIENT, further).status.code(), Some(2), "{further:?}");
+        assert_eq!(import(folder.path(), DDCLIENT, further).code, 2, "{further:?}");
     }
-    assert_eq!(
-        run(folder.path(), &["import", "input", "--output", "input", "--force"]).status.code(),
-        Some(2)
-    );
+    assert_eq!(run(folder.path(), &["import", "input", "--output", "input", "--force"]).code, 2);
 
     assert_eq!(fs::read_to_string(folder.path().join("input")).expect("the input"), DDCLIENT);
     assert_eq!(fs::read_to_string(folder.path().join("notes")).expect("the notes"), "my notes");
@@ -197,9 +190,8 @@ fn the_report_cannot_be_a_file_of_the_result() {
         let folder = parent.path().join("same-report");
         fs::create_dir(&folder).expect("a folder");
 
-        let output = import(&folder, DDCLIENT, &["--report", report, "--force"]);
-        assert_eq!(output.status.code(), Some(2), "{output:?}");
-        assert!(text(&output.stderr).contains("both `--output` and `--report`"), "{output:?}");
+        let output = import(&folder, DDCLIENT, &["--report", report, "--force"]).exits(2);
+        assert!(output.stderr.contains("both `--output` and `--report`"), "{output:?}");
         assert_eq!(fs::read_dir(&folder).expect("a folder").count(), 1, "{report}");
     }
 }
@@ -216,12 +208,13 @@ fn one_of_several_imports_at_once_writes_all_files() {
             };
             let outputs =
                 [start(), start(), start()].map(|thread| thread.join().expect("no panic"));
-            outputs.iter().filter(|output| output.status.success()).count()
+            outputs.iter().filter(|output| output.code == 0).count()
         });
 
         assert_eq!(successes, 1, "attempt {attempt}");
-        assert!(
-            run(folder.path(), &["check", "--config", "dynflare.toml"]).status.success(),
+        assert_eq!(
+            run(folder.path(), &["check", "--config", "dynflare.toml"]).code,
+            0,
             "attempt {attempt}"
         );
     }
@@ -248,8 +241,8 @@ fn private_addresses_stay_refused_and_secrets_stay_hidden() {
         let folder = Folder::new();
         fs::write(folder.path().join("input"), &contents).expect("a file");
         let output = run(folder.path(), &["import", "input"]);
-        let shown = text(&output.stdout) + &text(&output.stderr);
-        assert_eq!(output.status.code(), Some(code), "{shown}");
+        let shown = output.stdout + &output.stderr;
+        assert_eq!(output.code, code, "{shown}");
         assert!(shown.contains(expected) && !shown.contains("made"), "{shown}");
     }
 }
@@ -279,12 +272,9 @@ fn a_placeholder_fails_the_check_until_it_is_replaced() {
         for further_host in ["", other_host] {
             let folder = Folder::new();
             let output =
-                import(folder.path(), &(DDCLIENT.replace("use=web", source) + further_host), &[]);
-            assert_eq!(output.status.code(), Some(1), "{output:?}");
-            assert!(
-                text(&output.stderr).contains("replace `<to be filled in>` with"),
-                "{output:?}"
-            );
+                import(folder.path(), &(DDCLIENT.replace("use=web", source) + further_host), &[])
+                    .exits(1);
+            assert!(output.stderr.contains("replace `<to be filled in>` with"), "{output:?}");
 
             let configuration =
                 fs::read_to_string(folder.path().join("dynflare.toml")).expect("the file is kept");
@@ -292,13 +282,12 @@ fn a_placeholder_fails_the_check_until_it_is_replaced() {
                 configuration.contains(written) && !configuration.contains("made"),
                 "{configuration}"
             );
-            let check =
-                || run(folder.path(), &["check", "--config", "dynflare.toml"]).status.code();
-            assert_eq!(check(), Some(2), "{configuration}");
+            let check = || run(folder.path(), &["check", "--config", "dynflare.toml"]).code;
+            assert_eq!(check(), 2, "{configuration}");
 
             let completed = configuration.replace("<to be filled in>", replacement);
             fs::write(folder.path().join("dynflare.toml"), &completed).expect("a file");
-            assert_eq!(check(), Some(0), "{completed}");
+            assert_eq!(check(), 0, "{completed}");
         }
     }
 }
@@ -310,8 +299,8 @@ fn a_variable_that_is_not_set_is_named_and_the_file_is_kept() {
                    home.example.com\n";
     let folder = Folder::new();
     for output in [import(folder.path(), compose, &[]), run(folder.path(), &["import", "input"])] {
-        assert_eq!(output.status.code(), Some(1), "{output:?}");
-        let printed = text(&output.stderr);
+        assert_eq!(output.code, 1, "{output:?}");
+        let printed = output.stderr;
         assert!(printed.contains("the variable `OTHER_TOKEN` is not set"), "{printed}");
         assert!(!printed.contains("service install"), "{printed}");
     }
@@ -325,7 +314,7 @@ fn the_import_does_not_run_the_command_for_a_secret() {
     let variables =
         "RECORDS=cloudflare:example.com:A:home\nCLOUDFLARE_API_TOKEN=cmd:/bin/mkdir started\n";
     let output = import(folder.path(), variables, &[]);
-    assert!(output.status.success() && !folder.path().join("started").exists(), "{output:?}");
+    assert!(output.code == 0 && !folder.path().join("started").exists(), "{output:?}");
 
     run(folder.path(), &["check", "--config", "dynflare.toml"]);
     assert!(folder.path().join("started").exists(), "`check` runs it");
@@ -334,9 +323,9 @@ fn the_import_does_not_run_the_command_for_a_secret() {
 #[test]
 fn an_existing_file_for_a_missing_secret_is_named() {
     let folder = Folder::new();
-    assert!(import(folder.path(), "protocol=duckdns,password=made a\n", &[]).status.success());
+    assert_eq!(import(folder.path(), "protocol=duckdns,password=made a\n", &[]).code, 0);
 
-    let printed = text(&import(folder.path(), "protocol=duckdns b\n", &["--force"]).stderr);
+    let printed = import(folder.path(), "protocol=duckdns b\n", &["--force"]).stderr;
     let (_, list) = printed.split_once("already exist and will be used").expect(&printed);
     assert!(
         list.contains("duckdns-token: ") && !printed.contains("Save these secrets"),
@@ -344,7 +333,7 @@ fn an_existing_file_for_a_missing_secret_is_named() {
     );
 
     let output = import(folder.path(), "protocol=duckdns b\n", &["--force", "--json"]);
-    let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let result: serde_json::Value = serde_json::from_str(&output.stdout).expect("JSON");
     assert_eq!(result["secrets"][0]["uses_existing_file"], true);
 }
 
@@ -357,8 +346,8 @@ fn a_secret_of_text_and_a_variable_is_asked_for_as_a_whole() {
                     records = [\"a\"]\n";
     let folder = Folder::new();
     let output = import(folder.path(), contents, &[]);
-    let printed = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(1), "{printed}");
+    let printed = output.stderr;
+    assert_eq!(output.code, 1, "{printed}");
     assert!(
         printed.contains("from a file: save the whole value (with the variable `END` filled in)"),
         "{printed}"
@@ -407,15 +396,15 @@ fn a_change_from_http_to_https_needs_action_at_an_unknown_server() {
     ] {
         let folder = Folder::new();
         let output = import(folder.path(), &contents, &[]);
-        let printed = text(&output.stderr);
-        assert!(output.status.success() && !printed.contains("made"), "{contents}{printed}");
+        let printed = output.stderr;
+        assert!(output.code == 0 && !printed.contains("made"), "{contents}{printed}");
         for part in
             ["Action required:", "add `base_url = \"http://192.0.2.1:81\"`", "resolve the remarks"]
         {
             assert_eq!(printed.contains(part), needs_action, "{contents}{printed}");
         }
         // The server may support HTTPS, so the file can still be used as it is.
-        assert!(run(folder.path(), &["check", "--config", "input"]).status.success(), "{contents}");
+        assert_eq!(run(folder.path(), &["check", "--config", "input"]).code, 0, "{contents}");
     }
 }
 
@@ -432,8 +421,7 @@ fn the_login_in_the_url_of_a_source_becomes_a_header() {
         (variables, "own"),
     ] {
         let folder = Folder::new();
-        let output = import(folder.path(), contents, &[]);
-        assert!(output.status.success(), "{output:?}");
+        import(folder.path(), contents, &[]).exits(0);
 
         let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect(name);
         let file = format!("dynflare.secrets/sources-{name}-headers-Authorization");

@@ -1,11 +1,11 @@
 //! Settings that do not affect the result cause no errors, and absent ones get no remarks.
 
-use super::{run, text};
+use super::run;
 use dynflare_testkit::folder::Folder;
-use std::process::Output;
+use dynflare_testkit::harness::TestOutput;
 
 /// Runs a command with a file of this content as its last argument.
-fn run_with_file(arguments: &[&str], content: &str) -> Output {
+fn run_with_file(arguments: &[&str], content: &str) -> TestOutput {
     let folder = Folder::new();
     folder.file("other", content);
     run(folder.path(), &[arguments, &["other"]].concat())
@@ -15,12 +15,11 @@ fn run_with_file(arguments: &[&str], content: &str) -> Output {
 fn a_zone_in_a_variable_is_only_needed_if_the_provider_cannot_find_it() {
     let file = "protocol=cloudflare, zone_env=MY_ZONE, login=token, password=t home.example.com\n";
     let output = run_with_file(&["config", "--config"], file);
-    assert!(text(&output.stdout).contains("A:home"), "{output:?}");
+    assert!(output.stdout.contains("A:home"), "{output:?}");
 
     let file = "protocol=netcup, zone_env=MY_ZONE, login=1, apikey=k, password=p a.example.com\n";
-    let output = run_with_file(&["check", "--config"], file);
-    assert_eq!(output.status.code(), Some(2));
-    assert!(text(&output.stderr).contains("write it into the file"), "{output:?}");
+    let output = run_with_file(&["check", "--config"], file).exits(2);
+    assert!(output.stderr.contains("write it into the file"), "{output:?}");
 }
 
 #[test]
@@ -36,14 +35,13 @@ fn the_old_names_of_the_global_options_of_openwrt_are_known() {
                 option service_name 'duckdns.org'\n\
                 option domain 'myhome'\n\
                 option password 't'\n";
-    let output = run_with_file(&["check", "--config"], file);
-    assert!(output.status.success(), "{output:?}");
+    run_with_file(&["check", "--config"], file).exits(0);
 }
 
 #[test]
 fn no_remark_names_a_variable_of_duck_dns_that_is_not_set() {
     let file = "docker run -e SUBDOMAINS=myhome -e TOKEN=t lscr.io/linuxserver/duckdns\n";
-    let printed = text(&run_with_file(&["import"], file).stderr);
+    let printed = run_with_file(&["import"], file).stderr;
     assert!(printed.contains("instead of letting Duck DNS detect the address"), "{printed}");
     assert!(!printed.contains("UPDATE_IP"), "{printed}");
 }

@@ -3,7 +3,7 @@
 
 mod pasted_commands;
 
-use crate::support::network::combined_output;
+use crate::support::program::BINARY;
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::docker::DockerEngine;
@@ -142,7 +142,7 @@ impl Host {
             &cookies,
             url,
         ];
-        combined_output(&self.lab.run_in(LabHost::ROUTER, &[&curl, options].concat()))
+        self.lab.run_in(LabHost::ROUTER, &[&curl, options].concat()).text()
     }
 
     fn add_on_page(&self, name: &str) {
@@ -185,11 +185,10 @@ impl Host {
 /// Builds the image with the program of the tests, in place of the one that its first stage would
 /// compile.
 fn build_image(docker: &DockerEngine, authority: &Path) {
-    let program = env!("CARGO_BIN_EXE_dynflare");
-    docker.copy_libraries(Path::new(program), "builder/image");
+    docker.copy_libraries(Path::new(BINARY), "builder/image");
     docker.succeed(&format!(
         "cd builder; mkdir -p bin image/usr/bin image/var/lib image/etc/ssl/certs; mkdir -m 1777 \
-         image/var/lib/dynflare; strip -o image/usr/bin/dynflare '{program}'; cp '{}' \
+         image/var/lib/dynflare; strip -o image/usr/bin/dynflare '{BINARY}'; cp '{}' \
          image/etc/ssl/certs/ca-certificates.crt; for name in cargo rustc; do echo '#!/bin/sh' > \
          bin/$name; chmod +x bin/$name; done; echo 'echo ran cargo $@' >> bin/cargo",
         authority.display()

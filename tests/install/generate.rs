@@ -1,11 +1,12 @@
 //! `dynflare generate`: the printed and written files, and its errors.
 
-use crate::install::{dynflare, root, text};
+use crate::install::root;
+use crate::support::program::{BINARY, dynflare};
 use dynflare_testkit::compose;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::{TestCommand, TestOutput};
 use dynflare_testkit::requirements::installed;
 use std::fs;
-use std::process::Command;
 
 fn file(path: &str) -> String {
     fs::read_to_string(root().join("etc").join(path)).expect("the file is part of the repository")
@@ -13,14 +14,11 @@ fn file(path: &str) -> String {
 
 #[test]
 fn prints_a_single_file_with_the_path_of_the_program() {
-    let ran = dynflare(&["generate", "cron", "--program", "/opt/bin/dynflare"]);
+    let ran = dynflare(["generate", "cron", "--program", "/opt/bin/dynflare"]).run_blocking();
     let expected = file("cron/dynflare").replace("/usr/bin/dynflare", "/opt/bin/dynflare");
-    assert_eq!(
-        (ran.status.code(), text(&ran.stdout), text(&ran.stderr)),
-        (Some(0), expected, String::new())
-    );
-    let own = text(&dynflare(&["generate", "cron"]).stdout);
-    let program = dynflare_messages::shell::quote(env!("CARGO_BIN_EXE_dynflare"));
+    assert_eq!((ran.code, ran.stdout, ran.stderr), (0, expected, String::new()));
+    let own = dynflare(["generate", "cron"]).run_blocking().stdout;
+    let program = dynflare_messages::shell::quote(BINARY);
     assert!(own.contains(&format!(" {program}\n")), "{own}");
 }
 
@@ -37,12 +35,12 @@ fn writes_several_files_and_does_not_overwrite_existing_ones() {
         "--output",
     ];
     let at = place.path().display().to_string();
-    let run = || dynflare(&[&words[..], &[&at]].concat());
+    let run = || dynflare([&words[..], &[&at]].concat()).run_blocking();
     let first = run();
     assert_eq!(
-        (first.status.code(), text(&first.stdout)),
+        (first.code, first.stdout),
         (
-            Some(0),
+            0,
             format!(
                 "wrote {at}/dynflare.service, {at}/dynflare.socket\n\
                  \n\
@@ -62,9 +60,9 @@ fn writes_several_files_and_does_not_overwrite_existing_ones() {
     fs::remove_file(place.path().join("dynflare.service")).expect("the file was written");
     let again = run();
     assert_eq!(
-        (again.status.code(), text(&again.stderr)),
+        (again.code, again.stderr),
         (
-            Some(2),
+            2,
             format!(
                 "error: {at}/dynflare.socket already exists\n  hint: choose another directory, or \
                  move the file away\n\
@@ -85,8 +83,8 @@ fn the_steps_for_systemd_install_the_secrets_of_the_configuration() {
     let at = place.path().join("unit").display().to_string();
     let words =
         ["--config", &config, "generate", "systemd", "--program", "/bin/true", "--output", &at];
-    let ran = dynflare(&words);
-    let steps = self::text(&ran.stdout);
+    let ran = dynflare(words).run_blocking();
+    let steps = &ran.stdout;
     let source = place.path().display();
     for name in ["cf", "ntfy-topic"] {
         assert!(
@@ -102,7 +100,7 @@ fn the_steps_for_systemd_install_the_secrets_of_the_configuration() {
     fs::write(&unit, lines.collect::<Vec<_>>().join("\n")).expect("the file can be written");
     let unit = unit.display().to_string();
     let Some(output) = dynflare_testkit::machine::analyze(&["verify", &unit]) else { return };
-    assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+    assert!(output.code == 0 && output.stderr.is_empty(), "{output:?}");
 }
 
 #[cfg(unix)]
@@ -112,7 +110,8 @@ fn other_users_cannot_read_the_files_that_can_contain_secrets() {
 
     for (kind, name) in [("compose", "compose.yaml"), ("kubernetes", "cloudflare-token")] {
         let place = Folder::new();
-        dynflare(&["generate", kind, "--output", &place.path().display().to_string()]);
+        dynflare(["generate", kind, "--output", &place.path().display().to_string()])
+            .run_blocking();
         assert_eq!(
             place.path().join(name).metadata().expect("the file was written").mode() & 0o777,
             0o600,
@@ -121,7 +120,8 @@ fn other_users_cannot_read_the_files_that_can_contain_secrets() {
     }
 
     let config = "/etc/dynflare/dynflare.toml";
-    let steps = text(&dynflare(&["--config", config, "generate", "systemd", "--json"]).stdout);
+    let steps =
+        dynflare(["--config", config, "generate", "systemd", "--json"]).run_blocking().stdout;
     assert!(steps.contains(&format!("chgrp dynflare {config} && chmod 640 {config}")), "{steps}");
 }
 
@@ -132,12 +132,13 @@ fn the_files_use_the_selected_configuration() {
         ("launchd", "<string>/x/home.toml</string>"),
         ("windows", "run --config \"/x/home.toml\" --state-dir"),
     ] {
-        let printed = text(&dynflare(&["--config", "/x/home.toml", "generate", kind]).stdout);
+        let printed =
+            dynflare(["--config", "/x/home.toml", "generate", kind]).run_blocking().stdout;
         assert!(printed.contains(expected), "{kind}: {printed}");
     }
-    let ran = dynflare(&["--config", "/x/\n.toml", "generate", "cron"]);
+    let ran = dynflare(["--config", "/x/\n.toml", "generate", "cron"]).run_blocking();
     let expected = "error: `--config`: the path must not contain '\\n'\n";
-    assert_eq!((ran.status.code(), text(&ran.stderr)), (Some(2), expected.to_owned()));
+    assert_eq!((ran.code, ran.stderr), (2, expected.to_owned()));
 }
 
 #[test]
@@ -157,7 +158,7 @@ fn the_next_steps_contain_the_directory_of_the_files() {
     ] {
         let folder = Folder::new();
         let at = folder.path().display().to_string();
-        let printed = text(&dynflare(&["generate", kind, "--output", &at]).stdout);
+        let printed = dynflare(["generate", kind, "--output", &at]).run_blocking().stdout;
         for part in expected {
             assert!(printed.contains(&part.replace("AT", &at)), "{part} in {printed}");
         }
@@ -166,16 +167,13 @@ fn the_next_steps_contain_the_directory_of_the_files() {
 
 #[test]
 fn rejects_an_unknown_kind_and_an_invalid_program_path() {
-    let ran = dynflare(&["generate", "systmd"]);
-    let warnings = text(&ran.stderr);
-    assert!(
-        ran.status.code() == Some(2) && warnings.contains("compose, cron, kubernetes"),
-        "{warnings}"
-    );
-    let ran = dynflare(&["generate", "launchd", "--program", "/opt/\n/dynflare"]);
+    let ran = dynflare(["generate", "systmd"]).run_blocking();
+    let warnings = ran.stderr;
+    assert!(ran.code == 2 && warnings.contains("compose, cron, kubernetes"), "{warnings}");
+    let ran = dynflare(["generate", "launchd", "--program", "/opt/\n/dynflare"]).run_blocking();
     assert_eq!(
-        (ran.status.code(), text(&ran.stderr)),
-        (Some(2), "error: `--program`: the path must not contain '\\n'\n".to_owned())
+        (ran.code, ran.stderr),
+        (2, "error: `--program`: the path must not contain '\\n'\n".to_owned())
     );
 }
 
@@ -186,59 +184,58 @@ fn a_crontab_runs_a_program_with_special_characters_in_its_path() {
     let directory = folder.path().join("generate $(touch injected) 100% it's; <b>");
     fs::create_dir(&directory).expect("a new directory");
     let program = directory.join("dynflare");
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_dynflare"), &program).expect("a new path");
-    let ran = dynflare(&["generate", "cron", "--program", program.to_str().expect("UTF-8")]);
-    let crontab = text(&ran.stdout);
+    std::os::unix::fs::symlink(BINARY, &program).expect("a new path");
+    let ran = dynflare(["generate", "cron", "--program", program.to_str().expect("UTF-8")])
+        .run_blocking();
+    let crontab = ran.stdout;
     let line = crontab.lines().last().expect("a command");
     let command = line.splitn(6, ' ').nth(5).expect("five fields and a command");
     // cron(8) replaces `\\%` before it starts the shell, and would end the command at any other
     // `%`.
     assert!(!command.replace("\\%", "").contains('%'), "{command}");
     let command = format!("{} --version", command.replace("\\%", "%"));
-    let ran = std::process::Command::new("/bin/sh")
-        .args(["-c", &command])
-        .current_dir(&directory)
-        .output();
-    let ran = ran.expect("there is a shell");
-    assert!(text(&ran.stdout).starts_with("dynflare "), "{command}: {ran:?}");
+    let ran =
+        TestCommand::new("/bin/sh").args(["-c", &command]).current_dir(&directory).run_blocking();
+    assert!(ran.stdout.starts_with("dynflare "), "{command}: {ran:?}");
     assert!(!directory.join("injected").exists(), "no part of the path is executed");
-    let task = dynflare(&["generate", "windows", "--program", program.to_str().expect("UTF-8")]);
-    let task = dynflare_net::xml::Element::read(&task.stdout).expect("one document");
+    let task = dynflare(["generate", "windows", "--program", program.to_str().expect("UTF-8")])
+        .run_blocking();
+    let task = dynflare_net::xml::Element::read(task.stdout.as_bytes()).expect("one document");
     assert_eq!(task.text_at("Actions/Exec/Command"), Ok(program.to_str().expect("UTF-8")));
 }
 
 #[test]
 fn a_program_in_a_home_directory_must_be_installed_for_systemd() {
-    let ran = dynflare(&["generate", "systemd", "--program", "/home/a b/dynflare"]);
-    assert!(text(&ran.stdout).contains("\nExecStart=/usr/local/bin/dynflare run\n"), "{ran:?}");
+    let ran = dynflare(["generate", "systemd", "--program", "/home/a b/dynflare"]).run_blocking();
+    assert!(ran.stdout.contains("\nExecStart=/usr/local/bin/dynflare run\n"), "{ran:?}");
     let command = "install -m 755 '/home/a b/dynflare' /usr/local/bin/dynflare";
     assert!(
-        text(&ran.stderr).starts_with("warning: the service cannot run /home/a b/dynflare"),
+        ran.stderr.starts_with("warning: the service cannot run /home/a b/dynflare"),
         "{ran:?}"
     );
-    assert!(text(&ran.stderr).contains(command), "{ran:?}");
+    assert!(ran.stderr.contains(command), "{ran:?}");
 }
 
 #[test]
 fn prints_one_json_value_for_every_kind() {
     for kind in ["compose", "cron", "kubernetes", "launchd", "systemd", "windows"] {
-        let ran = dynflare(&["generate", kind, "--json"]);
-        let value: serde_json::Value = serde_json::from_slice(&ran.stdout).expect("JSON");
+        let ran = dynflare(["generate", kind, "--json"]).run_blocking();
+        let value: serde_json::Value = serde_json::from_str(&ran.stdout).expect("JSON");
         assert!(value["files"].as_object().is_some_and(|files| !files.is_empty()), "{kind}");
-        assert_eq!((value["exit"].as_i64(), ran.status.code()), (Some(0), Some(0)), "{kind}");
+        assert_eq!((value["exit"].as_i64(), ran.code), (Some(0), 0), "{kind}");
     }
 }
 
 #[test]
 fn says_that_the_files_for_containers_do_not_use_the_selected_configuration() {
     for kind in ["compose", "kubernetes"] {
-        let output = dynflare(&["generate", kind, "--config", "/srv/dynflare.toml"]);
+        let output = dynflare(["generate", kind, "--config", "/srv/dynflare.toml"]).run_blocking();
         assert!(
-            text(&output.stderr).contains("contain an example, and do not use --config"),
+            output.stderr.contains("contain an example, and do not use --config"),
             "{output:?}"
         );
         // With `--config`, this command would replace the selected file.
-        assert!(text(&output.stderr).contains(&format!("init --generate {kind}`")), "{output:?}");
+        assert!(output.stderr.contains(&format!("init --generate {kind}`")), "{output:?}");
     }
 }
 
@@ -246,25 +243,23 @@ fn says_that_the_files_for_containers_do_not_use_the_selected_configuration() {
 fn names_the_arguments_that_the_service_does_not_use() {
     let words =
         ["--record", "home.example.com", "--panel", "3", "--cloudflare-api-token", "s3cret"];
-    let ran = dynflare(&[&["generate", "cron"], &words[..]].concat());
+    let ran = dynflare([&["generate", "cron"], &words[..]].concat()).run_blocking();
     let warning = "warning: the service does not use `records`, `panel` and the credentials from \
                    the command line\n  hint: it only reads its configuration file; add the values \
                    there\n";
-    assert_eq!((ran.status.code(), text(&ran.stderr).as_str()), (Some(0), warning));
+    assert_eq!((ran.code, ran.stderr.as_str()), (0, warning));
 }
 
 #[cfg(unix)]
 #[test]
 fn openrc_gets_each_path_as_one_unchanged_word() {
     for path in ["/opt/my tools $(echo x)/dynflare", "/opt/a   b/it's `x` \\ \"y\";/*"] {
-        let script =
-            text(&dynflare(&["--config", path, "generate", "openrc", "--program", path]).stdout);
+        let script = dynflare(["--config", path, "generate", "openrc", "--program", path])
+            .run_blocking()
+            .stdout;
         // OpenRC starts the program in the same way.
         let start = format!("{script}\neval printf '%s\\\\n' $command -- $command_args");
-        let ran = std::process::Command::new("/bin/sh")
-            .args(["-c", &start])
-            .output()
-            .expect("there is a shell");
+        let ran = TestOutput::of(std::process::Command::new("/bin/sh").args(["-c", &start]));
         let expected = [
             path,
             "--",
@@ -276,7 +271,7 @@ fn openrc_gets_each_path_as_one_unchanged_word() {
             "--state-dir",
             "/var/lib/dynflare",
         ];
-        assert_eq!(text(&ran.stdout).lines().collect::<Vec<_>>(), expected, "{script}");
+        assert_eq!(ran.stdout.lines().collect::<Vec<_>>(), expected, "{script}");
     }
 }
 
@@ -289,17 +284,13 @@ fn the_init_scripts_have_valid_syntax_with_every_path() {
         ("procd", "param command /usr/bin/dynflare run "),
     ] {
         let words = ["--config", config, "generate", kind, "--program", "/usr/bin/dynflare"];
-        let script = text(&dynflare(&words).stdout);
+        let script = dynflare(words).run_blocking().stdout;
         assert!(script.contains(line), "{script}");
         let folder = Folder::new();
         let path = folder.path().join("dynflare");
         fs::write(&path, &script).expect("the file can be written");
-        let check = std::process::Command::new("/bin/sh")
-            .arg("-n")
-            .arg(&path)
-            .output()
-            .expect("there is a shell");
-        assert!(check.status.success(), "{check:?}\n{script}");
+        let check = TestOutput::of(std::process::Command::new("/bin/sh").arg("-n").arg(&path));
+        assert_eq!(check.code, 0, "{check:?}\n{script}");
         // The arguments that the init system passes on.
         let program = match kind {
             "openrc" => ". \"$0\"; eval printf '%s\\\\n' \"$command_args\"",
@@ -309,8 +300,8 @@ fn the_init_scripts_have_valid_syntax_with_every_path() {
                  user_exists() { :; }; . \"$0\"; start_service"
             }
         };
-        let run = std::process::Command::new("/bin/sh").args(["-c", program]).arg(&path).output();
-        let arguments = text(&run.expect("there is a shell").stdout);
+        let shell = TestCommand::new("/bin/sh").args(["-c", program]).arg(&path);
+        let arguments = shell.run_blocking().stdout;
         assert!(
             arguments.lines().any(|argument| argument == config),
             "{kind}: {arguments}\n{script}"
@@ -327,12 +318,8 @@ fn the_launchd_plist_and_the_windows_task_are_valid() {
     if !installed(&["python3"]) {
         return;
     }
-    let ran = std::process::Command::new("python3")
-        .args(["-c", program])
-        .arg(path)
-        .output()
-        .expect("Python is installed");
-    assert_eq!(text(&ran.stdout).trim(), "['/usr/bin/dynflare', 'run'] {'SuccessfulExit': False}");
+    let ran = TestOutput::of(std::process::Command::new("python3").args(["-c", program]).arg(path));
+    assert_eq!(ran.stdout.trim(), "['/usr/bin/dynflare', 'run'] {'SuccessfulExit': False}");
     let task = fs::read(root().join("etc/windows/dynflare.xml"))
         .expect("the file is part of the repository");
     let task = dynflare_net::xml::Element::read(&task).expect("one document");
@@ -365,10 +352,11 @@ fn names_the_proxy_of_the_shell_without_its_value_unless_the_file_has_one() {
     let folder = Folder::new();
     let warnings = |kind: &str, settings: &str| {
         let file = folder.file("dynflare.toml", &format!("version = 1\n{settings}"));
-        let mut program = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        program.args(["generate", kind, "--program", "/usr/bin/dynflare", "--config"]).arg(file);
-        program.env_clear().env("HTTPS_PROXY", "http://ada:hunter2@192.0.2.1:3128");
-        text(&program.output().expect("the program was built").stderr)
+        dynflare(["generate", kind, "--program", "/usr/bin/dynflare", "--config"])
+            .arg(file)
+            .env("HTTPS_PROXY", "http://ada:hunter2@192.0.2.1:3128")
+            .run_blocking()
+            .stderr
     };
 
     for kind in ["cron", "systemd"] {

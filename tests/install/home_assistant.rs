@@ -1,7 +1,8 @@
 //! Runs the start script of the app for Home Assistant, which passes the user's options on.
 
-use crate::install::{root, text};
+use crate::install::root;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::requirements::installed;
 use std::fs;
 use std::process::Command;
@@ -20,9 +21,8 @@ fn start(options: &str, program: &str) -> String {
     let script = script
         .replace("/data/options.json", &format!("'{}'", path.display()))
         .replace(r#""/usr/bin/dynflare", "run""#, program);
-    let ran = Command::new("/bin/sh").args(["-c", &script]).output().expect("there is a shell");
-    assert!(ran.status.success(), "{}", text(&ran.stderr));
-    text(&ran.stdout)
+    let ran = TestOutput::of(Command::new("/bin/sh").args(["-c", &script])).exits(0);
+    ran.stdout
 }
 
 #[test]

@@ -1,17 +1,17 @@
 //! Runs the small static program for routers, and the container image with it, as a user would.
 
-use crate::install::{root, text};
+use crate::install::root;
 use dynflare_testkit::cargo::{build_command, cargo};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::container::Image;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::{TestCommand, TestOutput};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::requirements::{installed, privileged};
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -32,8 +32,7 @@ fn build() -> PathBuf {
     let target =
         Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("it is in the target folder");
     let script = root().join("tests/install/small-program.sh");
-    let ran = build_command(&script, root()).arg(target).output().expect("the script starts");
-    assert!(ran.status.success(), "{}", text(&ran.stderr));
+    TestOutput::of(build_command(&script, root()).arg(target)).exits(0);
     target.join("tmp/small/debug/dynflare")
 }
 
@@ -55,16 +54,16 @@ fn packed() -> PathBuf {
     let _gone = fs::remove_dir_all(&place);
     fs::create_dir_all(&place).expect("the target folder can be written");
 
-    let ran = cargo(root())
-        .args(["run", "--quiet", "--package", "xtask", "--", "package", "image"])
-        .args([program(), &place])
-        .output()
-        .expect("cargo runs");
-    assert!(ran.status.success(), "{}", text(&ran.stderr));
-    let size = text(&ran.stderr);
+    let ran = TestOutput::of(
+        cargo(root())
+            .args(["run", "--quiet", "--package", "xtask", "--", "package", "image"])
+            .args([program(), &place]),
+    )
+    .exits(0);
+    let size = ran.stderr;
     assert!(size.contains(" octets, ") && size.contains(" compressed"), "{size}");
     eprintln!("of a program that is not optimized: {}", size.trim());
-    PathBuf::from(text(&ran.stdout).trim())
+    PathBuf::from(ran.stdout.trim())
 }
 
 #[test]
@@ -75,20 +74,19 @@ fn the_small_program_names_the_feature_that_a_command_or_setting_needs() {
     fs::write(&config, "version = 1\n[serve]\nlisten = \"127.0.0.1:8080\"\n")
         .expect("the file can be written");
     let run = |words: &[&str]| {
-        let ran =
-            Command::new(program()).args(words).env_clear().output().expect("the program starts");
-        (ran.status.code(), text(&ran.stderr))
+        let ran = TestCommand::new(program()).args(words).run_blocking();
+        (ran.code, ran.stderr)
     };
     for (command, feature) in
         [("serve", "serve"), ("demo", "serve"), ("init", "setup"), ("doctor", "setup")]
     {
         let (code, error) = run(&[command]);
-        assert_eq!(code, Some(2), "{command}: {error}");
+        assert_eq!(code, 2, "{command}: {error}");
         assert!(error.contains(&format!("built without `{command}`")), "{error}");
         assert!(error.contains(&format!("the feature `{feature}`")), "{error}");
     }
     let (code, error) = run(&["check", "--config", &config.to_string_lossy()]);
-    assert_eq!(code, Some(2), "{error}");
+    assert_eq!(code, 2, "{error}");
     assert!(
         error.contains("`serve`") && error.contains("use a build with the feature `serve`"),
         "{error}"
@@ -169,12 +167,12 @@ async fn the_image_runs_a_round_read_only_and_as_any_user() {
         let (image, mounts) = (Arc::clone(&image), world.mounts.clone());
         let run = move || image.run(USER, &[&mounts[0], &mounts[1], volume], &["update"]);
         let ran = tokio::task::spawn_blocking(run).await.expect("podman runs");
-        assert!(ran.status.success(), "{volume}: {}\n{}", text(&ran.stdout), text(&ran.stderr));
+        assert_eq!(ran.code, 0, "{volume}: {}\n{}", ran.stdout, ran.stderr);
         assert_eq!(
             world.cloudflare.contents("example.org", "home.example.org", "A"),
             ["203.0.113.7"]
         );
-        messages.push((text(&ran.stdout), text(&ran.stderr)));
+        messages.push((ran.stdout, ran.stderr));
     }
     assert!(messages[0].0.starts_with("home.example.org A: created 203.0.113.7\n"), "{messages:?}");
     let unwritten =
@@ -214,11 +212,11 @@ fn the_image_contains_time_zones_and_the_ca_certificates_of_the_system() {
             &format!("--env=DYNFLARE_SCHEDULE_TIMEZONE={time_zone}"),
         ];
         let ran = image.run(USER, &options, &["check"]);
-        (ran.status.code(), text(&ran.stderr))
+        (ran.code, ran.stderr)
     };
-    assert_eq!(check("Europe/Berlin"), (Some(0), String::new()));
+    assert_eq!(check("Europe/Berlin"), (0, String::new()));
     let (code, error) = check("Europe/Berln");
-    assert!(code == Some(2) && error.contains("Europe/Berln"), "{error}");
+    assert!(code == 2 && error.contains("Europe/Berln"), "{error}");
     let container = image.start(USER, &["--network=none"], &["--version"]);
     let bundle = "/etc/ssl/certs/ca-certificates.crt";
     assert_eq!(container.read_file(bundle), fs::read(bundle).expect("xtask has copied the file"));

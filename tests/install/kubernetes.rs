@@ -1,6 +1,7 @@
 //! The Kubernetes manifests and the Helm chart, as far as they can be checked without a cluster.
 
-use crate::install::{root, text};
+use crate::install::root;
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::kubernetes::KubernetesTools;
 use std::fs;
@@ -34,8 +35,8 @@ fn the_deployment_and_the_cron_job_are_valid_and_restricted() {
         ("kubernetes/cronjob", "cronjob/dynflare", "- update"),
     ] {
         let built = tools.kustomize(&etc(path));
-        let manifests = text(&built.stdout);
-        assert!(built.status.success(), "{path}: {}", text(&built.stderr));
+        let manifests = built.stdout;
+        assert_eq!(built.code, 0, "{path}: {}", built.stderr);
         let report =
             tools.validate(&manifests).unwrap_or_else(|why| panic!("{path}: {why}\n{manifests}"));
         assert!(report.contains(kind), "{path}: {report}");
@@ -49,20 +50,16 @@ fn the_deployment_and_the_cron_job_are_valid_and_restricted() {
 fn two_replicas_and_discovery_only_need_uncommented_lines() {
     let Some(tools) = KubernetesTools::find() else { return };
     let place = Folder::new();
-    let ran = crate::install::dynflare(&[
-        "generate",
-        "kubernetes",
-        "--output",
-        &place.path().display().to_string(),
-    ]);
-    assert!(ran.status.success(), "{}", text(&ran.stderr));
+    dynflare(["generate", "kubernetes", "--output", &place.path().display().to_string()])
+        .run_blocking()
+        .exits(0);
     let file = place.path().join("kustomization.yaml");
     let lines = fs::read_to_string(&file).expect("the file");
     let lines = lines.replace("\n#  - ", "\n  - ").replace("\n#patches:", "\npatches:");
     fs::write(&file, lines).expect("the file can be written");
     let built = tools.kustomize(place.path());
-    let manifests = text(&built.stdout);
-    assert!(built.status.success(), "{}", text(&built.stderr));
+    let manifests = built.stdout;
+    assert_eq!(built.code, 0, "{}", built.stderr);
     let report = tools.validate(&manifests).unwrap_or_else(|why| panic!("{why}\n{manifests}"));
     for expected in ["role/dynflare", "clusterrole/dynflare", "serviceaccount/dynflare"] {
         assert!(report.contains(expected), "{expected}: {report}");
@@ -94,13 +91,13 @@ fn the_cron_job_can_keep_its_state_in_a_claim() {
     let values = "kind=cronjob,existingClaim=dynflare,existingSecret=mine";
     let from_chart = tools.helm(&["template", "--set", values], &etc("helm/dynflare"));
     for built in [&kustomized, &from_chart] {
-        let manifests = text(&built.stdout);
-        assert!(built.status.success(), "{}", text(&built.stderr));
+        let manifests = built.stdout.clone();
+        assert_eq!(built.code, 0, "{}", built.stderr);
         assert!(manifests.contains("claimName: dynflare\n"), "{manifests}");
         assert!(!manifests.contains("emptyDir"), "{manifests}");
     }
 
-    let manifests = text(&kustomized.stdout);
+    let manifests = kustomized.stdout;
     let report = tools.validate(&manifests).unwrap_or_else(|why| panic!("{why}\n{manifests}"));
     assert!(report.contains("persistentvolumeclaim/dynflare"), "{report}");
 }
@@ -108,7 +105,7 @@ fn the_cron_job_can_keep_its_state_in_a_claim() {
 #[test]
 fn detects_a_mistake_in_a_manifest() {
     let Some(tools) = KubernetesTools::find() else { return };
-    let manifests = text(&tools.kustomize(&etc("kubernetes/base")).stdout);
+    let manifests = tools.kustomize(&etc("kubernetes/base")).stdout;
     let why = tools.validate(&manifests.replace("replicas:", "replcas:")).expect_err("a slip");
     assert!(why.contains("replcas"), "{why}");
 }
@@ -117,16 +114,11 @@ fn detects_a_mistake_in_a_manifest() {
 fn kustomize_accepts_the_generated_manifests() {
     let Some(tools) = KubernetesTools::find() else { return };
     let place = Folder::new();
-    let ran = crate::install::dynflare(&[
-        "generate",
-        "kubernetes",
-        "--output",
-        &place.path().display().to_string(),
-    ]);
-    assert!(ran.status.success(), "{}", text(&ran.stderr));
-    let built = tools.kustomize(place.path());
-    assert!(built.status.success(), "{}", text(&built.stderr));
-    assert_eq!(text(&built.stdout), text(&tools.kustomize(&etc("kubernetes/base")).stdout));
+    dynflare(["generate", "kubernetes", "--output", &place.path().display().to_string()])
+        .run_blocking()
+        .exits(0);
+    let built = tools.kustomize(place.path()).exits(0);
+    assert_eq!(built.stdout, tools.kustomize(&etc("kubernetes/base")).stdout);
 }
 
 #[test]
@@ -134,8 +126,7 @@ fn the_helm_chart_is_valid_with_every_option() {
     let Some(tools) = KubernetesTools::find() else { return };
     let chart = etc("helm/dynflare");
     let token = ["--set", "secrets.cloudflare-token=abc"];
-    let lint = tools.helm(&[&["lint", "--strict"][..], &token].concat(), &chart);
-    assert!(lint.status.success(), "{}", text(&lint.stdout));
+    tools.helm(&[&["lint", "--strict"][..], &token].concat(), &chart).exits(0);
     for (options, kind) in [
         (&[][..], "Deployment"),
         (&["--set", "kind=cronjob"], "CronJob"),
@@ -161,8 +152,8 @@ fn the_helm_chart_is_valid_with_every_option() {
             (false, false) => &token,
         };
         let made = tools.helm(&[&["template"], options, needed].concat(), &chart);
-        let manifests = text(&made.stdout);
-        assert!(made.status.success(), "{options:?}: {}", text(&made.stderr));
+        let manifests = made.stdout;
+        assert_eq!(made.code, 0, "{options:?}: {}", made.stderr);
         assert!(manifests.contains(&format!("kind: {kind}\n")), "{options:?}: {manifests}");
         assert_eq!(manifests.contains("imagePullSecrets"), has("imagePullSecrets"), "{manifests}");
         tools.validate(&manifests).unwrap_or_else(|why| panic!("{options:?}: {why}\n{manifests}"));
@@ -191,10 +182,7 @@ fn the_helm_chart_refuses_values_that_cannot_work() {
     ] {
         let option = if values.contains('{') { "--set-json" } else { "--set" };
         let refused = tools.helm(&["template", option, values], &etc("helm/dynflare"));
-        let error_text = text(&refused.stderr);
-        assert!(
-            !refused.status.success() && error_text.contains(expected),
-            "{values}: {error_text}"
-        );
+        let error_text = refused.stderr;
+        assert!(refused.code != 0 && error_text.contains(expected), "{values}: {error_text}");
     }
 }

@@ -19,19 +19,8 @@ mod release;
 mod service;
 
 use std::path::Path;
-use std::process::{Command, Output};
 
 /// The root of the repository.
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
-}
-
-/// Runs the program without environment variables.
-fn dynflare(words: &[&str]) -> Output {
-    let mut program = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    program.args(words).env_clear().output().expect("the program was built")
-}
-
-fn text(octets: &[u8]) -> String {
-    String::from_utf8_lossy(octets).into_owned()
 }

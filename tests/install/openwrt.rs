@@ -1,9 +1,10 @@
 //! Installs and removes the package for OpenWrt, in a system with BusyBox and stand-ins for
 //! OpenWrt's own scripts.
 
-use crate::install::{image, root, text};
+use crate::install::{image, root};
 use dynflare_testkit::cargo::cargo;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::requirements::{installed, privileged};
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -27,17 +28,15 @@ fn the_package_for_openwrt_passes_all_values_on_and_leaves_nothing_behind() {
     ]) {
         return;
     }
-    let applets =
-        Command::new("busybox").arg("--list").output().expect("busybox is installed").stdout;
+    let applets = TestOutput::of(Command::new("busybox").arg("--list")).stdout;
     let system = Folder::new();
     for directory in ["bin", "dev", "etc", "proc"] {
         fs::create_dir(system.path().join(directory)).expect("a new directory");
     }
-    let busybox =
-        Command::new("sh").args(["-c", "command -v busybox"]).output().expect("there is a shell");
-    fs::copy(text(&busybox.stdout).trim(), system.path().join("bin/busybox"))
+    let busybox = TestOutput::of(Command::new("sh").args(["-c", "command -v busybox"]));
+    fs::copy(busybox.stdout.trim(), system.path().join("bin/busybox"))
         .expect("busybox can be copied");
-    for applet in text(&applets).lines().filter(|applet| *applet != "busybox") {
+    for applet in applets.lines().filter(|applet| *applet != "busybox") {
         symlink("busybox", system.path().join("bin").join(applet)).expect("a new link");
     }
     for (file, place) in [("rc.common", "etc/rc.common"), ("test.sh", "test.sh")] {
@@ -45,21 +44,17 @@ fn the_package_for_openwrt_passes_all_values_on_and_leaves_nothing_behind() {
         fs::copy(source, system.path().join(place)).expect("the file is part of the repository");
     }
     let packages = Folder::new();
-    let packed = cargo(root())
-        .args(["run", "--quiet", "--package", "xtask", "--", "package", "ipk"])
-        .args([image::program(), packages.path()])
-        .output()
-        .expect("cargo runs");
-    assert!(packed.status.success(), "{}", text(&packed.stderr));
-    fs::copy(text(&packed.stdout).trim(), system.path().join("package.ipk"))
+    let packed = TestOutput::of(
+        cargo(root())
+            .args(["run", "--quiet", "--package", "xtask", "--", "package", "ipk"])
+            .args([image::program(), packages.path()]),
+    )
+    .exits(0);
+    fs::copy(packed.stdout.trim(), system.path().join("package.ipk"))
         .expect("xtask printed the path");
 
     let words = ["--mount", "--net", "--pid", "--fork", "sh", "-c", ENTER, "sh"];
-    let ran = Command::new("unshare")
-        .args(words)
-        .arg(system.path())
-        .output()
-        .expect("unshare is installed");
+    let ran = TestOutput::of(Command::new("unshare").args(words).arg(system.path()));
     let (version, processor) = (env!("CARGO_PKG_VERSION"), std::env::consts::ARCH);
     let expected = format!(
         r#"this package is for {processor}; install dynflare_{version}_{processor}.ipk on this device
@@ -73,6 +68,6 @@ disabled
 removed
 "#
     );
-    assert_eq!(text(&ran.stdout), expected, "{}", text(&ran.stderr));
-    assert!(ran.status.success(), "{}", text(&ran.stderr));
+    assert_eq!(ran.stdout, expected, "{}", ran.stderr);
+    assert_eq!(ran.code, 0, "{}", ran.stderr);
 }

@@ -1,12 +1,13 @@
 //! The project tasks for a release, as far as they need no optimized build.
 
-use crate::install::{root, text};
+use crate::install::root;
 use dynflare_testkit::cargo::cargo;
 use dynflare_testkit::folder::{Folder, write_program};
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::requirements::installed;
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Command;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const LICENSES: &str = "usr/share/doc/dynflare/copyright";
@@ -14,16 +15,16 @@ const LICENSES: &str = "usr/share/doc/dynflare/copyright";
 /// Runs a task that finds its programs in `tools` first, and does not find the sources of the
 /// standard library.
 #[expect(clippy::disallowed_methods, reason = "`PATH` is not a setting of Dynflare")]
-fn xtask(tools: &Path, arguments: &[&str]) -> Output {
+fn xtask(tools: &Path, arguments: &[&str]) -> TestOutput {
     let path = format!("{}:{}", tools.display(), std::env::var("PATH").expect("PATH is set"));
     let mut cargo = cargo(root());
     cargo.args(["run", "--quiet", "--package", "xtask", "--"]).args(arguments);
-    cargo.env("PATH", path).env("RUST_SRC_PATH", tools).output().expect("cargo runs")
+    TestOutput::of(cargo.env("PATH", path).env("RUST_SRC_PATH", tools))
 }
 
 fn output(command: &mut Command) -> Vec<u8> {
     let ran = command.output().expect("the program is installed");
-    assert!(ran.status.success(), "{command:?}: {}", text(&ran.stderr));
+    assert!(ran.status.success(), "{command:?}: {}", String::from_utf8_lossy(&ran.stderr));
     ran.stdout
 }
 
@@ -33,9 +34,9 @@ fn tasks_print_the_command_for_a_missing_toolchain_and_do_not_run_it() {
     write_program(&tools.path().join("rustup"), "#!/bin/sh\ntouch \"$0.called\"\n");
     for task in ["build", "emulate", "reproducible", "release"] {
         let ran = xtask(tools.path(), &[task, "armv7l-linux"]);
-        let error = text(&ran.stderr);
+        let error = ran.stderr;
         assert!(
-            !ran.status.success() && error.contains("run `rustup component add rust-src`"),
+            ran.code != 0 && error.contains("run `rustup component add rust-src`"),
             "{task}: {error}"
         );
         assert!(!tools.path().join("rustup.called").exists(), "{task}");
@@ -50,7 +51,7 @@ fn a_release_with_the_tag_of_another_version_fails_before_anything_else() {
         "the tag is v0.0.0, but Cargo.toml has the version {VERSION}; change it, or tag \
          v{VERSION}\n"
     );
-    assert_eq!((ran.status.code(), text(&ran.stderr)), (Some(1), expected));
+    assert_eq!((ran.code, ran.stderr), (1, expected));
 }
 
 #[test]
@@ -62,20 +63,16 @@ fn every_step_of_publishing_refuses_another_repository_before_it_starts_a_tool()
     let tag = format!("v{VERSION}");
     for (step, argument) in [("check", &*tag), ("image", "."), ("files", ".")] {
         let ran = xtask(tools.path(), &["publish", step, argument, "other/name"]);
-        let error = text(&ran.stderr);
-        assert!(
-            !ran.status.success() && error.starts_with("cannot publish in other/name: "),
-            "{error}"
-        );
+        let error = ran.stderr;
+        assert!(ran.code != 0 && error.starts_with("cannot publish in other/name: "), "{error}");
     }
 
     let own = env!("CARGO_PKG_REPOSITORY").trim_start_matches("https://github.com/");
-    assert!(xtask(tools.path(), &["publish", "check", &tag, own]).status.success());
-    assert!(!xtask(tools.path(), &["publish", "check", "v0.0.0", own]).status.success());
+    assert_eq!(xtask(tools.path(), &["publish", "check", &tag, own]).code, 0);
+    assert_ne!(xtask(tools.path(), &["publish", "check", "v0.0.0", own]).code, 0);
     for step in ["image", "files"] {
-        let error = text(
-            &xtask(tools.path(), &["publish", step, &tools.path().to_string_lossy(), own]).stderr,
-        );
+        let error =
+            xtask(tools.path(), &["publish", step, &tools.path().to_string_lossy(), own]).stderr;
         assert!(
             error.ends_with("/dynflare-x86_64-linux is missing, and every release needs it\n"),
             "{error}"
@@ -109,14 +106,14 @@ fn packages_of_a_static_program_have_its_architecture_and_licences_and_need_no_l
         let ran = xtask(
             place.path(),
             &["package", kind, &path.to_string_lossy(), &place.path().join(kind).to_string_lossy()],
-        );
-        assert!(ran.status.success(), "{}", text(&ran.stderr));
-        text(&ran.stdout).trim().to_owned()
+        )
+        .exits(0);
+        ran.stdout.trim().to_owned()
     };
 
     let deb = package("deb");
     assert!(deb.ends_with(&format!("/dynflare_{VERSION}_riscv64.deb")), "{deb}");
-    let control = text(&output(Command::new("dpkg-deb").args(["--field", &deb])));
+    let control = TestOutput::of(Command::new("dpkg-deb").args(["--field", &deb])).exits(0).stdout;
     assert!(
         control.contains("\nArchitecture: riscv64\n") && !control.contains("Depends"),
         "{control}"
@@ -133,7 +130,7 @@ fn packages_of_a_static_program_have_its_architecture_and_licences_and_need_no_l
 
     let format = "%{ARCH} [%{REQUIRENAME} ][%{FILENAMES}=%{FILESIZES} ]";
     let query = ["--query", "--queryformat", format, "--package", &package("rpm")];
-    let shown = text(&output(Command::new("rpm").args(query)));
+    let shown = TestOutput::of(Command::new("rpm").args(query)).exits(0).stdout;
     assert!(shown.starts_with("riscv64 ") && !shown.contains("libc"), "{shown}");
     assert!(shown.contains(&format!("/{LICENSES}={} ", licenses.len())), "{shown}");
 
@@ -154,8 +151,8 @@ fn run_on(processor: &str, script: &str) -> (bool, String) {
     shell
         .args(["-c", &script.replace("{processor}", processor)])
         .env("DPKG_MAINTSCRIPT_ARCH", "armhf");
-    let ran = shell.output().expect("there is a shell");
-    (ran.status.success(), text(&ran.stderr))
+    let ran = TestOutput::of(&mut shell);
+    (ran.code == 0, ran.stderr)
 }
 
 #[test]

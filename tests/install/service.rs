@@ -1,15 +1,16 @@
 //! `dynflare service`: what it creates, keeps and deletes, on a system with fake init systems.
 //! `tests/service/installation.rs` uses a real systemd.
 
-use crate::install::text;
+use crate::support::program::BINARY;
 use dynflare_testkit::folder::{Folder, write_program};
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::requirements::{installed, privileged};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Command;
 
 mod own_user;
 mod repeated;
@@ -102,7 +103,7 @@ impl FakeSystem {
         let program = system.root.path().join("opt/dynflare");
         // If this process opened the file, children of other tests could inherit it, and the
         // program would be "busy".
-        let copied = Command::new("cp").arg(env!("CARGO_BIN_EXE_dynflare")).arg(program).status();
+        let copied = Command::new("cp").arg(BINARY).arg(program).status();
         assert!(copied.expect("cp starts").success());
         Some(system)
     }
@@ -125,8 +126,8 @@ impl FakeSystem {
     }
 
     /// Runs a command as root, with these variables.
-    fn run(&self, variables: &[&str], words: &[&str]) -> Output {
-        self.command(variables, words).output().expect("unshare is installed")
+    fn run(&self, variables: &[&str], words: &[&str]) -> TestOutput {
+        TestOutput::of(&mut self.command(variables, words))
     }
 
     fn command(&self, variables: &[&str], words: &[&str]) -> Command {
@@ -141,8 +142,8 @@ impl FakeSystem {
     #[track_caller]
     fn service(&self, variables: &[&str], words: &[&str]) -> (Vec<String>, Vec<String>) {
         let ran = self.run(variables, &[&["/opt/dynflare", "--json", "service"], words].concat());
-        let output = text(&ran.stdout);
-        assert!(ran.status.success(), "{words:?}: {output}{}", text(&ran.stderr));
+        let output = ran.stdout;
+        assert_eq!(ran.code, 0, "{words:?}: {output}{}", ran.stderr);
         assert!(!output.contains(TOKEN), "{output}");
         let value: Value = serde_json::from_str(&output).expect("one JSON value");
         let list = |key: &str| {
@@ -225,7 +226,7 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
         &["CLOUDFLARE_API_TOKEN=cfut_another0123456789"],
         &["/opt/dynflare", "service", "install"],
     );
-    assert!(!ran.status.success(), "{ran:?}");
+    assert_ne!(ran.code, 0, "{ran:?}");
     assert_eq!(system.read("etc/dynflare/cloudflare-token"), format!("{TOKEN}\n"));
     assert_eq!(
         system.service(&[], &["install"]).0,
@@ -251,15 +252,15 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
     );
     assert!(system.read("run/log").contains("systemctl --quiet disable dynflare.service"));
     let status = system.run(&[], &["/opt/dynflare", "status"]);
-    assert!(!text(&status.stderr).contains("the service is not running"), "{status:?}");
+    assert!(!status.stderr.contains("the service is not running"), "{status:?}");
     assert_eq!(system.service(&[], &["uninstall"]).0.len(), 1, "there is nothing left to remove");
 
     let kept = system.files();
     let purge = ["/opt/dynflare", "service", "uninstall", "--purge"];
     let with_option = system.run(&[], &[&purge[..], &["--config", "other.toml"]].concat());
     for ran in [with_option, system.run(&["DYNFLARE_CONFIG=other.toml"], &purge)] {
-        assert!(text(&ran.stderr).starts_with("error: cannot purge other.toml"), "{ran:?}");
-        assert_eq!((ran.status.code(), &system.files()), (Some(2), &kept));
+        assert!(ran.stderr.starts_with("error: cannot purge other.toml"), "{ran:?}");
+        assert_eq!((ran.code, &system.files()), (2, &kept));
     }
     system.service(&[], &["uninstall", "--purge", "--config", "/etc/dynflare/dynflare.toml"]);
     assert_eq!(system.files(), before);
@@ -379,9 +380,9 @@ fn adds_a_name_with_the_saved_credentials_and_keeps_the_rest_of_the_configuratio
 
     // A name whose account has no credentials changes nothing.
     let before = system.files();
-    let ran =
-        system.run(&[], &["/opt/dynflare", "service", "install", "hetzner-cloud:example.com:A:x"]);
-    assert_eq!(ran.status.code(), Some(2), "{ran:?}");
+    system
+        .run(&[], &["/opt/dynflare", "service", "install", "hetzner-cloud:example.com:A:x"])
+        .exits(2);
     assert_eq!(system.files(), before);
 }
 
@@ -392,8 +393,8 @@ fn a_failure_names_what_was_done_and_how_to_undo_it() {
     system.write("run/broken", "");
     let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
     let ran = system.run(&[&token], &["/opt/dynflare", "service", "install", "home.example.org"]);
-    let error = text(&ran.stderr);
-    assert_eq!(ran.status.code(), Some(1), "{error}");
+    let error = ran.stderr;
+    assert_eq!(ran.code, 1, "{error}");
     for part in [
         "error: cannot start the service\n  cause: `systemctl restart dynflare.service`: Job for \
          dynflare.service failed.\n",
@@ -413,11 +414,8 @@ fn a_failure_names_what_was_done_and_how_to_undo_it() {
     );
     let before = system.files();
     let ran = system.run(&[], &["/opt/dynflare", "service", "install"]);
-    assert!(ran.status.code() == Some(2), "{ran:?}");
-    assert!(
-        text(&ran.stderr).contains("no credentials are set for the account `cloudflare`"),
-        "{ran:?}"
-    );
+    assert!(ran.code == 2, "{ran:?}");
+    assert!(ran.stderr.contains("no credentials are set for the account `cloudflare`"), "{ran:?}");
     assert_eq!(system.files(), before);
 }
 
@@ -446,10 +444,7 @@ fn a_package_neither_starts_a_stopped_service_nor_loads_a_configuration_of_anoth
     )
     .expect("root can do this");
     let ran = system.run(&[], &["/opt/dynflare", "service", "upgrade"]);
-    assert!(
-        !ran.status.success() && text(&ran.stderr).contains("other users than root can change"),
-        "{ran:?}"
-    );
+    assert!(ran.code != 0 && ran.stderr.contains("other users than root can change"), "{ran:?}");
 }
 
 #[test]
@@ -461,10 +456,10 @@ fn other_users_get_the_command_with_sudo() {
     let ran = system.run(&[&token], &[&user[..], &["install", "home.example.org"]].concat());
     let expected = "error: only root can do this; run `sudo --preserve-env=CLOUDFLARE_API_TOKEN \
                     /opt/dynflare service install home.example.org`\n";
-    assert_eq!((ran.status.code(), text(&ran.stderr)), (Some(1), expected.to_owned()));
+    assert_eq!((ran.code, ran.stderr), (1, expected.to_owned()));
     let ran = system.run(&[], &[&user[..], &["uninstall", "--purge"]].concat());
     assert!(
-        text(&ran.stderr).ends_with("run `sudo /opt/dynflare service uninstall --purge`\n"),
+        ran.stderr.ends_with("run `sudo /opt/dynflare service uninstall --purge`\n"),
         "{ran:?}"
     );
     assert_eq!(system.files(), before);
@@ -477,8 +472,7 @@ fn a_read_only_folder_for_the_hints_does_not_prevent_the_installation() {
     let script = "mkdir /usr/local/share && mount -t tmpfs -o ro none /usr/local/share && \
                   /opt/dynflare --json service install home.example.org";
 
-    let ran = system.run(&[&token, "SUDO_USER=ada"], &["sh", "-c", script]);
-    assert!(ran.status.success(), "{ran:?}");
+    system.run(&[&token, "SUDO_USER=ada"], &["sh", "-c", script]).exits(0);
     assert!(system.read("run/log").contains("systemctl restart dynflare.service"));
 }
 
@@ -486,20 +480,18 @@ fn a_read_only_folder_for_the_hints_does_not_prevent_the_installation() {
 fn shows_the_state_and_the_log_of_the_service() {
     let Some(system) = FakeSystem::new("systemd/system") else { return };
     let status = || system.run(&[], &["/opt/dynflare", "service", "status"]);
-    let ran = status();
-    assert_eq!(ran.status.code(), Some(1), "{ran:?}");
-    assert!(text(&ran.stdout).starts_with("the service is not running"), "{ran:?}");
-    assert!(text(&ran.stderr).contains("run `/opt/dynflare service install`"), "{ran:?}");
+    let ran = status().exits(1);
+    assert!(ran.stdout.starts_with("the service is not running"), "{ran:?}");
+    assert!(ran.stderr.contains("run `/opt/dynflare service install`"), "{ran:?}");
     for state in ["run/active", "run/enabled"] {
         system.write(state, "");
     }
-    let ran = status();
-    assert_eq!(ran.status.code(), Some(0), "{ran:?}");
+    let ran = status().exits(0);
     assert!(
-        text(&ran.stdout).starts_with("the service is running, and starts with the system\n"),
+        ran.stdout.starts_with("the service is running, and starts with the system\n"),
         "{ran:?}"
     );
-    assert!(system.run(&[], &["/opt/dynflare", "service", "logs"]).status.success());
+    assert_eq!(system.run(&[], &["/opt/dynflare", "service", "logs"]).code, 0);
     let log = "journalctl --unit=dynflare.service --lines=50 --no-pager\n";
     assert!(system.read("run/log").ends_with(log), "{}", system.read("run/log"));
 }
@@ -545,7 +537,7 @@ fn the_last_question_of_init_installs_the_service() {
         &["TERM=dumb"],
         &[&["python3", "/opt/conversation.py", LAST_ANSWERS], &init[..]].concat(),
     );
-    let value: Value = serde_json::from_slice(&ran.stdout).unwrap_or_else(|_| panic!("{ran:?}"));
+    let value: Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|_| panic!("{ran:?}"));
     let shown = value["shown"].as_str().expect("a text");
     assert!(value["code"] == 0 && !shown.contains(TOKEN), "{shown}");
     assert!(
@@ -576,8 +568,7 @@ fn a_second_setup_replaces_the_configuration_of_the_service_only_if_it_can_start
         let provider =
             ["--provider", "duckdns", "--type", "A", "--token-file", "/root/token", "--name", name];
         let ran = system.run(&["TERM=dumb"], &[&conversation[..], &provider].concat());
-        let value: Value =
-            serde_json::from_slice(&ran.stdout).unwrap_or_else(|_| panic!("{ran:?}"));
+        let value: Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|_| panic!("{ran:?}"));
         (value["code"].clone(), value["shown"].as_str().expect("a text").replace("\r\n", "\n"))
     };
 
@@ -626,7 +617,7 @@ fn init_mentions_the_configuration_of_the_service_that_it_extends() {
     ];
     let user = ["setpriv", "--reuid", "1000", "--clear-groups"];
     let ran = system.run(&["TERM=dumb", "HOME=/tmp"], &[&user[..], &conversation].concat());
-    let shown = text(&ran.stdout);
+    let shown = &ran.stdout;
     assert!(
         shown.contains("/etc/dynflare/dynflare.toml exists, so the names are added to it"),
         "{ran:?}"
@@ -666,8 +657,8 @@ fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_c
              /opt/token --config /tmp/home.toml"
         );
         let ran = system.run(&[], &["sh", "-c", &line]);
-        let shown = text(&ran.stdout);
-        assert!(ran.status.success() && !shown.contains(TOKEN), "{shown}{}", text(&ran.stderr));
+        let shown = ran.stdout;
+        assert!(ran.code == 0 && !shown.contains(TOKEN), "{shown}{}", ran.stderr);
         fs::remove_dir_all(system.root.path().join("tmp")).expect("the test owns the directory");
         fs::create_dir(system.root.path().join("tmp")).expect("a new directory");
         shown
@@ -735,7 +726,7 @@ fn installs_an_init_script_for_openrc() {
         "{log}"
     );
     // Root reads the secrets next to the configuration, also as a service.
-    assert!(system.run(&[], &["/opt/dynflare", "check"]).status.success());
+    assert_eq!(system.run(&[], &["/opt/dynflare", "check"]).code, 0);
     system.service(&[], &["uninstall", "--purge"]);
     assert_eq!(system.files(), before);
 }
@@ -745,24 +736,21 @@ fn a_service_of_openrc_that_ends_at_once_is_no_success() {
     let Some(system) = FakeSystem::new("openrc") else { return };
     system.write("run/ends-at-once", "");
     let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
-    let ran = system.run(&[&token], &["/opt/dynflare", "service", "install", "home.example.org"]);
-    assert_eq!(ran.status.code(), Some(1), "{ran:?}");
-    assert!(text(&ran.stderr).contains("it was started, but does not answer"), "{ran:?}");
+    let ran = system
+        .run(&[&token], &["/opt/dynflare", "service", "install", "home.example.org"])
+        .exits(1);
+    assert!(ran.stderr.contains("it was started, but does not answer"), "{ran:?}");
 
     // The init system counts it as running.
     system.write("run/broken", "");
     let ran = system.run(&[], &["/opt/dynflare", "service", "install"]);
-    assert!(
-        text(&ran.stderr).contains("no file was changed, but the service was stopped"),
-        "{ran:?}"
-    );
+    assert!(ran.stderr.contains("no file was changed, but the service was stopped"), "{ran:?}");
 }
 
 #[test]
 fn a_system_without_a_supported_init_system_gets_a_hint() {
     let Some(system) = FakeSystem::new("nothing") else { return };
-    let ran = system.run(&[], &["/opt/dynflare", "service", "install"]);
-    assert_eq!(ran.status.code(), Some(1), "{ran:?}");
-    assert!(text(&ran.stderr).contains("hint: run `/opt/dynflare generate cron`"), "{ran:?}");
+    let ran = system.run(&[], &["/opt/dynflare", "service", "install"]).exits(1);
+    assert!(ran.stderr.contains("hint: run `/opt/dynflare generate cron`"), "{ran:?}");
     assert!(Path::new(&system.root.path().join("etc")).exists());
 }

@@ -2,13 +2,15 @@
 
 use crate::kubernetes::replica::{Replica, prepare_namespace};
 use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_for;
 use rustix::process::Signal;
 use std::fs;
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 /// The permissions to read the objects, as in the manifests for users.
 const DISCOVERY_MANIFEST: &str = include_str!("../../etc/kubernetes/base/discovery.yaml");
@@ -124,9 +126,7 @@ status:
 fn apply_generated_manifests(cluster: &TestCluster) {
     let folder = Folder::new();
     let directory = folder.path().join("dynflare-kubernetes");
-    let mut generate = std::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    let output = generate.args(["generate", "kubernetes", "--output"]).arg(&directory).output();
-    assert!(output.expect("the program can be started").status.success());
+    dynflare(["generate", "kubernetes", "--output"]).arg(&directory).run_blocking().exits(0);
     let file = directory.join("kustomization.yaml");
     let text = fs::read_to_string(&file).expect("the file exists");
     let text = text.replace("\n#  - ", "\n  - ").replace("\n#patches:", "\npatches:");
@@ -136,20 +136,14 @@ fn apply_generated_manifests(cluster: &TestCluster) {
 
 /// Waits until exactly these names have an address.
 async fn published(lab: &Lab, names: &[&str]) {
-    let published = || {
+    let published = async || {
         let mut names: Vec<String> =
             lab.cloudflare.records("example.org").into_iter().map(|record| record.name).collect();
         names.sort();
         names
     };
     let expected: Vec<String> = names.iter().map(|name| format!("{name}.example.org")).collect();
-    let waiting = async {
-        while published() != expected {
-            sleep(Duration::from_millis(50)).await;
-        }
-    };
-    let in_time = timeout(Duration::from_secs(90), waiting).await;
-    in_time.unwrap_or_else(|_| panic!("expected {expected:?}, found {:?}", published()));
+    wait_for(published, |names| *names == expected).await;
 }
 
 /// A lab whose daemons observe the cluster.

@@ -3,10 +3,11 @@
 
 use crate::kubernetes::replica::{Replica, prepare_namespace};
 use crate::support::lab::{Lab, TOKEN};
-use crate::support::receiver::{receiver, wait_for};
+use crate::support::receiver::{receiver, wait_for_request};
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
 use dynflare_testkit::dyndns2::FakeDyndns2;
+use dynflare_testkit::harness::{wait_for, wait_until};
 use dynflare_testkit::http_server::{TestHttpServer, loopback};
 use rustix::fs::inotify::{self, CreateFlags, WatchFlags};
 use rustix::process::Signal;
@@ -17,7 +18,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 /// The token of the second replica, so that its requests can be distinguished.
 const OTHER_TOKEN: &str = "cfut_otherReplicaOfTheTests0123456789abcdefghijklmno";
@@ -30,9 +31,6 @@ const SETTINGS: &str = "records = [\"cloudflare:example.org:A:home\"]\n\
                         max_changes_per_hour = 3";
 
 const IS_WRITER: &str = "this replica writes the records now";
-
-/// How long to wait for a record on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(90);
 
 async fn world() -> Lab {
     let lab = Lab::new().await;
@@ -67,16 +65,7 @@ async fn write_only_provider(lab: &Lab, settings: &str) -> FakeDyndns2 {
 /// Waits until the record at Cloudflare has this address.
 async fn published(lab: &Lab, address: &str) {
     let values = || lab.cloudflare.contents("example.org", "home.example.org", "A");
-    wait_until(&format!("{address} is published"), || values() == [address]).await;
-}
-
-async fn wait_until(what: &str, is_true: impl Fn() -> bool) {
-    let wait = async {
-        while !is_true() {
-            sleep(Duration::from_millis(20)).await;
-        }
-    };
-    timeout(PATIENCE, wait).await.expect(what);
+    wait_until(&format!("{address} is published"), async || values() == [address]).await;
 }
 
 #[tokio::test]
@@ -176,22 +165,13 @@ fn opened(path: &Path) -> impl Future<Output = ()> + use<> {
     inotify::add_watch(&events, path, WatchFlags::OPEN).expect("the file exists");
 
     let mut events = File::from(events);
-    let is_opened = async move {
-        while events.read(&mut [0; 64]).is_err() {
-            sleep(Duration::from_millis(20)).await;
-        }
-    };
-    async { timeout(PATIENCE, is_opened).await.expect("the file is opened") }
+    wait_until("the file is opened", async move || events.read(&mut [0; 64]).is_ok())
 }
 
 /// Waits until the replica has found the record to be up to date.
 async fn sleep_until_checked(replica: &Replica) {
-    let checked = async {
-        while !replica.ask(&["status"]).await.0.contains("up to date: 1 name") {
-            sleep(Duration::from_millis(100)).await;
-        }
-    };
-    timeout(PATIENCE, checked).await.expect("the replica checks the record");
+    let status = async || replica.ask(&["status"]).await.0;
+    wait_for(status, |status| status.contains("up to date: 1 name")).await;
 }
 
 #[tokio::test]
@@ -242,12 +222,12 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
         json!({ "version": 1, "alarms": [{ "target": "webhook", "due": 1, "event": event }] });
     fs::write(second.state_file("notifications.json"), alarms.to_string()).expect("writable");
     second.signal(Signal::USR1);
-    let alarm = wait_for(&mut pings, "/phone").await;
+    let alarm = wait_for_request(&mut pings, "/phone").await;
     assert!(alarm.contains("no valid Kubernetes lease"), "{alarm}");
 
     allow(r#"["get", "patch"]"#);
     published(&lab, "203.0.113.8").await;
-    wait_for(&mut pings, "/ping OK").await;
+    wait_for_request(&mut pings, "/ping OK").await;
 }
 
 #[tokio::test]
@@ -270,15 +250,14 @@ async fn nothing_is_written_while_the_api_server_does_not_answer() {
     replica.says("this replica has no valid Kubernetes lease").await;
     assert_eq!(address(), "203.0.113.7");
     cluster.resume();
-    wait_until("the new address is sent", || address() == "203.0.113.8").await;
+    wait_until("the new address is sent", async || address() == "203.0.113.8").await;
 
     // A restart of the server that is shorter than the lease has no effect.
-    replica.new_lines();
     cluster.kill();
     cluster.restart();
     say(&lab, "203.0.113.9");
     replica.signal(Signal::USR1);
-    wait_until("the new address is sent", || address() == "203.0.113.9").await;
+    wait_until("the new address is sent", async || address() == "203.0.113.9").await;
 }
 
 #[tokio::test]
@@ -295,8 +274,10 @@ async fn an_update_gets_through_with_a_slow_api_server() {
 
     replica.says("within 3 s").await;
     replica.says(IS_WRITER).await;
-    wait_until("the address is sent", || provider.address("home.example.org") == "203.0.113.7")
-        .await;
+    wait_until("the address is sent", async || {
+        provider.address("home.example.org") == "203.0.113.7"
+    })
+    .await;
 }
 
 /// Forwards connections to a port, and delays what comes back.
@@ -352,7 +333,7 @@ async fn an_update_by_hand_waits_for_a_write_of_the_daemon_and_reaches_the_lease
     assert_eq!(provider.address("home.example.org"), "203.0.113.8");
 
     let lease = || cluster.kubectl(&["get", "lease", "-n", "by-hand", "--output=json"], "");
-    wait_until("the lease has the address", || lease().contains("203.0.113.8")).await;
+    wait_until("the lease has the address", async || lease().contains("203.0.113.8")).await;
 
     let (output, code) = replica.ask(&update).await;
     assert!(code == 0 && !output.contains(note), "nothing has changed: {output}");

@@ -1,7 +1,8 @@
 //! A network that drops a `ClientHello` of more than one packet, and the setting `post_quantum`.
 
 use crate::net::network;
-use crate::support::lab::{Lab, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_net::tls::{HTTP, KeyExchange};
 use dynflare_testkit::http_server::{TestHttpServer, loopback};
 use dynflare_testkit::tls::CertificateAuthority;
@@ -67,18 +68,12 @@ async fn a_handshake_that_times_out_names_the_setting_unless_it_is_off() {
     let state = lab.folder.path().join("state").display().to_string();
 
     let output = async |command: &[&str], post_quantum: &str| {
-        let arguments =
-            [command, &["--config", &config]].concat().into_iter().map(str::to_owned).collect();
         let variables = [
             ("CLOUDFLARE_API_TOKEN", TOKEN),
             ("STATE_DIRECTORY", state.as_str()),
             ("DYNFLARE_POST_QUANTUM", post_quantum),
         ];
-        let ran = program(
-            arguments,
-            variables.map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
-        )
-        .await;
+        let ran = dynflare([command, &["--config", &config]].concat()).envs(&variables).run().await;
         ran.stdout + &ran.stderr
     };
 

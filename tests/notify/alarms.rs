@@ -1,7 +1,8 @@
 //! Failures that last: what monitors learn across restarts, and alarms that did not arrive.
 
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use rustix::process::Signal;
@@ -73,8 +74,7 @@ async fn update(lab: &Lab, config: &str) {
     let file = lab.folder.file("dynflare.toml", config).display().to_string();
     let state = Daemon::state(lab).display().to_string();
     let variables = [("STATE_DIRECTORY", state), ("CLOUDFLARE_API_TOKEN", TOKEN.to_owned())];
-    let variables = variables.map(|(name, value)| (name.to_owned(), value));
-    program(vec!["update".into(), "--config".into(), file], variables.into()).await;
+    dynflare(["update", "--config", &file]).envs(&variables).run().await;
 }
 
 /// Changes a time in each entry of a list in a file. Returns the number of entries.
@@ -100,7 +100,7 @@ fn age_alarms(lab: &Lab, seconds: u64) -> usize {
 /// Restarts the daemon as if its record had been failing for this time.
 async fn restart_after(daemon: &mut Daemon, seconds: u64) {
     daemon.signal(Signal::TERM);
-    daemon.child.wait().await.expect("the daemon ends");
+    daemon.process.finish().await;
 
     let since = dynflare_engine::now() - seconds;
     let file = daemon.state.join("memory.json");
@@ -198,7 +198,7 @@ async fn the_daemon_repeats_a_missing_alarm_without_waiting_for_its_next_check()
 
     // The account lacks the zone.
     daemon.shows("cannot notify phone").await;
-    daemon.child.kill().await.expect("the daemon runs");
+    daemon.process.kill();
     let (file, soon) = (daemon.state.join("notifications.json"), dynflare_engine::now() + 2);
     assert_eq!(change_times(&file, ["alarms", "due"], |_| soon), 1);
 
@@ -207,6 +207,6 @@ async fn the_daemon_repeats_a_missing_alarm_without_waiting_for_its_next_check()
     targets.wait_for("/phone", 2).await;
 
     daemon.signal(Signal::TERM);
-    daemon.child.wait().await.expect("the daemon ends");
+    daemon.process.finish().await;
     assert_eq!(change_times(&file, ["alarms", "due"], |due| due), 0);
 }

@@ -2,10 +2,11 @@
 //! target refuses messages or does not answer.
 
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, program};
+use crate::support::lab::Lab;
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::FakeZone;
-use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_for;
 use dynflare_testkit::http_server::{ResponseFuture, TestHttpServer, handler, reply};
 use rustix::process::Signal;
 use serde_json::{Value, json};
@@ -13,7 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::mpsc;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 /// Arguments for `notify test` with this configuration.
 fn arguments(folder: &Folder, file: &str, more: &[&str]) -> Vec<String> {
@@ -49,7 +50,7 @@ fn targets(server: &TestHttpServer) -> String {
 #[tokio::test]
 async fn tests_every_target_and_reports_the_cause_of_a_failure() {
     let (folder, server) = (Folder::new(), server().await);
-    let ran = program(arguments(&folder, &targets(&server), &[]), vec![]).await;
+    let ran = dynflare(arguments(&folder, &targets(&server), &[])).run().await;
     ran.exits(1).says("webhook: any HTTP endpoint accepted the test message\n").warns(
         "error: cannot notify chat (Slack)\n  cause: the server does not allow this message (HTTP \
          403 \"no_such_hook: /***\")\n  hint: check that the sender may write to this receiver, \
@@ -60,7 +61,8 @@ async fn tests_every_target_and_reports_the_cause_of_a_failure() {
 #[tokio::test]
 async fn can_test_a_single_target_and_print_json() {
     let (folder, server) = (Folder::new(), server().await);
-    let ran = program(arguments(&folder, &targets(&server), &["webhook", "--json"]), vec![])
+    let ran = dynflare(arguments(&folder, &targets(&server), &["webhook", "--json"]))
+        .run()
         .await
         .exits(0);
     let result: Value = serde_json::from_str(&ran.stdout).expect("JSON");
@@ -75,7 +77,7 @@ async fn can_test_a_single_target_and_print_json() {
             "exit": 0,
         })
     );
-    let ran = program(arguments(&folder, &targets(&server), &["--json"]), vec![]).await.exits(1);
+    let ran = dynflare(arguments(&folder, &targets(&server), &["--json"])).run().await.exits(1);
     let result: Value = serde_json::from_str(&ran.stdout).expect("JSON");
     assert_eq!((&result["targets"][0]["class"], &result["exit"]), (&json!("denied"), &json!(1)));
     assert!(!ran.stdout.contains("s3cret"), "{}", ran.stdout);
@@ -84,12 +86,12 @@ async fn can_test_a_single_target_and_print_json() {
 #[tokio::test]
 async fn an_unknown_target_and_a_configuration_without_targets_are_errors() {
     let (folder, server) = (Folder::new(), server().await);
-    let ran = program(arguments(&folder, &targets(&server), &["phone"]), vec![]).await;
+    let ran = dynflare(arguments(&folder, &targets(&server), &["phone"])).run().await;
     ran.exits(2).warns(
         "error: unknown notification target `phone`\n  hint: the configured targets are chat, \
          webhook\n",
     );
-    let ran = program(arguments(&folder, "", &[]), vec![]).await;
+    let ran = dynflare(arguments(&folder, "", &[])).run().await;
     ran.exits(2).warns(&format!(
         "error: no notification targets are configured\n  hint: add one with `dynflare notify add \
          ntfy://TOPIC --config {}`\n",
@@ -103,7 +105,7 @@ async fn config_shows_target_settings_without_secrets() {
     let mut words = arguments(&folder, &targets(&server), &[]);
     words.truncate(2);
     words.push("config".to_owned());
-    let ran = program(words, vec![]).await.exits(0);
+    let ran = dynflare(words).run().await.exits(0);
     assert!(!ran.stdout.contains("s3cret"), "{}", ran.stdout);
     let row = |name: &str| {
         ran.stdout.lines().find(|line| line.starts_with(name)).unwrap_or_default().to_owned()
@@ -138,7 +140,7 @@ async fn the_pasted_url_of_a_monitor_can_be_added() {
     ] {
         let folder = Folder::new();
         let ran =
-            program(adding(&folder, &format!("{}/{path}", server.base())), vec![]).await.exits(0);
+            dynflare(adding(&folder, &format!("{}/{path}", server.base()))).run().await.exits(0);
         assert!(ran.stdout.contains(&format!("target `{name}`")), "{}", ran.stdout);
         let output = format!("{}{}", ran.stdout, ran.stderr);
         assert!(
@@ -152,7 +154,7 @@ async fn the_pasted_url_of_a_monitor_can_be_added() {
 async fn the_error_for_a_server_without_tls_has_the_url_that_works() {
     let (folder, server) = (Folder::new(), server().await);
     let url = format!("{}/s3cret/", server.base().replace("http:", "gotify:"));
-    let ran = program(adding(&folder, &url), vec![]).await.exits(1);
+    let ran = dynflare(adding(&folder, &url)).run().await.exits(1);
     assert!(ran.stderr.contains("write `gotify://SERVER/TOKEN?disabletls=yes`"), "{}", ran.stderr);
 }
 
@@ -162,11 +164,11 @@ async fn the_example_topic_cannot_be_added_but_stays_valid_in_the_variable() {
     for topic in ["TOPIC", "A-SECRET-TOPIC"] {
         let url = format!("{}/{topic}?disabletls=yes", server.base().replace("http:", "ntfy:"));
         let mut words = adding(&folder, &url);
-        let added = program(words.clone(), vec![]).await.exits(2);
+        let added = dynflare(&words).run().await.exits(2);
 
         words.truncate(2);
         words.push("check".to_owned());
-        let checked = program(words, vec![("DYNFLARE_NOTIFY".to_owned(), url)]).await.exits(0);
+        let checked = dynflare(words).env("DYNFLARE_NOTIFY", url).run().await.exits(0);
         for ran in [added, checked] {
             assert!(
                 ran.stderr.contains("the topic is the example from the manual"),
@@ -199,11 +201,7 @@ async fn counting(
 }
 
 async fn until(told: &AtomicUsize, count: usize) {
-    let deadline = LoopDeadline::start();
-    while told.load(Ordering::SeqCst) < count {
-        deadline.check();
-        sleep(Duration::from_millis(5)).await;
-    }
+    wait_for(async || told.load(Ordering::SeqCst), |told| *told >= count).await;
 }
 
 #[tokio::test]
@@ -279,14 +277,14 @@ async fn a_restarted_daemon_reports_once_that_the_configuration_is_valid_again()
     assert!(
         next().await.is_some_and(|message| message.contains("the new configuration is invalid"))
     );
-    daemon.child.kill().await.expect("the process belongs to the test");
+    daemon.process.kill();
 
     daemon.lab.folder.file("dynflare.toml", &config);
     let valid = "the configuration is valid again and active";
     daemon.again(&[]);
     assert!(next().await.is_some_and(|message| message.contains(valid)));
     daemon.says(valid).await;
-    daemon.child.kill().await.expect("the process belongs to the test");
+    daemon.process.kill();
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     daemon.again(&[]);
     daemon.says("203.0.113.7 -> 203.0.113.8").await;

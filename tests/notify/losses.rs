@@ -1,8 +1,10 @@
 //! A target that has lost a message: the reports, and the message to the other targets.
 
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, Ran, program};
+use crate::support::lab::Lab;
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::harness::{TestOutput, wait_for};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use hyper::Request;
 use hyper::body::Bytes;
@@ -10,8 +12,6 @@ use serde_json::Value;
 use std::fs;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
-use tokio::time::{sleep, timeout};
 
 const WARNING: &str = "cannot notify dead (any HTTP endpoint)";
 
@@ -80,17 +80,15 @@ async fn lab() -> Lab {
 }
 
 /// Runs a command with this configuration and state directory.
-async fn run(lab: &Lab, config: &str, state: &str, arguments: &[&str]) -> Ran {
+async fn run(lab: &Lab, config: &str, state: &str, arguments: &[&str]) -> TestOutput {
     let config = lab.folder.file("dynflare.toml", config).display().to_string();
-    let all = ["--config", &config].into_iter().chain(arguments.iter().copied()).map(str::to_owned);
     let state = lab.folder.path().join(state).display().to_string();
     let variables =
         [("STATE_DIRECTORY", state.as_str()), ("CLOUDFLARE_API_TOKEN", crate::support::lab::TOKEN)];
-    program(
-        all.collect(),
-        variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec(),
-    )
-    .await
+    dynflare(["--config", &config].into_iter().chain(arguments.iter().copied()))
+        .envs(&variables)
+        .run()
+        .await
 }
 
 #[tokio::test]
@@ -155,12 +153,8 @@ async fn the_daemon_stays_healthy_and_shows_a_dead_target_until_a_test_succeeds(
         ])
         .await
         .exits(0);
-    let recovery = async {
-        while daemon.asked(&["status"]).await.stdout.contains(WARNING) {
-            sleep(Duration::from_millis(20)).await;
-        }
-    };
-    timeout(Duration::from_secs(30), recovery).await.expect("the warning ends");
+    let status = async || daemon.asked(&["status"]).await.stdout;
+    wait_for(status, |status| !status.contains(WARNING)).await;
 
     daemon.stop().await;
     assert_eq!(targets.reports().len(), 1);

@@ -1,9 +1,10 @@
 //! The login of the page: lockouts, proxies, the log, and what happens without a usable password.
 
-use crate::page::tasks::{PASSWORD, log_in, start_with_log, wait_until};
+use crate::page::tasks::{PASSWORD, log_in, start_web_ui};
 use crate::page::visitor::Visitor;
-use crate::support::lab::program;
+use crate::support::program::dynflare;
 use crate::tasks::everyday::Home;
+use dynflare_testkit::harness::wait_until;
 
 /// Tries a password, and returns the status.
 async fn attempt(visitor: &Visitor, forwarded_for: &str, password: &str) -> u16 {
@@ -13,7 +14,7 @@ async fn attempt(visitor: &Visitor, forwarded_for: &str, password: &str) -> u16 
 
 /// Runs `dynflare page` with these arguments, and returns its notes.
 async fn run_page(home: &Home, arguments: &[&str]) -> String {
-    program(home.words(&[&["page"], arguments].concat()), Vec::new()).await.exits(0).stderr
+    dynflare(home.words(&[&["page"], arguments].concat())).run().await.exits(0).stderr
 }
 
 async fn set_password(home: &Home, password: &str, arguments: &[&str]) -> String {
@@ -25,7 +26,7 @@ async fn set_password(home: &Home, password: &str, arguments: &[&str]) -> String
 async fn a_stranger_cannot_lock_out_a_known_browser_and_a_new_password_ends_the_block() {
     let home = Home::new().await;
     set_password(&home, PASSWORD, &[]).await;
-    let (_daemon, stranger, log) = start_with_log(home.words(&["run"]), &[]).await;
+    let (daemon, stranger) = start_web_ui(home.words(&["run"]), &[]).await;
     let login = stranger.send("POST", "/login", "", &format!("password={PASSWORD}")).await;
     let known = Visitor { cookie: login.cookie("dynflare-browser").to_owned(), ..stranger.clone() };
     assert_eq!(
@@ -49,10 +50,9 @@ async fn a_stranger_cannot_lock_out_a_known_browser_and_a_new_password_ends_the_
     set_password(&home, "battery-staple", &[]).await;
     assert_eq!(attempt(&stranger, "192.0.2.9", "battery-staple").await, 303);
 
-    let count = |text: &str| {
-        log.lock().expect("no panic").matches(&format!("page: {text} from 127.0.0.1\n")).count()
-    };
-    wait_until("each attempt is logged", || {
+    let count =
+        |text: &str| daemon.log().matches(&format!("page: {text} from 127.0.0.1\n")).count();
+    wait_until("each attempt is logged", async || {
         ["wrong password", "blocked login", "login"].map(count) == [5, 1, 3]
     })
     .await;
@@ -63,7 +63,7 @@ async fn behind_a_trusted_proxy_each_network_has_its_own_count_and_changes_are_l
     let home = Home::new().await;
     let variables =
         [("DYNFLARE_PAGE_PASSWORD", PASSWORD), ("DYNFLARE_LISTEN_PROXIES", "127.0.0.1/32")];
-    let (_daemon, mut visitor, log) = start_with_log(home.words(&["run"]), &variables).await;
+    let (daemon, mut visitor) = start_web_ui(home.words(&["run"]), &variables).await;
 
     for guess in 1..=5 {
         assert_eq!(
@@ -87,10 +87,8 @@ async fn behind_a_trusted_proxy_each_network_has_its_own_count_and_changes_are_l
         "page: wrong password from 2001:db8:1::3\n",
         "page: change from 127.0.0.1 (home.example.org: updates are paused)\n",
     ];
-    wait_until("both are logged", || {
-        lines.iter().all(|line| log.lock().expect("no panic").contains(line))
-    })
-    .await;
+    wait_until("both are logged", async || lines.iter().all(|line| daemon.log().contains(line)))
+        .await;
 }
 
 #[tokio::test]
@@ -108,12 +106,12 @@ async fn the_command_prints_a_link_and_says_when_the_page_stays_open_without_a_p
     );
     assert!(notes.contains("/status and /metrics without a login"), "{notes}");
 
-    let (_daemon, visitor, log) = start_with_log(home.words(&["run"]), &[]).await;
+    let (daemon, visitor) = start_web_ui(home.words(&["run"]), &[]).await;
     assert_eq!(visitor.send("GET", "/login", "Host: nas.local:9153\r\n", "").await.status, 200);
 
     let warning = "everyone who can connect can read";
     assert!(run_page(&home, &["--off"]).await.contains(warning));
-    wait_until("the daemon warns, too", || log.lock().expect("no panic").contains(warning)).await;
+    wait_until("the daemon warns, too", async || daemon.log().contains(warning)).await;
 }
 
 #[tokio::test]

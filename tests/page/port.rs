@@ -1,9 +1,11 @@
 //! `listen` with a port alone, and how it differs from a full address.
 
-use crate::page::tasks::{PASSWORD, start_with_log, wait_until};
+use crate::page::tasks::{PASSWORD, start_web_ui};
+use crate::support::program::dynflare;
 use crate::tasks::everyday::Home;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology};
+use dynflare_testkit::harness::{TestProcess, wait_until};
+use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
 use dynflare_testkit::requirements::installed;
 
 const OPEN_ROUTES: &str = "programs can read /status and /metrics without a login";
@@ -27,14 +29,13 @@ impl Machine {
     }
 
     /// Starts a daemon with these settings, variables and arguments.
-    fn start(&self, settings: &str, variables: &[&str], arguments: &[&str]) -> LabProcess {
+    fn start(&self, settings: &str, variables: &[(&str, &str)], arguments: &[&str]) -> TestProcess {
         let text = format!("version = 1\nrecords = []\n{settings}");
         let config = self.folder.file("dynflare.toml", &text).display().to_string();
         let state = self.folder.path().join("state").display().to_string();
 
-        let run =
-            [env!("CARGO_BIN_EXE_dynflare"), "run", "--config", &config, "--state-dir", &state];
-        self.lab.spawn_in(LabHost::HOME, &[&["env", "-i"], variables, &run, arguments].concat())
+        let run = dynflare(["run", "--config", &config, "--state-dir", &state]);
+        self.lab.spawn(LabHost::HOME, run.args(arguments).envs(variables))
     }
 
     /// The status of the response, or 0 without a connection. The sender has the server's address.
@@ -42,7 +43,7 @@ impl Machine {
         let url = format!("http://{address}{path}");
         let curl = ["curl", "-s", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}", &url];
         let output = self.lab.run_in(LabHost::HOME, &curl);
-        String::from_utf8_lossy(&output.stdout).parse().expect("a status")
+        output.stdout.parse().expect("a status")
     }
 
     /// The statuses of all kinds of routes, for a local and for a public sender.
@@ -56,12 +57,11 @@ impl Machine {
 
 #[test]
 fn a_port_alone_moves_the_page_with_all_its_protections() {
-    let password = format!("DYNFLARE_PAGE_PASSWORD={PASSWORD}");
-    let statuses = |settings: &str, variables: &[&str], arguments: &[&str]| {
+    let password = ("DYNFLARE_PAGE_PASSWORD", PASSWORD);
+    let statuses = |settings: &str, variables: &[(&str, &str)], arguments: &[&str]| {
         let machine = Machine::new()?;
-        let daemon =
-            machine.start(settings, &[&[password.as_str()], variables].concat(), arguments);
-        daemon.wait_for("status pages at http");
+        let daemon = machine.start(settings, &[&[password], variables].concat(), arguments);
+        daemon.logs_blocking("status pages at http");
         Some([9153, 8001].map(|port| machine.statuses(port)))
     };
     let closed = [[0; 4]; 2];
@@ -71,7 +71,7 @@ fn a_port_alone_moves_the_page_with_all_its_protections() {
     assert_eq!((usual[1], other), ([403; 4], closed));
 
     assert_eq!(statuses("listen = \":8001\"", &[], &[]), Some([closed, usual]));
-    assert_eq!(statuses("", &["DYNFLARE_LISTEN=:8001"], &[]), Some([closed, usual]));
+    assert_eq!(statuses("", &[("DYNFLARE_LISTEN", ":8001")], &[]), Some([closed, usual]));
     assert_eq!(statuses("", &[], &["--listen", ":8001"]), Some([closed, usual]));
 
     let open = [200, usual[0][1], 200, 200];
@@ -82,8 +82,8 @@ fn a_port_alone_moves_the_page_with_all_its_protections() {
 fn a_port_without_a_password_opens_nothing() {
     let Some(machine) = Machine::new() else { return };
     let daemon = machine.start("listen = \":8001\"", &[], &[]);
-    daemon.wait_for(CLOSED);
-    daemon.wait_for("started");
+    daemon.logs_blocking(CLOSED);
+    daemon.logs_blocking("started");
 
     assert_eq!([9153, 8001].map(|port| machine.statuses(port)), [[[0; 4]; 2]; 2]);
 }
@@ -93,8 +93,8 @@ async fn the_error_about_a_used_port_names_the_setting() {
     let Some(machine) = Machine::new() else { return };
     let _other = machine.lab.listen(LabHost::HOME, "0.0.0.0:9153");
 
-    let daemon = machine.start("", &[&format!("DYNFLARE_PAGE_PASSWORD={PASSWORD}")], &[]);
-    daemon.wait_for("choose another port with `listen = \":PORT\"`");
+    let daemon = machine.start("", &[("DYNFLARE_PAGE_PASSWORD", PASSWORD)], &[]);
+    daemon.logs_blocking("choose another port with `listen = \":PORT\"`");
 }
 
 #[tokio::test]
@@ -146,14 +146,14 @@ async fn doctor_says_once_that_a_full_address_lets_programs_read_without_a_login
 #[tokio::test]
 async fn the_log_says_so_once_when_the_page_gets_a_password() {
     let home = Home::new().await;
-    let (_daemon, _, log) = start_with_log(home.words(&["run"]), &[]).await;
+    let (daemon, _) = start_web_ui(home.words(&["run"]), &[]).await;
 
     for password in [PASSWORD, "battery-staple"] {
         let file = home.lab.folder.file("new", password).display().to_string();
         home.run(&["page", "--password-file", &file]).await.exits(0);
     }
 
-    let count = |text: &str| log.lock().expect("no panic").matches(text).count();
-    wait_until("both passwords are loaded", || count("reloaded") >= 2).await;
+    let count = |text: &str| daemon.log().matches(text).count();
+    wait_until("both passwords are loaded", async || count("reloaded") >= 2).await;
     assert_eq!(count(OPEN_ROUTES), 1);
 }

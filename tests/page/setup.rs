@@ -3,23 +3,20 @@
 
 use crate::page::visitor::{PHONE, Response, Visitor, activate, fill, inspect, wait_for_text};
 use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use crate::tasks::everyday::ntfy;
 use crate::tasks::init::{of_world, with_written, world};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::FakeRecord;
+use dynflare_testkit::harness::{TestCommand, TestOutput, TestProcess};
 use serde_json::json;
 use std::fs;
-use std::process::Stdio;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::net::TcpStream;
-use tokio::process::{Child, ChildStderr, Command};
 
 /// A running setup.
 struct Setup {
-    child: Child,
-    messages: BufReader<ChildStderr>,
+    process: TestProcess,
     visitor: Visitor,
     /// The path of the link.
     link: String,
@@ -27,57 +24,23 @@ struct Setup {
 
 impl Setup {
     async fn start(lab: &Lab, more: &[&str]) -> Self {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        command
-            .args(of_world(lab))
-            .arg("--browser")
-            .args(more)
-            .env_clear()
-            .env("HOME", lab.folder.path());
-        Self::from_command(&mut command).await
+        let command = dynflare(of_world(lab)).arg("--browser").args(more);
+        Self::from_command(command.env("HOME", lab.folder.path())).await
     }
 
     /// Starts the program, and waits for the link.
-    async fn from_command(command: &mut Command) -> Self {
-        let mut child = command
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .kill_on_drop(true)
-            .spawn()
-            .expect("the program can be started");
-        let mut messages = BufReader::new(child.stderr.take().expect("a pipe"));
-        let mut line = String::new();
-        while !line.contains("http://") {
-            line.clear();
-            assert!(
-                messages.read_line(&mut line).await.expect("text") > 0,
-                "the program has printed no link"
-            );
-        }
+    async fn from_command(command: TestCommand) -> Self {
+        let process = command.spawn();
+        let line = process.warns("http://").await;
         let (address, link) =
             line.trim().trim_start_matches("http://").split_once('/').expect("a path");
         let visitor = Visitor { address: address.to_owned(), ..Visitor::default() };
-        Self { child, messages, visitor, link: format!("/{link}") }
+        Self { process, visitor, link: format!("/{link}") }
     }
 
     /// Opens the link, and returns the first page.
     async fn open(&mut self) -> Response {
         self.visitor.get(&self.link).await
-    }
-
-    /// Waits until the program has ended. Returns its exit code and what it has printed.
-    async fn ended(mut self) -> (Option<i32>, String, String) {
-        let (mut printed, mut messages) = (String::new(), String::new());
-        let end = async {
-            let mut output = self.child.stdout.take().expect("a pipe");
-            output.read_to_string(&mut printed).await.expect("text");
-            self.messages.read_to_string(&mut messages).await.expect("text");
-            self.child.wait().await.expect("the process ends")
-        };
-        let status =
-            tokio::time::timeout(Duration::from_secs(60), end).await.expect("the setup ends");
-        (status.code(), printed, messages)
     }
 }
 
@@ -121,8 +84,8 @@ async fn the_form_creates_a_working_configuration_and_closes() {
         .await
         .shows(&["Dynflare is set up", ":9153/"]);
     let address = setup.visitor.address.clone();
-    let (code, printed, messages) = setup.ended().await;
-    assert_eq!(code, Some(0), "{printed}{messages}");
+    let TestOutput { stdout: printed, stderr: messages, .. } =
+        setup.process.finish().await.exits(0);
     assert!(printed.contains("the configuration is valid: 2 records"), "{printed}");
     assert!(!printed.contains(TOKEN) && !messages.contains(TOKEN), "{printed}{messages}");
     assert!(TcpStream::connect(&address).await.is_err(), "the form is closed");
@@ -143,7 +106,7 @@ async fn an_accepted_offer_shortens_the_ttl_of_a_correct_record() {
     form.shows(&["Shorten this to 60 seconds"]);
     let answers = "notify=&start=none&shorten_ttl=true";
     setup.visitor.submit(&form, "/save", answers).await.shows(&["Dynflare is set up"]);
-    assert_eq!(setup.ended().await.0, Some(0));
+    setup.process.finish().await.exits(0);
 
     let records = lab.cloudflare.records("example.org");
     let record = records.iter().find(|record| record.name == "nas.example.org");
@@ -185,7 +148,7 @@ async fn notifications_are_tested_before_the_configuration_is_saved() {
     );
     assert!(!lab.folder.path().join("new").exists());
     setup.visitor.submit(&form, "/save", &answers).await.shows(&["Dynflare is set up"]);
-    assert_eq!(setup.ended().await.0, Some(0));
+    setup.process.finish().await.exits(0);
     assert_eq!(count.load(Ordering::Relaxed), 2);
     let text =
         fs::read_to_string(lab.folder.path().join("new/dynflare.toml")).expect("the configuration");
@@ -250,74 +213,44 @@ async fn other_browsers_sites_and_hosts_have_no_access() {
 #[tokio::test]
 async fn wrong_keys_end_the_setup() {
     let lab = world().await;
-    let setup = Setup::start(&lab, &[]).await;
+    let mut setup = Setup::start(&lab, &[]).await;
     for _ in 0..5 {
         let response =
             setup.visitor.send("GET", "/?key=0123456789abcdef0123456789abcdef", "", "").await;
         assert_eq!(response.status, 403);
     }
-    let (code, _, messages) = setup.ended().await;
-    assert_eq!(code, Some(1));
+    let messages = setup.process.finish().await.exits(1).stderr;
     assert!(messages.contains("5 links with a wrong key"), "{messages}");
     assert!(messages.ends_with("nothing was written\n"), "{messages}");
 }
 
 /// A daemon that only contacts test servers, with the setup as in a new container.
-fn first_start(lab: &Lab) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    let source = format!("url:{}/", lab.sources[0].base());
-    command
-        .args([
-            "run",
-            "--quorum",
-            "1",
-            "--panel",
-            "1",
-            "--allow",
-            "203.0.113.0/24",
-            "--source",
-            &source,
-        ])
-        .env_clear()
+fn first_start(lab: &Lab) -> TestCommand {
+    dynflare(["run", "--quorum", "1", "--panel", "1", "--allow", "203.0.113.0/24", "--source"])
+        .arg(format!("url:{}/", lab.sources[0].base()))
         .env("XDG_CONFIG_HOME", lab.folder.path())
         .env("STATE_DIRECTORY", lab.folder.path().join("state"))
-        .env("DYNFLARE_SETUP_LISTEN", "127.0.0.1:0");
-    command
+        .env("DYNFLARE_SETUP_LISTEN", "127.0.0.1:0")
 }
 
 #[tokio::test]
 async fn a_daemon_opens_the_form_before_its_first_start_but_not_if_its_configuration_is_lost() {
     let lab = Lab::new().await;
-    let mut setup = Setup::from_command(&mut first_start(&lab)).await;
+    let mut setup = Setup::from_command(first_start(&lab)).await;
     let form = setup.open().await;
     // Nothing listens there, so the answers cannot be checked.
     let answers =
         "names=home.example.org&types=A&provider=rfc2136&has_credentials=true&server=127.0.0.1:1";
     setup.visitor.submit(&form, "/add", answers).await.shows(&["Check and save"]);
     setup.visitor.submit(&form, "/save", "").await.shows(&["Dynflare starts now"]);
-    let mut output = BufReader::new(setup.child.stdout.take().expect("a pipe")).lines();
-    let mut messages = setup.messages.lines();
-    let started = async {
-        loop {
-            let line = tokio::select! {
-                line = output.next_line() => line,
-                line = messages.next_line() => line,
-            };
-            if line.expect("text").expect("the daemon continues").contains("managing 1 name") {
-                break;
-            }
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(60), started).await.expect("the daemon starts");
-    setup.child.kill().await.expect("the process belongs to the test");
+    setup.process.logs("managing 1 name").await;
+    setup.process.kill();
 
     let state = lab.folder.path().join("state");
     fs::create_dir_all(&state).expect("a folder");
     fs::write(state.join("memory.json"), "{}").expect("a file");
     fs::remove_dir_all(lab.folder.path().join("dynflare")).expect("the configuration");
-    let ran = first_start(&lab).stdin(Stdio::null()).output().await.expect("the program ends");
-    let messages = String::from_utf8_lossy(&ran.stderr);
-    assert_eq!(ran.status.code(), Some(2), "{messages}");
+    let messages = first_start(&lab).run().await.exits(2).stderr;
     assert!(
         messages.contains("restore the configuration") && !messages.contains("http://"),
         "{messages}"
@@ -330,7 +263,7 @@ async fn the_form_works_by_keyboard_on_a_phone_and_without_scripts() {
     let browser = &mut browser;
     for (width, scheme) in [(PHONE, "light"), (1280, "dark")] {
         let lab = world().await;
-        let setup = Setup::start(&lab, &[]).await;
+        let mut setup = Setup::start(&lab, &[]).await;
         let url = format!("http://{}{}", setup.visitor.address, setup.link);
         browser
             .open(&url, json!({ "script": width != PHONE, "width": width, "scheme": scheme }))
@@ -356,6 +289,6 @@ async fn the_form_works_by_keyboard_on_a_phone_and_without_scripts() {
         activate(browser, "Save", "Dynflare is set up").await;
         inspect(browser, "setup-saved", width).await;
         assert_eq!(browser.reported_problems().await, json!([]));
-        assert_eq!(setup.ended().await.0, Some(0));
+        setup.process.finish().await.exits(0);
     }
 }

@@ -2,57 +2,31 @@
 //! HTTP.
 
 use crate::page::visitor::{PHONE, Response, Visitor, activate, fill, inspect, wait_for_text};
-use crate::support::lab::program;
+use crate::support::program::dynflare;
 use crate::tasks::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
-use dynflare_testkit::signal::{Signal, send_signal};
+use dynflare_testkit::harness::{TestProcess, wait_for, wait_until};
+use dynflare_testkit::signal::Signal;
 use serde_json::json;
-use std::process::Stdio;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::io::{AsyncBufReadExt, BufReader};
-use tokio::process::{Child, Command};
 
 pub(crate) const PASSWORD: &str = "correct-horse";
 
 /// Starts a daemon with these words and variables. Returns it with a visitor who is not logged in.
-async fn start(words: Vec<String>, variables: &[(&str, &str)]) -> (Child, Visitor) {
-    let (child, visitor, _) = start_with_log(words, variables).await;
-    (child, visitor)
-}
-
-/// The same, and the lines that the daemon logs after it has opened the page.
-pub(crate) async fn start_with_log(
-    mut words: Vec<String>,
+pub(crate) async fn start_web_ui(
+    words: Vec<String>,
     variables: &[(&str, &str)],
-) -> (Child, Visitor, Arc<Mutex<String>>) {
-    words.extend(["--listen", "127.0.0.1:0"].map(str::to_owned));
-    let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    command.args(words).env_clear().envs(variables.iter().copied()).kill_on_drop(true);
-    let mut child =
-        command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("the program starts");
-    let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines();
-    let address = loop {
-        let line = lines.next_line().await.expect("text").expect("the daemon opens the page");
-        if let Some((_, address)) = line.split_once("status pages at http://") {
-            break address.to_owned();
-        }
-    };
-
-    let log = Arc::new(Mutex::new(String::new()));
-    let written = Arc::clone(&log);
-    tokio::spawn(async move {
-        while let Ok(Some(line)) = lines.next_line().await {
-            written.lock().expect("no panic").push_str(&(line + "\n"));
-        }
-    });
-    (child, Visitor { address, ..Visitor::default() }, log)
+) -> (TestProcess, Visitor) {
+    let daemon = dynflare(words).args(["--listen", "127.0.0.1:0"]).envs(variables).spawn();
+    let line = daemon.warns("status pages at http://").await;
+    let (_, address) = line.split_once("http://").expect("the line contains this");
+    (daemon, Visitor { address: address.to_owned(), ..Visitor::default() })
 }
 
-pub(crate) async fn start_with_password(home: &Home) -> (Child, Visitor) {
-    start(home.words(&["run"]), &[("DYNFLARE_PAGE_PASSWORD", PASSWORD)]).await
+pub(crate) async fn start_with_password(home: &Home) -> (TestProcess, Visitor) {
+    start_web_ui(home.words(&["run"]), &[("DYNFLARE_PAGE_PASSWORD", PASSWORD)]).await
 }
 
 pub(crate) async fn log_in(visitor: &mut Visitor) -> Response {
@@ -62,19 +36,10 @@ pub(crate) async fn log_in(visitor: &mut Visitor) -> Response {
     page
 }
 
-pub(crate) async fn wait_until(description: &str, is_so: impl Fn() -> bool) {
-    let wait = async {
-        while !is_so() {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(60), wait).await.expect(description);
-}
-
 #[tokio::test]
 async fn without_a_password_the_page_is_read_only() {
     let home = Home::new().await;
-    let (_daemon, mut visitor) = start(home.words(&["run"]), &[]).await;
+    let (_daemon, mut visitor) = start_web_ui(home.words(&["run"]), &[]).await;
     let page = visitor.get("/").await;
     assert!(page.status == 200 && !page.body.contains("<form"), "{page:?}");
     for (method, path, status) in
@@ -140,7 +105,7 @@ async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
     assert_eq!((home.read("dynflare.toml"), marker.exists()), (text, false));
 
     // The session survives a restart, but not its end.
-    daemon.kill().await.expect("the process belongs to the test");
+    daemon.kill();
     let (_daemon, Visitor { address, .. }) = start_with_password(&home).await;
     visitor.address = address;
     visitor.get("/").await.shows(&["Log out"]);
@@ -174,17 +139,10 @@ async fn a_container_needs_only_the_password_and_follows_its_first_name() {
         ("XDG_CONFIG_HOME", &volume),
         ("DYNFLARE_CONFIRM", "false"),
     ];
-    let (_daemon, mut visitor) = start(words.map(str::to_owned).into(), &variables).await;
+    let (_daemon, mut visitor) = start_web_ui(words.map(str::to_owned).into(), &variables).await;
     let page = log_in(&mut visitor).await;
     page.shows(&["Which name should point to this machine?"]);
-    let shows_address = async {
-        while !visitor.get("/").await.body.contains(ADDRESS) {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(60), shows_address)
-        .await
-        .expect("the address does not wait for the first regular check");
+    wait_for(async || visitor.get("/").await.body, |page| page.contains(ADDRESS)).await;
 
     // The browser cannot choose another server for a provider, so the file leads to the fake one.
     let file = "volume/dynflare/dynflare.toml";
@@ -224,8 +182,10 @@ async fn every_task_works_by_keyboard_on_a_phone_and_without_scripts() {
 
         (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
         activate(browser, "Check now", "Last check").await;
-        wait_until("the daemon checks", || home.addresses("home.example.org") == ["203.0.113.8"])
-            .await;
+        wait_until("the daemon checks", async || {
+            home.addresses("home.example.org") == ["203.0.113.8"]
+        })
+        .await;
         reload_until(browser, "The address has changed once").await;
         inspect(browser, "tasks-status", width).await;
         assert_eq!(browser.reported_problems().await, json!([]));
@@ -334,9 +294,10 @@ async fn a_daemon_that_stops_undoes_an_unfinished_change() {
     home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
 
     let stop = async {
-        wait_until("the record is created", || home.record("nas.example.org").is_some()).await;
-        send_signal(daemon.id(), Signal::TERM);
-        daemon.wait().await.expect("it ends")
+        wait_until("the record is created", async || home.record("nas.example.org").is_some())
+            .await;
+        daemon.signal(Signal::TERM);
+        daemon.finish().await
     };
     let (result, _) = tokio::join!(visitor.submit(&page, "/add", "names=nas.example.org"), stop);
 
@@ -373,14 +334,14 @@ async fn a_password_ends_at_once_although_the_rest_of_the_configuration_is_inval
     for (first_line, mistake) in mistakes.map(|mistake| ("", mistake)).into_iter().chain(at_start) {
         let home = Home::new().await;
         let page = async |arguments: &[&str]| {
-            program(home.words(&[&["page"], arguments].concat()), Vec::new()).await
+            dynflare(home.words(&[&["page"], arguments].concat())).run().await
         };
         let set_password = async |password: &str| {
             std::fs::write(home.path("new"), password).expect("the test owns the folder");
             page(&["--password-file", &home.path("new").display().to_string()]).await.exits(0)
         };
         set_password(PASSWORD).await;
-        let (_daemon, mut visitor) = start(home.words(&["run"]), &[]).await;
+        let (_daemon, mut visitor) = start_web_ui(home.words(&["run"]), &[]).await;
         let stranger = visitor.clone();
         let logs_in = async |password: &str| {
             stranger.send("POST", "/login", "", &format!("password={password}")).await.status == 303

@@ -1,10 +1,9 @@
 //! Runs the program's commands with an account at a fake provider.
 
 use crate::fake::Fake;
+use crate::program::dynflare;
 use crate::running_fake::World;
 use dynflare_testkit::folder::Folder;
-use std::process::Stdio;
-use tokio::process::Command;
 
 /// The IP address that the commands detect.
 pub(crate) const ADDRESS: &str = "203.0.113.7";
@@ -63,21 +62,20 @@ impl User {
     /// Runs the program with these words, which are separated by spaces.
     pub(crate) async fn run(&self, words: &str) -> CommandOutcome {
         let folder = self.folder.path();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        command.args(words.split(' ')).current_dir(folder).env_clear().stdin(Stdio::null());
-        command.env("DYNFLARE_CONFIG", folder.join("dynflare.toml"));
-        command.env("STATE_DIRECTORY", folder.join("state"));
-
         let source = self.folder.file("address", ADDRESS);
-        command.env("DYNFLARE_POOL", format!("file:{}", source.display()));
-        command.envs([("DYNFLARE_QUORUM", "1"), ("DYNFLARE_ALLOW", "203.0.113.0/24")]);
+        let mut command = dynflare(words.split(' '))
+            .current_dir(folder)
+            .env("DYNFLARE_CONFIG", folder.join("dynflare.toml"))
+            .env("STATE_DIRECTORY", folder.join("state"))
+            .env("DYNFLARE_POOL", format!("file:{}", source.display()))
+            .envs(&[("DYNFLARE_QUORUM", "1"), ("DYNFLARE_ALLOW", "203.0.113.0/24")]);
         for (key, value) in self.fake.fields() {
-            command.env(format!("{}_{key}", self.fake.id()).to_uppercase(), value);
+            command = command.env(format!("{}_{key}", self.fake.id()).to_uppercase(), value);
         }
 
-        let output = command.output().await.expect("the program can be started");
-        let text = String::from_utf8([output.stdout, output.stderr].concat()).expect("a text");
+        let output = command.run().await;
+        let text = output.text();
         let words: Vec<&str> = text.split_whitespace().collect();
-        CommandOutcome { is_success: output.status.success(), text: words.join(" ") }
+        CommandOutcome { is_success: output.code == 0, text: words.join(" ") }
     }
 }

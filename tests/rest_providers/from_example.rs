@@ -9,6 +9,7 @@ mod debug_output;
 use crate::fake::Fake;
 use crate::fake_request::Asked;
 use crate::fakes;
+use crate::program::dynflare;
 use crate::running_fake::{NAME, World, key, open_adapter};
 use dynflare_config::{AccountSettings, ConfigArguments, Diagnostic, Environment, SecretsToRead};
 use dynflare_core::record::RecordType;
@@ -16,9 +17,9 @@ use dynflare_edit::providers::asked_fields;
 use dynflare_provider::registry::{self, AccountField, FieldLines, FieldVisibility, ProviderInfo};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use std::collections::BTreeMap;
-use std::process::{Output, Stdio};
 use std::sync::{Arc, Mutex};
 use tokio::task::JoinSet;
 
@@ -160,7 +161,7 @@ impl Setup {
     }
 
     /// Runs the program with these words, which are separated by spaces.
-    async fn run(&self, words: &str) -> Output {
+    async fn run(&self, words: &str) -> TestOutput {
         let echo = FakeEcho::http(EchoAnswer::address(ADDRESS)).await;
         let text = format!(
             "pool = [\"ipify\"]\nquorum = 1\nallow = [\"{ADDRESS}/32\"]\nconfirm = false\n{}\n\
@@ -169,12 +170,13 @@ impl Setup {
             echo.base()
         );
 
-        let mut program = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        program.args(words.split(' '));
-        program.arg("--config").arg(self.folder.file("dynflare.toml", &text));
-        program.env_clear().envs(self.variables.clone()).stdin(Stdio::null());
-        program.env("STATE_DIRECTORY", self.folder.path().join("state"));
-        program.output().await.expect("the program can be started")
+        dynflare(words.split(' '))
+            .arg("--config")
+            .arg(self.folder.file("dynflare.toml", &text))
+            .envs(&self.variables)
+            .env("STATE_DIRECTORY", self.folder.path().join("state"))
+            .run()
+            .await
     }
 }
 
@@ -231,8 +233,8 @@ fn contains(request: &Asked, text: &str) -> bool {
         || request.body.contains(in_json.trim_matches('"'))
 }
 
-fn describe(output: &Output) -> String {
-    format!("{}: {}", output.status, String::from_utf8_lossy(&output.stderr))
+fn describe(output: &TestOutput) -> String {
+    format!("exit code {}: {}", output.code, output.stderr)
 }
 
 async fn create_record(fake: &'static dyn Fake, place: Place) -> Result<(), String> {
@@ -301,7 +303,7 @@ async fn read_credentials(info: &ProviderInfo, place: Place) -> Result<(), Strin
     let mut values = invented_values(info);
     values.insert("server", "ns1.example.org".to_owned());
     let output = Setup::new(info, &values, place).run("check").await;
-    if output.status.success() { Ok(()) } else { Err(describe(&output)) }
+    if output.code == 0 { Ok(()) } else { Err(describe(&output)) }
 }
 
 /// Everything that goes wrong between the example of a provider and its server.
@@ -358,7 +360,7 @@ async fn the_examples_that_send_no_request_are_valid() {
         registry::all().into_iter().filter(|info| info.id == "exec" || info.closed().is_some())
     {
         let output = Setup::new(info, &invented_values(info), Place::Files).run("config").await;
-        assert!(output.status.success(), "{}: {}", info.id, describe(&output));
+        assert_eq!(output.code, 0, "{}: {}", info.id, describe(&output));
     }
 }
 

@@ -22,6 +22,9 @@ mod limits;
 mod mistakes;
 mod overload;
 mod peers;
+#[path = "../support/program.rs"]
+#[expect(dead_code, reason = "these tests start no shell")]
+mod program;
 mod public_and_local;
 mod quotas;
 mod real_replies;

@@ -5,19 +5,19 @@ mod forwarded_https;
 mod notes;
 
 use crate::fakes::pihole::PiHole;
+use crate::program::dynflare;
 use crate::running_fake::{Trouble, With, World};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::{TestCommand, TestProcess, wait_for};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use std::fs::{self, File};
+use std::fs;
 use std::path::PathBuf;
-use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
-use tokio::process::{Child, Command};
+use std::time::Duration;
 
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 const BOTH: &str = "cloudflare:example.org?proxied=true,pihole:example.org?source=lan";
@@ -71,22 +71,16 @@ impl Home {
         Self { cloudflare, is_cloudflare_down, pihole, echo, folder, _api: api }
     }
 
-    fn command(&self, arguments: &str, domains: &str, exclude: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        command.args(arguments.split(' ')).env_clear().stdin(Stdio::null()).kill_on_drop(true);
-        command.env("DYNFLARE_CONFIG", self.folder.path().join("dynflare.toml"));
-        command.env("STATE_DIRECTORY", self.folder.path().join("state"));
-        command
+    fn command(&self, arguments: &str, domains: &str, exclude: &str) -> TestCommand {
+        dynflare(arguments.split(' '))
+            .env("DYNFLARE_CONFIG", self.folder.path().join("dynflare.toml"))
+            .env("STATE_DIRECTORY", self.folder.path().join("state"))
             .env("DYNFLARE_DISCOVERY_DOMAINS", domains)
-            .env("DYNFLARE_DISCOVERY_EXCLUDE", exclude);
-        command
+            .env("DYNFLARE_DISCOVERY_EXCLUDE", exclude)
     }
 
-    fn start(&self, exclude: &str) -> Child {
-        let mut command = self.command("run", BOTH, exclude);
-        let log =
-            || File::options().create(true).append(true).open(self.log_path()).expect("a file");
-        command.stdout(log()).stderr(log()).spawn().expect("the program starts")
+    fn start(&self, exclude: &str) -> TestProcess {
+        self.command("run", BOTH, exclude).spawn()
     }
 
     /// Replaces the list `records`.
@@ -100,13 +94,8 @@ impl Home {
         self.folder.file(&format!("nginx/{file}"), &format!("server {{ server_name {name}; }}"))
     }
 
-    fn log_path(&self) -> PathBuf {
-        self.folder.path().join("log")
-    }
-
     async fn run(&self, arguments: &str, domains: &str) -> String {
-        let output = self.command(arguments, domains, "").output().await.expect("it starts");
-        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+        self.command(arguments, domains, "").run().await.text()
     }
 
     async fn change_addresses(&self, public: u8, local: u8) {
@@ -123,24 +112,11 @@ impl Home {
     }
 
     async fn wait_for(&self, site: &str, expected: [&str; 2]) {
-        let end = Instant::now() + Duration::from_secs(60);
-        while self.addresses(site) != expected {
-            let log = fs::read_to_string(self.log_path()).unwrap_or_default();
-            assert!(Instant::now() < end, "{site} does not get {expected:?}:\n{log}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        wait_for(async || self.addresses(site), |addresses| *addresses == expected).await;
     }
 
     async fn wait_for_status(&self, wanted: &str) -> String {
-        let deadline = LoopDeadline::start();
-        loop {
-            let status = self.run("status", BOTH).await;
-            if status.contains(wanted) {
-                return status;
-            }
-            deadline.check();
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+        wait_for(async || self.run("status", BOTH).await, |status| status.contains(wanted)).await
     }
 
     fn assert_no_address_has_crossed(&self) {
@@ -179,7 +155,7 @@ async fn each_account_gets_its_own_address_through_a_day() {
     // After a restart with an empty mount, the records stay and follow their addresses. The daemon
     // must first have noted its writes, because it only deletes values that it knows to be its own.
     home.wait_for_status("up to date: 2 names").await;
-    daemon.kill().await.expect("the daemon runs");
+    daemon.kill();
     let [sites, hidden] = ["nginx/proxy_host", "hidden"].map(|name| home.folder.path().join(name));
     fs::rename(&sites, &hidden).expect("an own folder");
     let mut daemon = home.start("");
@@ -190,7 +166,7 @@ async fn each_account_gets_its_own_address_through_a_day() {
     fs::rename(&hidden, &sites).expect("an own folder");
 
     // One app becomes private.
-    daemon.kill().await.expect("the daemon runs");
+    daemon.kill();
     let _daemon = home.start("cloudflare:admin.example.org");
     home.wait_for("admin", ["", "192.168.1.3"]).await;
     home.wait_for("cloud", ["203.0.113.3", "192.168.1.3"]).await;
@@ -240,16 +216,15 @@ async fn a_fixed_ipv4_address_ends_the_aaaa_records_that_dynflare_has_created() 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_deletion_is_announced_for_a_name_that_has_no_account() {
     let home = Home::new().await;
-    let update = || {
-        home.command("update", "cloudflare:example.org", "cloudflare:admin.example.org").output()
-    };
+    let update =
+        || home.command("update", "cloudflare:example.org", "cloudflare:admin.example.org").run();
     let shop = home.folder.file("nginx/shop.conf", "server { server_name shop.example.org; }");
-    update().await.expect("it starts");
+    update().await;
 
     for file in [shop, home.folder.path().join("nginx/proxy_host/admin.conf")] {
         fs::remove_file(file).expect("an own file");
     }
-    let errors = String::from_utf8(update().await.expect("it starts").stderr).expect("UTF-8");
+    let errors = update().await.stderr;
     assert!(errors.contains("no longer requests shop.example.org"), "{errors}");
     assert!(!errors.contains("admin.example.org"), "{errors}");
 }
@@ -267,10 +242,8 @@ async fn check_exclusion_of_existing_record(address: &str) {
     let existing = FakeRecord::new("A", "admin.example.org", address);
     home.cloudflare.add_record("example.org", FakeRecord { proxied: true, ..existing });
     let run = async |arguments, exclude| {
-        let mut command = home.command(arguments, BOTH, exclude);
-        let output = command.env("DYNFLARE_DISCOVERY_TAKE_OVER", "true").output().await;
-        let output = output.expect("it starts");
-        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+        let command = home.command(arguments, BOTH, exclude);
+        command.env("DYNFLARE_DISCOVERY_TAKE_OVER", "true").run().await.text()
     };
     run("update", "").await;
 

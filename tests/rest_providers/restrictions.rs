@@ -5,11 +5,10 @@ mod opnsense;
 mod technitium;
 
 use crate::fake::Fake;
+use crate::program::dynflare;
 use crate::running_fake::World;
 use crate::store::FakeRecord;
 use dynflare_testkit::folder::Folder;
-use std::process::Stdio;
-use tokio::process::Command;
 
 const HOST: &str = "nas.example.org";
 const WILDCARD: &str = "*.example.org";
@@ -64,14 +63,13 @@ impl Lan {
 
     /// Whether the command succeeds, and its output.
     async fn run(&self, arguments: &str) -> (bool, String) {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        command.args(arguments.split(' ')).env_clear().stdin(Stdio::null());
-        command.arg("--config").arg(self.folder.path().join("dynflare.toml"));
-        command.env("STATE_DIRECTORY", self.folder.path().join("state"));
-
-        let output = command.output().await.expect("the program starts");
-        let text = String::from_utf8([output.stdout, output.stderr].concat()).expect("UTF-8");
-        (output.status.success(), text)
+        let output = dynflare(arguments.split(' '))
+            .arg("--config")
+            .arg(self.folder.path().join("dynflare.toml"))
+            .env("STATE_DIRECTORY", self.folder.path().join("state"))
+            .run()
+            .await;
+        (output.code == 0, output.text())
     }
 
     async fn assert_succeeds(&self, arguments: &str) {

@@ -8,11 +8,11 @@ use super::configuration::{Serving, dynflare_in, get};
 use super::updates::{base64, update, word};
 use dynflare_testkit::cluster::{ServerCluster, ZONE};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::{TestOutput, wait_until_blocking};
 use dynflare_testkit::nameserver::{dig, read};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::Path;
-use std::process::Output;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
@@ -49,18 +49,17 @@ impl Instance {
         word(&get(&self.serving.at("web"), &update(host, address), login)).to_owned()
     }
 
-    fn account(&self, arguments: &[&str]) -> Output {
+    fn account(&self, arguments: &[&str]) -> TestOutput {
         let config = self.folder.path().join("serve.toml").display().to_string();
         let arguments =
             [&["serve", "account"], arguments, &["--json", "--config", &config]].concat();
-        dynflare_in(&self.folder, &arguments).output().expect("the program can be started")
+        dynflare_in(&self.folder, &arguments).run_blocking()
     }
 
     /// Adds an account to the database. Returns the headers of its client.
     fn add_account(&self, name: &str, host: &str) -> String {
-        let output = self.account(&["add", name, "--host", host]);
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        let made: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+        let output = self.account(&["add", name, "--host", host]).exits(0);
+        let made: serde_json::Value = serde_json::from_str(&output.stdout).expect("JSON");
         login(name, made["password"].as_str().expect("a password"))
     }
 }
@@ -75,15 +74,6 @@ fn login(user: &str, password: &str) -> String {
         "Authorization: Basic {}\r\nUser-Agent: test\r\n",
         base64(&format!("{user}:{password}"))
     )
-}
-
-#[track_caller]
-fn wait_until(what: &str, is_done: impl Fn() -> bool) {
-    let start = Instant::now();
-    while !is_done() {
-        assert!(start.elapsed() < TIMEOUT, "{what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
 }
 
 /// The addresses of a name at a PowerDNS server.
@@ -123,7 +113,7 @@ fn no_update_is_lost_when_an_instance_is_killed() {
                         let (host, address) =
                             (name(client, number), address(client, number, version));
                         // Like a router, it repeats an update until the server has accepted it.
-                        wait_until(&format!("{host} was not updated"), || {
+                        wait_until_blocking(&format!("{host} is updated"), || {
                             let answer = get(balancer, &update(&host, &address), login);
                             is_acknowledged(word(&answer))
                         });
@@ -133,10 +123,11 @@ fn no_update_is_lost_when_an_instance_is_killed() {
             });
         }
         let total = CLIENTS * NAMES_PER_CLIENT * UPDATES_PER_NAME;
-        wait_until("no updates", || accepted.load(Ordering::Relaxed) > total / 3);
-        first.serving.child.kill().expect("the instance is running");
-        first.serving.child.wait().expect("the instance ends");
-        wait_until("no updates without the first instance", || {
+        wait_until_blocking("updates are accepted", || {
+            accepted.load(Ordering::Relaxed) > total / 3
+        });
+        first.serving.process.kill();
+        wait_until_blocking("updates continue without the first instance", || {
             accepted.load(Ordering::Relaxed) > 2 * total / 3
         });
         // It returns, as after an upgrade.
@@ -151,8 +142,10 @@ fn no_update_is_lost_when_an_instance_is_killed() {
         \\connect dynflare
         UPDATE dynflare.record SET recheck = now() WHERE name = '{late}'"
     ));
-    wait_until("the late write is not undone", || addresses(&cluster, 0, &late) != [old.as_str()]);
-    wait_until("updates are still open", || open_records(&cluster) == "0");
+    wait_until_blocking("the late write is undone", || {
+        addresses(&cluster, 0, &late) != [old.as_str()]
+    });
+    wait_until_blocking("no update is open", || open_records(&cluster) == "0");
     let numbers =
         (0..CLIENTS).flat_map(|client| (0..NAMES_PER_CLIENT).map(move |number| (client, number)));
     let expected: BTreeMap<String, String> = numbers
@@ -202,15 +195,15 @@ fn instances_share_values_accounts_and_lockouts_and_wait_for_the_database() {
     assert!(health.starts_with("HTTP/1.1 503"), "{health}");
     // The load balancer no longer uses the instances, and answers in the same way.
     let balancer = cluster.balancer().to_string();
-    wait_until("the instances still count as healthy", || {
+    wait_until_blocking("the instances count as unhealthy", || {
         get(&balancer, &update(&host, "198.18.0.3"), &home)
             == "HTTP/1.1 503 Service Unavailable\n911"
     });
     cluster.start_database();
-    wait_until("no updates after the outage", || {
+    wait_until_blocking("updates work after the outage", || {
         first.set(&host, "198.18.0.3", &home) == "good 198.18.0.3"
     });
-    wait_until("no updates after the outage", || {
+    wait_until_blocking("updates work after the outage", || {
         second.set(&host, "198.18.0.3", &home) == "nochg 198.18.0.3"
     });
     let health = get(&second.serving.at("status"), "/healthz", "");
@@ -233,13 +226,10 @@ fn instances_share_values_accounts_and_lockouts_and_wait_for_the_database() {
         assert_eq!(instance.set(&other, address, &login), format!("good {address}"));
     }
     let listed = first.account(&["list"]);
-    assert!(String::from_utf8_lossy(&listed.stdout).contains(&other), "{listed:?}");
+    assert!(listed.stdout.contains(&other), "{listed:?}");
     let again = first.account(&["add", "other", "--host", &other]);
-    assert!(
-        !again.status.success() && String::from_utf8_lossy(&again.stdout).contains("already"),
-        "{again:?}"
-    );
-    assert!(first.account(&["remove", "other"]).status.success());
+    assert!(again.code != 0 && again.stdout.contains("already"), "{again:?}");
+    assert_eq!(first.account(&["remove", "other"]).code, 0);
     for instance in [&first, &second] {
         let answer = instance.set(&other, "198.18.0.7", &login);
         assert!(!answer.starts_with("good"), "{answer}");

@@ -1,14 +1,13 @@
 //! `dynflare serve` with a configuration: its messages, its responses, and configuration reloads.
 
-use dynflare_testkit::deadline::LoopDeadline;
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::signal::{Signal, send_signal, try_signal};
+use dynflare_testkit::harness::{TestCommand, TestProcess, wait_for_blocking};
+use dynflare_testkit::signal::Signal;
 use std::fs;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
-use std::sync::mpsc;
 use std::time::Duration;
 
 /// How long to wait for an expected message on a busy machine.
@@ -30,20 +29,13 @@ pub(crate) fn write_config(folder: &Folder, text: &str) -> PathBuf {
 }
 
 /// The program with its state directory in this folder.
-pub(crate) fn dynflare_in(folder: &Folder, arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    command
-        .args(arguments)
-        .env_clear()
-        .env("STATE_DIRECTORY", folder.path().join("state"))
-        .stdin(Stdio::null());
-    command
+pub(crate) fn dynflare_in(folder: &Folder, arguments: &[&str]) -> TestCommand {
+    dynflare(arguments).env("STATE_DIRECTORY", folder.path().join("state"))
 }
 
 /// A running server and its output.
 pub(crate) struct Serving {
-    pub(crate) child: Child,
-    said: BufReader<std::io::PipeReader>,
+    pub(crate) process: TestProcess,
     /// The addresses that the server listens on, by service.
     pub(crate) places: Vec<(String, String)>,
 }
@@ -53,22 +45,14 @@ impl Serving {
     pub(crate) fn start(folder: &Folder, config: &str, kinds: &[&str]) -> Self {
         let file = write_config(folder, config);
         let file = file.to_str().expect("UTF-8");
-        let mut command = dynflare_in(folder, &["serve", "--config", file]);
-        let (reader, writer) = std::io::pipe().expect("the system has pipes");
-        command.stdout(writer.try_clone().expect("a pipe has clones")).stderr(writer);
-        let child = command.spawn().expect("the program can be started");
-        // The server must have the only open ends of the pipe, so that the pipe closes when it
-        // ends.
-        drop(command);
-        let mut output = BufReader::new(reader);
+        let process = dynflare_in(folder, &["serve", "--config", file]).spawn_with_one_output();
         let mut places = Vec::new();
         for _ in kinds {
-            let mut line = String::new();
-            output.read_line(&mut line).expect("the server prints its address");
+            let line = process.logs_blocking("");
             let (kind, at) = line.trim().split_once(" at ").unwrap_or_else(|| panic!("{line:?}"));
             places.push((kind.to_owned(), at.to_owned()));
         }
-        Self { child, said: output, places }
+        Self { process, places }
     }
 
     pub(crate) fn at(&self, kind: &str) -> String {
@@ -77,53 +61,13 @@ impl Serving {
         at.split(" and ").next().expect("an address").trim_start_matches("http://").to_owned()
     }
 
-    /// Returns the next line that contains these words. Ends the server after a minute without it.
+    /// Returns the next line that contains these words.
     pub(crate) fn says(&mut self, words: &str) -> String {
-        let (_found, waiting) = mpsc::channel::<()>();
-        let pid = self.child.id();
-        std::thread::spawn(move || {
-            if waiting.recv_timeout(MESSAGE_TIMEOUT) == Err(mpsc::RecvTimeoutError::Timeout) {
-                try_signal(pid, Signal::KILL);
-            }
-        });
-        loop {
-            let mut line = String::new();
-            assert!(
-                self.said.read_line(&mut line).expect("a pipe") > 0,
-                "the server ended without the message {words:?}"
-            );
-            if line.contains(words) {
-                return line;
-            }
-        }
+        self.process.logs_blocking(words)
     }
 
     pub(crate) fn signal(&self, signal: Signal) {
-        send_signal(self.child.id(), signal);
-    }
-}
-
-impl Drop for Serving {
-    fn drop(&mut self) {
-        // An error means that the process has already ended.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
-/// Fills the pipe with this reading end, so that the process at the other end cannot write to it.
-#[cfg(target_os = "linux")]
-pub(crate) fn fill_output(reader: &impl std::os::fd::AsRawFd) {
-    // Opening the pipe again gives a writing end with its own flags, so the writes of the process
-    // still block.
-    let path = format!("/proc/self/fd/{}", reader.as_raw_fd());
-    let mut options = fs::OpenOptions::new();
-    let nonblocking = i32::try_from(rustix::fs::OFlags::NONBLOCK.bits()).expect("a flag");
-    std::os::unix::fs::OpenOptionsExt::custom_flags(&mut options, nonblocking);
-    let mut pipe = options.write(true).open(path).expect("the test owns the pipe");
-
-    for line in [&[b'\n'; 4096][..], b"\n"] {
-        while pipe.write(line).is_ok() {}
+        self.process.signal(signal);
     }
 }
 
@@ -209,17 +153,15 @@ fn answers_requests_and_reloads_while_nothing_reads_its_log() {
     let mut serving = Serving::start(&folder, PLAIN, &["web", "status"]);
     let mut connection = TcpStream::connect(serving.at("web")).expect("the server listens");
     connection.set_read_timeout(Some(MESSAGE_TIMEOUT)).expect("a duration");
-    fill_output(serving.said.get_ref());
+    serving.process.block_output();
     write_config(
         &folder,
         &format!("{PLAIN}client_from = \"forwarded\"\ntrusted_proxies = [\"127.0.0.0/8\"]\n"),
     );
     serving.signal(Signal::HUP);
-    let deadline = LoopDeadline::start();
-    while !ask(&mut connection, "/", "Forwarded: for=203.0.113.9\r\n").contains("203.0.113.9") {
-        deadline.check();
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    let answer = || ask(&mut connection, "/", "Forwarded: for=203.0.113.9\r\n");
+    wait_for_blocking(answer, |answer| answer.contains("203.0.113.9"));
+    serving.process.unblock_output();
     serving.says("the configuration was reloaded");
 }
 
@@ -231,7 +173,7 @@ fn ends_with_exit_code_0_on_sigterm() {
     let mut kept = TcpStream::connect(serving.at("web")).expect("the server listens");
     ask(&mut kept, "/", "");
     serving.signal(Signal::TERM);
-    assert_eq!(serving.child.wait().expect("the process ends").code(), Some(0));
+    serving.process.finish_blocking().exits(0);
 }
 
 #[test]
@@ -261,10 +203,9 @@ fn reports_an_unusable_configuration_with_a_hint() {
     ] {
         let file = write_config(&folder, &config);
         let ran = dynflare_in(&folder, &["serve", "--config", file.to_str().expect("UTF-8")])
-            .output()
-            .expect("the program can be started");
-        let output_text = String::from_utf8_lossy(&ran.stderr);
-        assert_eq!(ran.status.code(), Some(code), "{output_text}");
+            .run_blocking();
+        let output_text = ran.stderr;
+        assert_eq!(ran.code, code, "{output_text}");
         assert!(output_text.contains(expected), "{output_text}");
     }
 }
@@ -274,10 +215,8 @@ fn check_accepts_a_configuration_with_a_server_and_no_records() {
     let folder = Folder::new();
     let file = write_config(&folder, PLAIN);
     let file = file.to_str().expect("UTF-8");
-    let ran = dynflare_in(&folder, &["check", "--config", file])
-        .output()
-        .expect("the program can be started");
-    let output_text = String::from_utf8_lossy(&ran.stdout);
-    assert_eq!(ran.status.code(), Some(0), "{output_text}{}", String::from_utf8_lossy(&ran.stderr));
+    let ran = dynflare_in(&folder, &["check", "--config", file]).run_blocking();
+    let output_text = ran.stdout;
+    assert_eq!(ran.code, 0, "{output_text}{}", ran.stderr);
     assert!(output_text.contains("`serve` has no zones and no accounts"), "{output_text}");
 }

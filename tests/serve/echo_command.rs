@@ -1,70 +1,43 @@
 //! `dynflare serve --echo` with a new key or a certificate, and `dynflare detect` with `quorum = 1`
 //! as its client.
 
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::signal::{Signal, send_signal};
+use dynflare_testkit::harness::TestProcess;
+use dynflare_testkit::signal::Signal;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::fs;
-use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
 
-struct Running {
-    child: Child,
+struct EchoServer {
+    process: TestProcess,
     url: String,
 }
 
-impl Drop for Running {
-    fn drop(&mut self) {
-        // An error means that the process has already ended.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
-fn program(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    command.args(arguments).env_clear().stdin(Stdio::null());
-    command
-}
-
-fn serve(arguments: &[&str]) -> Running {
-    let mut all = vec!["serve", "--echo", "--listen", "127.0.0.1:0"];
-    all.extend(arguments);
-    let mut child =
-        program(&all).stdout(Stdio::piped()).spawn().expect("the program can be started");
-    let mut line = String::new();
-    let output = child.stdout.take().expect("a pipe");
-    BufReader::new(output).read_line(&mut line).expect("the program prints its address");
+fn serve(arguments: &[&str]) -> EchoServer {
+    let process = dynflare(["serve", "--echo", "--listen", "127.0.0.1:0"]).args(arguments).spawn();
+    let line = process.logs_blocking("listening on");
     let url = line.split_whitespace().nth(2).unwrap_or_default().trim_end_matches(';').to_owned();
     assert!(url.starts_with("http"), "{line}");
-    Running { child, url }
-}
-
-fn text(output: &[u8]) -> String {
-    String::from_utf8_lossy(output).into_owned()
+    EchoServer { process, url }
 }
 
 /// Creates a key with `--new-key`. Returns the reference to the server's key file, and the client's
 /// setting for its source.
 fn new_key(kind: &str, folder: &Path) -> (String, String) {
-    let made = program(&["serve", "--echo", "--new-key", kind])
-        .output()
-        .expect("the program can be started");
-    assert!(made.status.success(), "{}", text(&made.stderr));
-    let made = text(&made.stdout);
+    let made = dynflare(["serve", "--echo", "--new-key", kind]).run_blocking().exits(0).stdout;
     let lines: Vec<&str> = made.lines().collect();
     let key = folder.join("server.key");
     fs::write(&key, lines[1]).expect("a file");
     (format!("file:{}", key.display()), (*lines.last().expect("lines")).to_owned())
 }
 
-fn detect(config: &str, folder: &Path) -> (String, Option<i32>) {
+fn detect(config: &str, folder: &Path) -> (String, i32) {
     let file = folder.join("dynflare.toml");
     fs::write(&file, config).expect("a file");
     let file = file.display().to_string();
-    let ran = program(&["detect", "--config", &file]).output().expect("the program can be started");
-    (format!("{}{}", text(&ran.stdout), text(&ran.stderr)), ran.status.code())
+    let ran = dynflare(["detect", "--config", &file]).run_blocking();
+    (ran.text(), ran.code)
 }
 
 fn config(url: &str, line: &str, more: &str) -> String {
@@ -81,18 +54,18 @@ fn one_server_with_a_key_from_new_key_is_enough_for_the_quorum() {
         let (key, line) = new_key(kind, folder.path());
         let server = serve(&["--key", &key]);
         let (output_text, code) = detect(&config(&server.url, &line, ""), folder.path());
-        assert_eq!(code, Some(0), "{output_text}");
+        assert_eq!(code, 0, "{output_text}");
         assert!(output_text.starts_with("IPv4: 127.0.0.1 (reported by vps)"), "{output_text}");
         let (_, other) = new_key(kind, folder.path());
         let (output_text, code) = detect(&config(&server.url, &other, ""), folder.path());
-        assert_eq!(code, Some(3), "{output_text}");
+        assert_eq!(code, 3, "{output_text}");
         assert!(
             output_text.contains("the signature of the answer does not match the key"),
             "{output_text}"
         );
         // Without its key, the source is only a witness, and witnesses cannot decide.
         let (output_text, code) = detect(&config(&server.url, "", ""), folder.path());
-        assert_eq!(code, Some(3), "{output_text}");
+        assert_eq!(code, 3, "{output_text}");
     }
 }
 
@@ -107,7 +80,7 @@ fn reads_a_key_by_reference_and_never_shows_it() {
         format!("key = \"cmd:cat {}\"", folder.path().join("server.key").display()),
     ] {
         let (output_text, code) = detect(&config(&server.url, &line, ""), folder.path());
-        assert_eq!(code, Some(0), "{output_text}");
+        assert_eq!(code, 0, "{output_text}");
         assert!(!output_text.contains(&secret), "{output_text}");
     }
 }
@@ -129,9 +102,9 @@ fn serves_a_certificate_from_files() {
     assert!(server.url.starts_with("https://"), "{}", server.url);
     let trusting = format!("ca_file = \"{}\"", authority.file().display());
     let (output_text, code) = detect(&config(&server.url, "", &trusting), folder.path());
-    assert_eq!(code, Some(0), "{output_text}");
+    assert_eq!(code, 0, "{output_text}");
     let (output_text, code) = detect(&config(&server.url, "", ""), folder.path());
-    assert_eq!(code, Some(3), "{output_text}");
+    assert_eq!(code, 3, "{output_text}");
     assert!(
         output_text.contains("issued by an authority that this machine does not trust"),
         "{output_text}"
@@ -141,16 +114,11 @@ fn serves_a_certificate_from_files() {
 #[test]
 fn connects_back_only_with_a_key_that_clients_can_sign_with() {
     let key = format!("ed25519:{}", "7".repeat(64));
-    let ran = program(&["serve", "--echo", "--connect-back", "--key", "env:KEY"])
+    let ran = dynflare(["serve", "--echo", "--connect-back", "--key", "env:KEY"])
         .env("KEY", key)
-        .output();
-    let ran = ran.expect("the program can be started");
-    assert_eq!(ran.status.code(), Some(2));
-    assert!(
-        text(&ran.stderr).contains("`--connect-back` requires a shared key"),
-        "{}",
-        text(&ran.stderr)
-    );
+        .run_blocking()
+        .exits(2);
+    assert!(ran.stderr.contains("`--connect-back` requires a shared key"), "{}", ran.stderr);
 }
 
 #[test]
@@ -172,9 +140,9 @@ fn reports_invalid_arguments_before_it_listens() {
     ] {
         let mut all = vec!["serve", "--echo"];
         all.extend(arguments);
-        let ran = program(&all).output().expect("the program can be started");
-        let output_text = text(&ran.stderr);
-        assert_eq!(ran.status.code(), Some(2), "{output_text}");
+        let ran = dynflare(all).run_blocking();
+        let output_text = ran.stderr;
+        assert_eq!(ran.code, 2, "{output_text}");
         assert!(
             output_text.contains(expected) && !output_text.contains("a-literal-secret"),
             "{output_text}"
@@ -185,6 +153,6 @@ fn reports_invalid_arguments_before_it_listens() {
 #[test]
 fn ends_with_exit_code_0_on_sigterm() {
     let mut server = serve(&[]);
-    send_signal(server.child.id(), Signal::TERM);
-    assert_eq!(server.child.wait().expect("the process ends").code(), Some(0));
+    server.process.signal(Signal::TERM);
+    server.process.finish_blocking().exits(0);
 }

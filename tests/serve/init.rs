@@ -1,18 +1,20 @@
 //! `dynflare serve init`: it creates usable files and does not overwrite existing ones.
 
 use super::configuration::dynflare_in;
+use crate::support::program::BINARY;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::machine::analyze;
 use std::fs;
 
-fn init(folder: &Folder, more: &[&str]) -> (Option<i32>, String, String) {
+fn init(folder: &Folder, more: &[&str]) -> (i32, String, String) {
     let into = folder.path().join("new");
     let into = into.to_str().expect("UTF-8");
     let mut arguments = vec!["serve", "init", "dyn.example.org", "--into", into];
     arguments.extend(more);
-    let ran = dynflare_in(folder, &arguments).output().expect("the program can be started");
-    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    (ran.status.code(), text(&ran.stdout), text(&ran.stderr))
+    let ran = dynflare_in(folder, &arguments).run_blocking();
+
+    (ran.code, ran.stdout, ran.stderr)
 }
 
 const ADDRESSES: [&str; 4] = ["--address", "192.0.2.53", "--address", "2001:db8::53"];
@@ -21,7 +23,7 @@ const ADDRESSES: [&str; 4] = ["--address", "192.0.2.53", "--address", "2001:db8:
 fn shows_the_records_for_the_parent_zone_and_the_settings_for_the_router() {
     let folder = Folder::new();
     let (code, output, wrong) = init(&folder, &ADDRESSES);
-    assert_eq!(code, Some(0), "{wrong}");
+    assert_eq!(code, 0, "{wrong}");
     for line in [
         "This machine does not have 192.0.2.53 and 2001:db8::53 itself: forward ports 53 (UDP and \
          TCP), 80 and 443",
@@ -35,14 +37,13 @@ fn shows_the_records_for_the_parent_zone_and_the_settings_for_the_router() {
         assert!(output.contains(line), "{line:?} in\n{output}");
     }
     let file = folder.path().join("new/serve.toml");
-    let ran = dynflare_in(&folder, &["check", "--config", file.to_str().expect("UTF-8")])
-        .output()
-        .expect("the program can be started");
-    let output_text = String::from_utf8_lossy(&ran.stdout);
+    let ran =
+        dynflare_in(&folder, &["check", "--config", file.to_str().expect("UTF-8")]).run_blocking();
+    let output_text = ran.stdout;
     assert!(
         output_text.contains("`serve` has 1 zone and 1 account"),
         "{output_text}{}",
-        String::from_utf8_lossy(&ran.stderr)
+        ran.stderr
     );
     let text = fs::read_to_string(&file).expect("the file was written");
     let password =
@@ -53,10 +54,10 @@ fn shows_the_records_for_the_parent_zone_and_the_settings_for_the_router() {
 #[test]
 fn does_not_overwrite_files_without_force() {
     let folder = Folder::new();
-    assert_eq!(init(&folder, &ADDRESSES).0, Some(0));
+    assert_eq!(init(&folder, &ADDRESSES).0, 0);
     let before = fs::read(folder.path().join("new/serve.toml")).expect("the file was written");
     let (code, _, wrong) = init(&folder, &ADDRESSES);
-    assert_eq!(code, Some(1));
+    assert_eq!(code, 1);
     assert!(
         wrong.contains("error: nothing was written\n  cause: ")
             && wrong.contains("serve.toml already exists"),
@@ -64,7 +65,7 @@ fn does_not_overwrite_files_without_force() {
     );
     assert_eq!(fs::read(folder.path().join("new/serve.toml")).expect("the file exists"), before);
     let (code, output, _) = init(&folder, &[&ADDRESSES[..], &["--force", "--json"]].concat());
-    assert_eq!(code, Some(0));
+    assert_eq!(code, 0);
     let output: serde_json::Value = serde_json::from_str(&output).expect("JSON");
     assert_eq!(output["delegation"][1], "ns.dyn.example.org. 3600 IN A 192.0.2.53");
     assert_ne!(fs::read(folder.path().join("new/serve.toml")).expect("the file exists"), before);
@@ -81,16 +82,16 @@ fn refuses_an_invalid_zone_or_name_with_an_explanation() {
             "`a..b`",
         ),
     ] {
-        let ran = dynflare_in(&folder, &arguments).output().expect("the program can be started");
-        let output_text = String::from_utf8_lossy(&ran.stderr);
-        assert!(ran.status.code() == Some(2) && output_text.contains(expected), "{output_text}");
+        let ran = dynflare_in(&folder, &arguments).run_blocking();
+        let output_text = ran.stderr;
+        assert!(ran.code == 2 && output_text.contains(expected), "{output_text}");
     }
 }
 
 #[test]
 fn the_generated_systemd_units_are_valid_and_sandboxed() {
     let folder = Folder::new();
-    assert_eq!(init(&folder, &ADDRESSES).0, Some(0));
+    assert_eq!(init(&folder, &ADDRESSES).0, 0);
     let path = |name: &str| folder.path().join("new").join(name);
     let service = fs::read_to_string(path("dynflare-serve.service")).expect("the file was written");
     let service: Vec<&str> =
@@ -108,16 +109,11 @@ fn the_generated_systemd_units_are_valid_and_sandboxed() {
     let shown = |name| path(name).display().to_string();
     let (service, socket) = (shown("dynflare-serve.service"), shown("dynflare-serve.socket"));
     let Some(output) = analyze(&["verify", &service, &socket]) else { return };
-    let output_text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    assert!(output.status.success() && output.stderr.is_empty(), "{}", output_text(&output.stderr));
+
+    assert!(output.code == 0 && output.stderr.is_empty(), "{}", output.stderr);
     let output = analyze(&["security", "--offline=true", "--threshold=15", &service])
         .expect("systemd-analyze is installed");
-    assert!(
-        output.status.success(),
-        "{}{}",
-        output_text(&output.stdout),
-        output_text(&output.stderr)
-    );
+    assert_eq!(output.code, 0, "{}{}", output.stdout, output.stderr);
 }
 
 #[cfg(unix)]
@@ -133,9 +129,8 @@ fn the_service_for_several_servers_is_sandboxed_and_needs_no_socket() {
         "dynflare() {{ \"$0\" \"$@\"; }}\n{}",
         commands.replace("/etc/systemd/system/", "")
     );
-    let mut shell = std::process::Command::new("sh");
-    shell.args(["-e", "-c", &script, env!("CARGO_BIN_EXE_dynflare")]).current_dir(folder.path());
-    assert!(shell.status().expect("there is a shell").success());
+    let shell = TestCommand::new("sh").args(["-e", "-c", &script, BINARY]);
+    shell.current_dir(folder.path()).run_blocking().exits(0);
     let path = folder.path().join("dynflare-serve.service");
     let service = fs::read_to_string(&path).expect("the file was written");
     let service = service.replace("man:dynflare(1) ", "").replace("/usr/bin/dynflare", "/bin/true");
@@ -145,6 +140,6 @@ fn the_service_for_several_servers_is_sandboxed_and_needs_no_socket() {
         [&["verify", &path][..], &["security", "--offline=true", "--threshold=15", &path]]
     {
         let Some(output) = analyze(arguments) else { return };
-        assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+        assert!(output.code == 0 && output.stderr.is_empty(), "{output:?}");
     }
 }

@@ -8,10 +8,10 @@
 use super::configuration::{Serving, get};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_for;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::nameserver::{clients_installed, read};
 use std::fs;
-use std::time::{Duration, Instant};
 
 const CONFIG: &str = include_str!("released/serve.toml");
 const ZONES: &[u8] = include_bytes!("released/zones.db");
@@ -59,17 +59,14 @@ async fn a_new_version_continues_with_the_accounts_zones_and_pending_updates() {
         get(&serving.at("web"), update, &format!("Authorization: Bearer {ACCOUNT_TOKEN}\r\n"));
     assert!(answer.ends_with("nochg 203.0.113.8\n"), "{answer}");
 
-    let start = Instant::now();
     for (name, rtype, value) in [
         ("branch.example.org", "A", "203.0.113.12"),
         ("office.example.org", "AAAA", "2001:db8::12"),
     ] {
-        while cloudflare.contents("example.org", name, rtype) != [value] {
-            assert!(
-                start.elapsed() < Duration::from_secs(60),
-                "the pending update of {name} is missing"
-            );
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
+        wait_for(
+            async || cloudflare.contents("example.org", name, rtype),
+            |values| values == &[value],
+        )
+        .await;
     }
 }

@@ -4,6 +4,7 @@
 use super::configuration::{Serving, get, write_config};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_until_blocking;
 use dynflare_testkit::port;
 use dynflare_testkit::requirements::ipv6_loopback;
 use dynflare_testkit::signal::Signal;
@@ -167,11 +168,7 @@ fn a_changed_name_needs_a_new_certificate_and_the_status_pages_are_updated() {
     );
     turn_to(&mut serving, &folder, &named("one.example.org", ""));
     write_config(&folder, &named("two.example.org", &whoami(&last)));
-    let deadline = LoopDeadline::start();
-    while TcpStream::connect(&last).is_err() {
-        deadline.check();
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    wait_until_blocking("the server listens", || TcpStream::connect(&last).is_ok());
     // If the message never appears, the end of the program ends the wait.
     serving.signal(Signal::TERM);
     serving.says("no certificate for two.example.org yet");

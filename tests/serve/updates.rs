@@ -30,9 +30,8 @@ fn account_of(user: &str, folder: &Folder, hosts: &[&str]) -> (String, String) {
     for host in hosts {
         arguments.extend(["--host", host]);
     }
-    let ran = dynflare_in(folder, &arguments).output().expect("the program can be started");
-    assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
-    let made: serde_json::Value = serde_json::from_slice(&ran.stdout).expect("JSON");
+    let ran = dynflare_in(folder, &arguments).run_blocking().exits(0);
+    let made: serde_json::Value = serde_json::from_str(&ran.stdout).expect("JSON");
     let text = |key: &str| made[key].as_str().expect("a text").to_owned();
     let shown = base64(&format!("{user}:{}", text("password")));
     (text("lines"), format!("Authorization: Basic {shown}\r\nUser-Agent: test\r\n"))
@@ -266,7 +265,7 @@ async fn ends_its_session_at_the_provider_when_it_stops() {
     assert_eq!(word(&answer), "good 203.0.113.7");
     assert_eq!(pihole.take_sessions(), (1, 1));
     serving.signal(Signal::TERM);
-    assert_eq!(serving.child.wait().expect("the process ends").code(), Some(0));
+    serving.process.finish_blocking().exits(0);
     assert_eq!(pihole.take_sessions(), (0, 0));
 }
 
@@ -367,7 +366,7 @@ fn acknowledged_updates_survive_sigkill_under_load() {
         }
         serial = soa(names);
         serving.signal(Signal::KILL);
-        let _ended = serving.child.wait();
+        serving.process.finish_blocking();
         stop.store(true, Ordering::SeqCst);
         for client in clients {
             acknowledged.extend(client.join().expect("the thread does not panic"));

@@ -7,13 +7,11 @@ use dynflare_testkit::machine::{PROGRAM, SystemdMachine};
 const UNIT: &str = "dynflare.service";
 
 /// Runs a command as a user, and returns its exit code and all of its output.
-fn run_as(machine: &SystemdMachine, user: &str, arguments: &[&str]) -> (Option<i32>, String) {
+fn run_as(machine: &SystemdMachine, user: &str, arguments: &[&str]) -> (i32, String) {
     let home = if user == "root" { "HOME=/root" } else { "HOME=/tmp/home" };
     let user = ["setpriv", "--reuid", user, "--clear-groups", "env", home, PROGRAM];
     let output = machine.run(&[&user, arguments].concat());
-    let text =
-        [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes).into_owned());
-    (output.status.code(), text.concat())
+    (output.code, output.text())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -37,7 +35,7 @@ async fn commands_of_root_share_the_configuration_credentials_and_state_of_the_s
     ];
     for (arguments, exit, part) in expected {
         let (code, text) = run(arguments);
-        assert!(code == Some(exit) && text.contains(part), "{arguments:?}: {code:?} {text}");
+        assert!(code == exit && text.contains(part), "{arguments:?}: {code:?} {text}");
     }
 
     // Other users are told what to do.
@@ -54,7 +52,7 @@ async fn commands_of_root_share_the_configuration_credentials_and_state_of_the_s
     // A change by root is part of the service's history, and all files still belong to the service.
     world.lab.set_wan("203.0.113.9".parse().expect("an address"));
     let (code, text) = run(&["update"]);
-    assert_eq!((code, world.contents("home")), (Some(0), vec!["203.0.113.9".to_owned()]), "{text}");
+    assert_eq!((code, world.contents("home")), (0, vec!["203.0.113.9".to_owned()]), "{text}");
     machine.run_checked(&["systemctl", "stop", UNIT]);
     assert!(run(&["history"]).1.contains("203.0.113.9"));
     let foreign = "find /var/lib/dynflare/ ! -user $(stat -c %u /var/lib/dynflare/)";

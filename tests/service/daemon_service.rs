@@ -35,7 +35,7 @@ fn has_entry(machine: &SystemdMachine, name: &str, text: &str) {
     let about = format!("RECORD={name}");
     machine.wait_until(&format!("{about} finds {text:?}"), |machine| {
         let found = machine.run(&["journalctl", "--no-pager", "--output=cat", &about]);
-        String::from_utf8_lossy(&found.stdout).contains(text)
+        found.stdout.contains(text)
     });
 }
 
@@ -151,7 +151,7 @@ async fn a_normal_start_reload_and_stop_log_no_warnings() {
         let priority = format!("--priority={priority}");
         let filter =
             ["journalctl", "--no-pager", "--output=cat", "--identifier=dynflare", &priority];
-        String::from_utf8_lossy(&machine.run(&filter).stdout).into_owned()
+        machine.run(&filter).stdout
     };
     for text in ["started, managing 1 name", "the configuration was reloaded", "stopping"] {
         machine

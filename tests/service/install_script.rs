@@ -1,6 +1,7 @@
 //! `install.sh` on a running machine, with a release on a server of the lab.
 
 use crate::service::servers::{PROVIDER, World};
+use crate::support::program::BINARY;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::LabHost;
 use dynflare_testkit::machine::{MachineBuilder, SystemdMachine};
@@ -78,8 +79,8 @@ impl Fixture {
             self.machine.run_checked(&["find", "/usr/local/bin", "-name", ".dynflare*"]),
             ""
         );
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        if ran.status.success() { Ok(text(&ran.stdout)) } else { Err(text(&ran.stderr)) }
+
+        if ran.code == 0 { Ok(ran.stdout) } else { Err(ran.stderr) }
     }
 
     fn install(&self) -> Result<String, String> {
@@ -99,8 +100,7 @@ impl Fixture {
 /// The tested program without its symbols, which are most of its size.
 fn program() -> Vec<u8> {
     let path = concat!(env!("CARGO_TARGET_TMPDIR"), "/install-script-program");
-    let stripped =
-        Command::new("strip").args(["-o", path, env!("CARGO_BIN_EXE_dynflare")]).status();
+    let stripped = Command::new("strip").args(["-o", path, BINARY]).status();
     assert!(stripped.expect("strip is installed").success());
     std::fs::read(path).expect("strip has written the file")
 }

@@ -4,11 +4,12 @@
 //! differences are listed in a table in `vps`.
 
 use crate::service::vps::{ADDRESSES, GUIDE, VPS, Vps, after, between, commands};
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology};
 use dynflare_testkit::machine::PATIENCE;
 use dynflare_testkit::requirements::installed;
-use std::process::Output;
 use std::time::Instant;
 
 const CLIENTS: [&str; 4] = ["curl", "ddclient", "inadyn", "turnutils_natdiscovery"];
@@ -22,10 +23,6 @@ fn write_private(folder: &Folder, name: &str, text: &str) -> String {
     path.display().to_string()
 }
 
-fn combined_output(output: &Output) -> String {
-    [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes)).concat()
-}
-
 /// The home network and the server.
 struct Home<'l> {
     lab: &'l Lab,
@@ -35,10 +32,10 @@ struct Home<'l> {
 
 impl Home<'_> {
     /// Runs a command line on a host, with the certificates of the authority.
-    fn run(&self, place: LabHost, line: &str) -> Output {
+    fn run(&self, place: LabHost, line: &str) -> TestOutput {
         let mut command = self.lab.command_in(place, "sh");
         command.arg("-c").arg(line).env("CURL_CA_BUNDLE", &self.vps.roots);
-        command.env("PATH", "/usr/bin:/usr/sbin:/bin:/sbin").output().expect("there is a shell")
+        TestOutput::of(command.env("PATH", "/usr/bin:/usr/sbin:/bin:/sbin"))
     }
 
     /// Waits until a condition is met. If it never is, the message contains the last observation.
@@ -75,16 +72,13 @@ impl Home<'_> {
         let v4 = self.lab.wan().to_string();
         let url = url.replace("<domain>", name).replace("<ipaddr>", &v4).replace("<ip6addr>", "");
         let line = format!("curl -sS -4 -u '{user}:{password}' '{}'", url.trim_end_matches(','));
-        let output = self.run(LabHost::ROUTER, &line);
-        assert!(output.status.success(), "{}", combined_output(&output));
-        combined_output(&output).trim().to_owned()
+        let output = self.run(LabHost::ROUTER, &line).exits(0);
+        output.text().trim().to_owned()
     }
 
-    fn dynflare(&self, arguments: &[&str]) -> Output {
-        let mut command = self.lab.command_in(LabHost::HOME, "env");
-        command.arg("-i").arg(format!("STATE_DIRECTORY={}/state", self.folder.path().display()));
-        command.arg(env!("CARGO_BIN_EXE_dynflare")).args(arguments);
-        command.output().expect("the program can be started")
+    fn dynflare(&self, arguments: &[&str]) -> TestOutput {
+        let state = self.folder.path().join("state");
+        self.lab.run(LabHost::HOME, dynflare(arguments).env("STATE_DIRECTORY", state))
     }
 
     /// The configuration of the guide's client with the values of this test.
@@ -133,13 +127,13 @@ fn following_the_guide_creates_a_server_whose_names_follow_the_home_address() {
     let checks = &commands("Set up the server")[1..];
     assert_eq!(checks.len(), 2, "a look at the name server, and one at the web side");
     home.wait("the name server answers", || {
-        let text = combined_output(&home.run(LabHost::HOME, &checks[0]));
+        let text = home.run(LabHost::HOME, &checks[0]).text();
         (text.contains("status: NOERROR") && text.contains("SOA\tns.dyn.example.org."), text)
     });
     home.world_sees("dyn.example.org", "A", ADDRESSES[0]);
     home.world_sees("ns.dyn.example.org", "AAAA", ADDRESSES[1]);
     home.wait("a certificate has come", || {
-        let text = combined_output(&home.run(LabHost::HOME, &checks[1]));
+        let text = home.run(LabHost::HOME, &checks[1]).text();
         (text.contains(&lab.wan6().to_string()), text)
     });
 
@@ -205,19 +199,18 @@ fn following_the_guide_creates_a_server_whose_names_follow_the_home_address() {
     // The key in the guide belongs to another server, so the signature must be rejected.
     let other = home.client((&token, after(GUIDE, "public_key = ").trim_matches('"')));
     home.wait("answers are signed", || {
-        let text = combined_output(&home.dynflare(&["detect", "--config", &other]));
+        let text = home.dynflare(&["detect", "--config", &other]).text();
         (text.contains("the signature of the answer does not match the key"), text)
     });
     let config = home.client((&token, public_key.trim_matches('"')));
     let detect = ["detect", "--config", &config];
     home.wait("the signed echo is enough", || {
         let output = home.dynflare(&detect);
-        (output.status.success(), combined_output(&output))
+        (output.code == 0, output.text())
     });
     sources_tell(&home, &config);
     lab.set_wan("203.0.113.77".parse().expect("an address"));
-    let updated = home.dynflare(&["update", "--config", &config]);
-    assert!(updated.status.success(), "{}", combined_output(&updated));
+    home.dynflare(&["update", "--config", &config]).exits(0);
     home.world_sees("laptop.dyn.example.org", "A", "203.0.113.77");
     home.world_sees("laptop.dyn.example.org", "AAAA", &lab.wan6().to_string());
 
@@ -245,8 +238,8 @@ fn ddclient_sets(home: &Home<'_>, lines: &str) {
     let line = format!("ddclient -daemon=0 -noquiet -verbose -file {file} -cache {cache}");
     let output = home.run(LabHost::HOME, &line);
     home.lab.hosts(LabHost::HOME, &[]);
-    let text = combined_output(&output);
-    assert!(output.status.success() && text.contains("good"), "{text}");
+    let text = output.text();
+    assert!(output.code == 0 && text.contains("good"), "{text}");
 }
 
 /// Runs inadyn with the printed settings.
@@ -261,11 +254,7 @@ fn inadyn_sets(home: &Home<'_>, lines: &str) {
     let line =
         format!("inadyn -1 -n --no-pidfile -l debug -f {file} --cache-dir={}", cache.display());
     let output = home.run(LabHost::HOME, &line);
-    assert!(
-        output.status.success() && combined_output(&output).contains("good"),
-        "{}",
-        combined_output(&output)
-    );
+    assert!(output.code == 0 && output.text().contains("good"), "{}", output.text());
 }
 
 /// Checks that all services that report addresses return the home's own, to Dynflare and to
@@ -284,16 +273,16 @@ fn sources_tell(home: &Home<'_>, config: &str) {
     for (source, address) in sources {
         let output =
             home.dynflare(&["detect", "-v", "--config", config, "-s", "vps", "-s", &source]);
-        let text = combined_output(&output);
+        let text = output.text();
         // The output shows a source by its host, and the voting source by its name.
         let at = if source.contains(server) { server } else { server_v6 };
         assert!(row(&text, at).contains(&address), "{source} tells {address}: {text}");
     }
-    let text = combined_output(&home.dynflare(&["detect", "--config", config]));
+    let text = home.dynflare(&["detect", "--config", config]).text();
     for address in [&v4, &v6] {
         assert!(text.contains(&format!(": {address} (reported by ")), "{text}");
     }
     let output = home.run(LabHost::HOME, &format!("timeout 20 turnutils_natdiscovery -m {server}"));
-    let text = combined_output(&output);
+    let text = output.text();
     assert!(text.contains(&v4), "{text}");
 }

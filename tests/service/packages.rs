@@ -2,7 +2,9 @@
 
 use crate::service::servers::World;
 use crate::service::shell::succeed;
+use crate::support::program::BINARY;
 use dynflare_testkit::cargo::cargo;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::machine::{PROGRAM, SystemdMachine};
 use dynflare_testkit::requirements::installed;
 use std::path::{Path, PathBuf};
@@ -25,22 +27,13 @@ const FILES: &[&str] = &[
 /// Builds a package of this kind from the tested program.
 fn packed(kind: &str) -> PathBuf {
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("machine-{kind}"));
-    let ran = cargo(Path::new(env!("CARGO_MANIFEST_DIR")))
-        .args([
-            "run",
-            "--quiet",
-            "--package",
-            "xtask",
-            "--",
-            "package",
-            kind,
-            env!("CARGO_BIN_EXE_dynflare"),
-        ])
-        .arg(place)
-        .output()
-        .expect("cargo runs");
-    assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
-    String::from_utf8_lossy(&ran.stdout).trim().into()
+    let ran = TestOutput::of(
+        cargo(Path::new(env!("CARGO_MANIFEST_DIR")))
+            .args(["run", "--quiet", "--package", "xtask", "--", "package", kind, BINARY])
+            .arg(place),
+    )
+    .exits(0);
+    ran.stdout.trim().into()
 }
 
 /// Starts a machine with the package file and everything that the installation needs.
@@ -107,7 +100,7 @@ fn lives(world: &World, machine: &SystemdMachine, upgrade: &[&str], remove: &[&s
     );
     assert_eq!(machine.property(UNIT, "LoadState"), "not-found");
     for file in FILES {
-        assert!(!machine.run(&["ls", file]).status.success(), "{file}");
+        assert_ne!(machine.run(&["ls", file]).code, 0, "{file}");
     }
     assert_eq!(world.contents("home"), ["203.0.113.11"], "the record is kept");
 }

@@ -2,12 +2,12 @@
 
 use crate::service::servers::World;
 use crate::service::shell::succeed;
+use crate::support::program::BINARY;
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::{Handler, TestHttpServer, handler};
-use dynflare_testkit::lab::{
-    Lab, LabBind, LabHost, LabProcess, LabTopology, LabUnbound, PublicServices,
-};
+use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, LabUnbound, PublicServices};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
@@ -45,7 +45,7 @@ const ANSWERS: [[&str; 2]; 5] = [
 struct NewHome {
     machine: SystemdMachine,
     cloudflare: FakeCloudflare,
-    _servers: (PublicServices, LabUnbound, LabProcess, TestHttpServer),
+    _servers: (PublicServices, LabUnbound, TestProcess, TestHttpServer),
     _lab: Arc<Lab>,
 }
 
@@ -88,7 +88,7 @@ impl NewHome {
         machine.write("opt/conversation.py", include_str!("../support/conversation.py"));
         machine.write("etc/sudoers", SUDOERS);
         machine.write("etc/pam.d/sudo", PAM_RULES);
-        let machine = machine.start(&lab, LabHost::HOME, env!("CARGO_BIN_EXE_dynflare"))?;
+        let machine = machine.start(&lab, LabHost::HOME, BINARY)?;
 
         machine.write("root/resolv.conf", &format!("nameserver {ROUTER}\n"));
         succeed(&machine, "rm -f /etc/resolv.conf && cp /root/resolv.conf /etc/");
@@ -139,7 +139,7 @@ fn api(cloudflare: FakeCloudflare, lab: Arc<Lab>, bind: LabBind) -> Handler {
 }
 
 /// The router's resolver, which leads Cloudflare's names into the lab.
-fn resolver(lab: &Lab) -> LabProcess {
+fn resolver(lab: &Lab) -> TestProcess {
     let command = format!(
         "dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --server={} \
          --local=/ns.cloudflare.com/api.cloudflare.com/ \
@@ -148,7 +148,7 @@ fn resolver(lab: &Lab) -> LabProcess {
         LabBind::V4
     );
     let resolver = lab.spawn_in(LabHost::ROUTER, &command.split_whitespace().collect::<Vec<_>>());
-    resolver.wait_for("using nameserver");
+    resolver.logs_blocking("using nameserver");
     resolver
 }
 

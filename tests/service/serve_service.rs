@@ -3,24 +3,20 @@
 
 use crate::service::vps::{ADDRESSES, SERVICE, VPS, Vps, after};
 use dynflare_testkit::deadline::LoopDeadline;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology};
 use dynflare_testkit::machine::SystemdMachine;
 use dynflare_testkit::requirements::installed;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::Path;
-use std::process::Output;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 const SOCKET: &str = "dynflare-serve.socket";
 
-fn combined_output(output: &Output) -> String {
-    [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes)).concat()
-}
-
-fn curl(lab: &Lab, roots: &Path, arguments: &[&str]) -> Output {
+fn curl(lab: &Lab, roots: &Path, arguments: &[&str]) -> TestOutput {
     let mut command = lab.command_in(LabHost::ROUTER, "curl");
     command.args(["-sS", "-4", "--fail", "--max-time", "60"]).env("CURL_CA_BUNDLE", roots);
-    command.args(arguments).output().expect("curl is installed")
+    TestOutput::of(command.args(arguments))
 }
 
 /// Requests a page until the server answers.
@@ -28,7 +24,7 @@ fn curl(lab: &Lab, roots: &Path, arguments: &[&str]) -> Output {
 fn answers(lab: &Lab, vps: &Vps) {
     let roots = &vps.roots;
     vps.machine.wait_until("the web side answers", |_| {
-        curl(lab, roots, &["https://dyn.example.org/ip"]).status.success()
+        curl(lab, roots, &["https://dyn.example.org/ip"]).code == 0
     });
 }
 
@@ -49,10 +45,11 @@ fn nobody_is_turned_away(lab: &Lab, vps: &Vps, what: impl FnOnce()) {
             while !over.load(Ordering::Relaxed) || asked == 0 {
                 deadline.check();
                 let output = curl(lab, roots, &["https://dyn.example.org/ip"]);
-                assert!(
-                    output.status.success(),
+                assert_eq!(
+                    output.code,
+                    0,
                     "after {asked}: {}\n{}",
-                    combined_output(&output),
+                    output.text(),
                     machine.journal()
                 );
                 asked += 1;
@@ -120,12 +117,12 @@ fn the_service_of_serve_init_runs_without_root_and_survives_reload_restart_and_a
         &vps.roots,
         &["-o", "/dev/null", "-w", "%{redirect_url}", "http://dyn.example.org/ip"],
     );
-    assert_eq!(combined_output(&output), "https://dyn.example.org/ip");
+    assert_eq!(output.text(), "https://dyn.example.org/ip");
     let [user, password] = ["user ", "password "].map(|word| after(&vps.told, word));
     let url = "https://dyn.example.org/nic/update?hostname=home.dyn.example.org&myip=203.0.113.5";
     let credentials = format!("{user}:{password}");
     assert_eq!(
-        combined_output(&curl(&lab, &vps.roots, &["-u", &credentials, url])).trim(),
+        curl(&lab, &vps.roots, &["-u", &credentials, url]).text().trim(),
         "good 203.0.113.5"
     );
 
@@ -152,7 +149,7 @@ fn the_service_of_serve_init_runs_without_root_and_survives_reload_restart_and_a
     wait_until_running(machine);
     assert_ne!(process(), second);
     assert_eq!(
-        combined_output(&curl(&lab, &vps.roots, &["-u", &credentials, url])).trim(),
+        curl(&lab, &vps.roots, &["-u", &credentials, url]).text().trim(),
         "nochg 203.0.113.5"
     );
 

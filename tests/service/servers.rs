@@ -1,6 +1,7 @@
 //! The servers that the machine's service uses: three correct sources and a provider on the
 //! simulated Internet.
 
+use crate::support::program::BINARY;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, echo};
@@ -115,7 +116,7 @@ impl World {
 
     /// Starts a machine at home.
     pub(crate) fn start(&self, machine: MachineBuilder) -> Option<SystemdMachine> {
-        machine.start(&self.lab, LabHost::HOME, env!("CARGO_BIN_EXE_dynflare"))
+        machine.start(&self.lab, LabHost::HOME, BINARY)
     }
 
     /// The contents of the A records of a name at the provider.

@@ -6,7 +6,7 @@ use dynflare_testkit::machine::SystemdMachine;
 pub(crate) fn shell(machine: &SystemdMachine, line: &str) -> (bool, String) {
     let output =
         machine.run(&["sh", "-c", &format!("PATH=$PATH:/usr/local/bin; {{ {line}; }} 2>&1")]);
-    (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
+    (output.code == 0, output.stdout)
 }
 
 #[track_caller]

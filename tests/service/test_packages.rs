@@ -36,12 +36,12 @@ async fn services_of_new_packages_stay_stopped_and_disabled_and_others_stay_unch
         "rm -f {policy}; sh /root/postinst before; sh /root/polite.sh sh /root/postinst new"
     ));
     assert_eq!(state("new"), ["inactive", "disabled"]);
-    assert!(!machine.run(&["ls", policy]).status.success());
+    assert_ne!(machine.run(&["ls", policy]).code, 0);
 
     shell(&format!("printf '#!/bin/sh\\nexit 0\\n' > {policy}; chmod 755 {policy}"));
     let failed =
         machine.run(&["sh", "/root/polite.sh", "sh", "-c", "sh /root/postinst failing; exit 7"]);
-    assert_eq!(failed.status.code(), Some(7));
+    assert_eq!(failed.code, 7);
     assert_eq!(state("failing"), ["inactive", "disabled"]);
     assert_eq!(
         shell(&format!("cat {policy}")),

@@ -3,7 +3,6 @@
 use crate::service::servers::{SERVICE, SOCKET, inside};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::machine::analyze;
-use std::process::Output;
 
 /// Writes the units to a separate directory, with an existing program and without links to manual
 /// pages, which are not installed.
@@ -21,10 +20,6 @@ fn files() -> Folder {
     folder
 }
 
-fn combined_output(output: &Output) -> String {
-    [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes)).concat()
-}
-
 #[test]
 fn the_units_contain_only_settings_that_systemd_knows() {
     let folder = files();
@@ -33,11 +28,7 @@ fn the_units_contain_only_settings_that_systemd_knows() {
     let arguments: Vec<&str> =
         std::iter::once("verify").chain(units.iter().map(String::as_str)).collect();
     let Some(output) = analyze(&arguments) else { return };
-    assert!(
-        output.status.success() && combined_output(&output).is_empty(),
-        "{}",
-        combined_output(&output)
-    );
+    assert!(output.code == 0 && output.text().is_empty(), "{}", output.text());
 }
 
 #[test]
@@ -47,5 +38,5 @@ fn the_service_is_sandboxed_as_far_as_a_network_service_can_be() {
     let Some(output) = analyze(&["security", "--offline=true", "--threshold=13", &path]) else {
         return;
     };
-    assert!(output.status.success(), "{}", combined_output(&output));
+    assert_eq!(output.code, 0, "{}", output.text());
 }

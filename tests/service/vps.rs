@@ -1,6 +1,7 @@
 //! A server with systemd on the simulated Internet, set up as described in the guide, with the
 //! parent DNS zones and a certificate authority that finds it by its name.
 
+use crate::support::program::BINARY;
 use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 use dynflare_testkit::pebble::{Pebble, PebbleOptions};
@@ -113,7 +114,7 @@ impl Vps {
              {service}\n"
         );
         machine.write(&format!("etc/systemd/system/{SERVICE}.d/here.conf"), &lines);
-        let machine = machine.start(lab, VPS, env!("CARGO_BIN_EXE_dynflare"))?;
+        let machine = machine.start(lab, VPS, BINARY)?;
 
         // The step "On the server, as root" of the guide.
         let [init] = &commands("Set up the server")[..1] else {
@@ -141,9 +142,9 @@ impl Vps {
     fn roots(lab: &Lab, authority: &Pebble, tls: &CertificateAuthority) -> PathBuf {
         let url = format!("https://{}/roots/0", authority.management());
         let trusted = tls.file().display().to_string();
-        let got =
-            lab.run_in(LabHost::INTERNET, &["curl", "-sS", "--fail", "--cacert", &trusted, &url]);
-        assert!(got.status.success(), "{}", String::from_utf8_lossy(&got.stderr));
+        let got = lab
+            .run_in(LabHost::INTERNET, &["curl", "-sS", "--fail", "--cacert", &trusted, &url])
+            .exits(0);
         let path = tls.file().with_extension("roots.pem");
         std::fs::write(&path, got.stdout).expect("the temporary directory can be written");
         path

@@ -2,6 +2,7 @@
 //! accepts only responses of the router to its own requests.
 
 use crate::source::real_router::detect;
+use crate::support::program::dynflare;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
 use std::net::{SocketAddr, UdpSocket};
@@ -391,12 +392,8 @@ async fn a_router_with_wrong_answers_in_all_protocols_cannot_change_the_result()
     let arguments =
         ["detect", "-v", "--quorum", "1", "-s", "static:11.22.33.44", "-s", "router", "-s", "pcp"];
     let more = ["-s", "nat-pmp", "-s", "upnp"];
-    let output = crate::support::network::dynflare(
-        &lab,
-        LabHost::HOME,
-        &[arguments.as_slice(), &more].concat(),
-    );
-    let output_text = crate::support::network::combined_output(&output);
+    let output = lab.run(LabHost::HOME, dynflare([arguments.as_slice(), &more].concat()));
+    let output_text = output.text();
     assert!(output_text.contains("IPv4: 11.22.33.44 (reported by "), "{output_text}");
     assert_eq!(output_text.matches(" 66.66.66.66\n").count(), 4, "{output_text}");
 }

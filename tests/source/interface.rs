@@ -1,12 +1,12 @@
 //! Addresses of a network interface with a real kernel: several addresses, and several routers.
 
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology};
+use dynflare_testkit::harness::{TestProcess, wait_for_blocking};
+use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::skipped::{MachineLimit, skip};
 use std::path::Path;
-use std::process::Output;
-use std::time::{Duration, Instant};
 
 /// A provider program that stores one RRset in the file `set`.
 const PROVIDER: &str = r#"
@@ -18,21 +18,9 @@ case "$request" in
 esac
 "#;
 
-/// Runs the program on the home machine without environment variables.
-fn dynflare(lab: &Lab, arguments: &[&str]) -> Output {
-    let mut command = lab.command_in(LabHost::HOME, "env");
-    command.arg("-i").arg(env!("CARGO_BIN_EXE_dynflare")).args(arguments);
-    command.output().expect("the program can be started")
-}
-
-fn text(output: &Output) -> String {
-    [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes)).concat()
-}
-
 /// Updates the AAAA record, and returns what the provider has stored.
 fn updated(lab: &Lab, folder: &Path, config: &str) -> String {
-    let output = dynflare(lab, &["update", "--config", config]);
-    assert!(output.status.success(), "{}", text(&output));
+    lab.run(LabHost::HOME, dynflare(["update", "--config", config])).exits(0);
     std::fs::read_to_string(folder.join("set")).expect("the provider has stored the record")
 }
 
@@ -89,7 +77,7 @@ fn advertise(
     host: LabHost,
     device: &str,
     preference: &str,
-) -> LabProcess {
+) -> TestProcess {
     let text = format!(
         "interface {device} {{ AdvSendAdvert on; MinRtrAdvInterval 3; MaxRtrAdvInterval 4;\n\
          AdvDefaultPreference {preference}; prefix ::/64 {{ }}; }};\n"
@@ -118,25 +106,18 @@ fn uses_the_interface_of_the_router_with_the_highest_preference() {
     for device in ["lan0", "aux0"] {
         let file = format!("/proc/sys/net/ipv6/conf/{device}/accept_ra");
         let set = lab.run_in(LabHost::HOME, &["sh", "-c", &format!("echo 1 > {file}")]);
-        assert!(set.status.success(), "{}", text(&set));
+        assert_eq!(set.code, 0, "{}", set.text());
     }
     let _routers = [
         advertise(&lab, &folder, LabHost::ROUTER, "lan0", "high"),
         advertise(&lab, &folder, second, "lan0", "low"),
     ];
-    let until = Instant::now() + Duration::from_secs(20);
-    loop {
-        let routes = text(&lab.run_in(LabHost::HOME, &["ip", "-6", "route", "show", "default"]));
-        if ["lan0", "aux0"].iter().all(|device| routes.contains(device)) {
-            break;
-        }
-        assert!(Instant::now() < until, "{routes}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
+    let routes = || lab.run_in(LabHost::HOME, &["ip", "-6", "route", "show", "default"]).text();
+    wait_for_blocking(routes, |routes| routes.contains("lan0") && routes.contains("aux0"));
     let arguments =
         ["detect", "--json", "--quorum", "1", "--allow", "2001:db8::/32", "-s", "interface"];
-    let output = dynflare(&lab, &arguments);
-    let found: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let output = lab.run(LabHost::HOME, dynflare(arguments));
+    let found: serde_json::Value = serde_json::from_str(&output.stdout).expect("JSON");
     let detections = found["detections"].as_array().expect("both families are detected");
     let v6 =
         detections.iter().find(|one| one["family"] == "IPv6").expect("both families are detected");

@@ -4,8 +4,8 @@ use crate::source::{TRUE, alone, detect, filters, network, opinion, panel, resul
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{Opinion, QuorumOutcome, QuorumTimeouts};
 use dynflare_source::{DetectionContext, Source};
-use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_until;
 use dynflare_testkit::signal::is_running;
 use std::time::Duration;
 
@@ -108,10 +108,7 @@ async fn kills_a_program_after_the_timeout() {
     assert!(result_of(&detection).is_err());
     let pid = std::fs::read_to_string(&pid).expect("the program began");
 
-    let deadline = LoopDeadline::start();
     // A killed process takes a moment to end.
-    while is_running(pid.trim().parse().expect("a process ID")) {
-        deadline.check();
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    let pid = pid.trim().parse().expect("a process ID");
+    wait_until("the program has ended", async || !is_running(pid)).await;
 }

@@ -1,12 +1,12 @@
 //! The `interface` source with addresses of a real kernel, set manually or by the advertisements of
 //! a real router.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_for_blocking;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
 use dynflare_testkit::requirements::installed;
 use serde_json::Value;
-use std::time::{Duration, Instant};
 
 /// The result of detecting one address family with this source, as JSON.
 fn detected(lab: &Lab, family: &str, spec: &str) -> Value {
@@ -20,9 +20,9 @@ fn detected(lab: &Lab, family: &str, spec: &str) -> Value {
         "--allow",
         "203.0.113.0/24",
     ];
-    let output = dynflare(lab, LabHost::HOME, &[arguments.as_slice(), &["-s", spec]].concat());
-    let value: Value = serde_json::from_slice(&output.stdout)
-        .unwrap_or_else(|_| panic!("{}", combined_output(&output)));
+    let output = lab.run(LabHost::HOME, dynflare([arguments.as_slice(), &["-s", spec]].concat()));
+    let value: Value =
+        serde_json::from_str(&output.stdout).unwrap_or_else(|_| panic!("{}", output.text()));
     let detections = value["detections"].as_array().cloned().unwrap_or_default();
     detections
         .into_iter()
@@ -110,23 +110,17 @@ fn selects_the_stable_address_in_the_advertised_preferred_prefix() {
     let config = folder.file("radvd.conf", ADVERTISING);
     let process = folder.path().join("radvd.pid");
     let proc = "cd /proc/sys/net/ipv6/conf/lan0 && echo 2 > use_tempaddr && echo 1 > accept_ra";
-    let set = lab.run_in(LabHost::HOME, &["sh", "-c", proc]);
-    assert!(set.status.success(), "{}", combined_output(&set));
+    lab.run_in(LabHost::HOME, &["sh", "-c", proc]).exits(0);
     lab.ip(LabHost::HOME, "addr del 2001:db8:1:100::50/64 dev lan0");
     let (config, process) = (config.display().to_string(), process.display().to_string());
     let _radvd = lab
         .spawn_in(LabHost::ROUTER, &["radvd", "-n", "-m", "stderr", "-C", &config, "-p", &process]);
 
-    let until = Instant::now() + Duration::from_secs(20);
-    let found = loop {
-        let found = detected(&lab, "IPv6", "interface");
-        let complete = ["skipped: temporary", "skipped: deprecated", "selected"];
-        if complete.iter().all(|part| notes(&found).contains(part)) {
-            break found;
-        }
-        assert!(Instant::now() < until, "{found:#}");
-        std::thread::sleep(Duration::from_millis(100));
-    };
+    let complete = ["skipped: temporary", "skipped: deprecated", "selected"];
+    let found = wait_for_blocking(
+        || detected(&lab, "IPv6", "interface"),
+        |found| complete.iter().all(|part| notes(found).contains(part)),
+    );
     let address = found["address"].as_str().unwrap_or_default();
     assert!(address.starts_with("2001:db8:1:200:"), "{found:#}");
     // The stable address contains the hardware address (RFC 4291, appendix A).

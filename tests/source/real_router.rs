@@ -1,12 +1,12 @@
 //! The router as a source: a real miniupnpd with PCP, NAT-PMP and UPnP, directly on the Internet
 //! and behind carrier-grade NAT.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, Miniupnpd, PacketAction};
-use std::process::Output;
 
 /// An address that miniupnpd considers public. No packet can leave the lab, so its real owner is
 /// never contacted.
@@ -16,7 +16,7 @@ const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
 /// The output of `dynflare detect` at home with a single source.
 pub(crate) fn detect(lab: &Lab, source: &str) -> String {
-    combined_output(&dynflare(lab, LabHost::HOME, &["detect", "-v", "--panel", "1", "-s", source]))
+    lab.run(LabHost::HOME, dynflare(["detect", "-v", "--panel", "1", "-s", source])).text()
 }
 
 #[test]
@@ -47,12 +47,11 @@ fn deletes_a_port_mapping_that_was_created_to_read_the_address() {
         detect(&lab, source);
         // One mapping is for the source, and one for the report about NAT.
         for _ in 0..2 {
-            router.process.wait_for("PCP MAP: added mapping");
-            router.process.wait_for("mapping removed");
+            router.process.logs_blocking("PCP MAP: added mapping");
+            router.process.logs_blocking("mapping removed");
         }
     }
-    let rules = lab.run_in(LabHost::ROUTER, &["nft", "list", "table", "inet", "upnp"]);
-    let rules = String::from_utf8_lossy(&rules.stdout).into_owned();
+    let rules = lab.run_in(LabHost::ROUTER, &["nft", "list", "table", "inet", "upnp"]).stdout;
     assert!(rules.contains("chain prerouting_miniupnpd") && !rules.contains("dnat"), "{rules}");
 }
 
@@ -80,7 +79,7 @@ fn detect_distinguishes_carrier_grade_nat_from_nat_at_home() {
     let public = "static:198.51.100.200";
     let arguments =
         ["detect", "--quorum", "1", "--allow", "198.51.100.0/24", "-s", public, "-s", "router"];
-    let behind_carrier = combined_output(&dynflare(&lab, LabHost::HOME, &arguments));
+    let behind_carrier = lab.run(LabHost::HOME, dynflare(arguments)).text();
     assert!(behind_carrier.contains("carrier-grade NAT"), "{behind_carrier}");
     assert!(behind_carrier.contains("cannot be reached from outside"), "{behind_carrier}");
 
@@ -88,7 +87,7 @@ fn detect_distinguishes_carrier_grade_nat_from_nat_at_home() {
     lab.set_wan(WAN.parse().expect("an address"));
     let Some(_router) = Miniupnpd::start(&lab) else { return };
     let arguments = ["detect", "--quorum", "1", "-s", &format!("static:{WAN}"), "-s", "router"];
-    let at_home = combined_output(&dynflare(&lab, LabHost::HOME, &arguments));
+    let at_home = lab.run(LabHost::HOME, dynflare(arguments)).text();
     assert!(at_home.contains("behind a router (NAT)"), "{at_home}");
     assert!(!at_home.contains("carrier-grade"), "{at_home}");
 }
@@ -98,7 +97,7 @@ fn queries_the_router_for_the_nat_report_only_if_requested() {
     let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
     let public = ["--quorum", "1", "--allow", "198.51.100.0/24", "-s", "static:198.51.100.200"];
     let run = |more: &[&str]| {
-        combined_output(&dynflare(&lab, LabHost::HOME, &[&["detect"], more, &public].concat()))
+        lab.run(LabHost::HOME, dynflare([&["detect"], more, &public].concat())).text()
     };
     let silent = run(&["--router"]);
     assert!(
@@ -144,23 +143,22 @@ async fn a_router_decides_alone_only_if_the_user_gives_it_a_vote() {
             folder.path().join("state").display()
         );
         std::fs::write(&config, lines).expect("the file can be written");
-        dynflare(&lab, LabHost::HOME, &["update", "--config", &config])
+        lab.run(LabHost::HOME, dynflare(["update", "--config", &config]))
     };
     let heard = update("witness");
-    assert_ne!(heard.status.code(), Some(0), "{}", combined_output(&heard));
+    assert_ne!(heard.code, 0, "{}", heard.text());
     assert!(fake.contents("example.com", "home.example.com", "A").is_empty());
-    let voting = update("vote");
-    assert_eq!(voting.status.code(), Some(0), "{}", combined_output(&voting));
+    update("vote").exits(0);
     assert_eq!(fake.contents("example.com", "home.example.com", "A"), [WAN]);
 }
 
 /// The output of `dynflare doctor -v --router`.
 fn doctor(lab: &Lab, seen: &str) -> String {
-    combined_output(&run_doctor(lab, seen, "", &["-v", "--router"]))
+    run_doctor(lab, seen, "", &["-v", "--router"]).text()
 }
 
 /// Runs `dynflare doctor` at home for a record whose provider is a script.
-fn run_doctor(lab: &Lab, seen: &str, setting: &str, arguments: &[&str]) -> Output {
+fn run_doctor(lab: &Lab, seen: &str, setting: &str, arguments: &[&str]) -> TestOutput {
     let folder = Folder::new();
     let (script, config) = (folder.path().join("provider"), folder.path().join("dynflare.toml"));
     let answers = "#!/bin/sh\n\
@@ -185,7 +183,7 @@ fn run_doctor(lab: &Lab, seen: &str, setting: &str, arguments: &[&str]) -> Outpu
     let (config, state) =
         (config.display().to_string(), folder.path().join("state").display().to_string());
     let command = ["doctor", "--config", &config, "--state-dir", &state];
-    dynflare(lab, LabHost::HOME, &[&command, arguments].concat())
+    lab.run(LabHost::HOME, dynflare([&command, arguments].concat()))
 }
 
 /// What the router's empty answer means.
@@ -197,15 +195,15 @@ fn doctor_notes_a_shared_address_unless_it_must_not_ask_the_router() {
     let Some(router) = Miniupnpd::start(&lab) else { return };
 
     let unasked = run_doctor(&lab, "198.51.100.200", "router_events = 'off'", &[]);
-    assert!(!combined_output(&unasked).contains("connection:"), "{}", combined_output(&unasked));
+    assert!(!unasked.text().contains("connection:"), "{}", unasked.text());
     let log = router.process.log();
     assert!(!log.contains("192.168.77.50"), "{log}");
 
     let asked = run_doctor(&lab, "198.51.100.200", "", &[]);
-    let text = combined_output(&asked);
+    let text = asked.text();
     assert!(text.lines().next().is_some_and(|line| line.ends_with("; 1 note")), "{text}");
     assert!(text.contains(&format!("note: connection: IPv4: {NO_PUBLIC_ADDRESS}")), "{text}");
-    assert_eq!(asked.status.code(), unasked.status.code(), "{text}");
+    assert_eq!(asked.code, unasked.code, "{text}");
     let log = router.process.log();
     assert!(log.contains("192.168.77.50") && !log.contains("PCP MAP"), "{log}");
 }
@@ -221,7 +219,7 @@ fn the_option_router_understands_an_empty_answer() {
 
     let detect = |format: &str| {
         let command = format!("detect --router --quorum 1 -s static:{WAN} {format}");
-        combined_output(&dynflare(&lab, LabHost::HOME, &command.split(' ').collect::<Vec<_>>()))
+        lab.run(LabHost::HOME, dynflare(command.split(' '))).text()
     };
     let text = detect("-v");
     assert!(text.contains(NO_PUBLIC_ADDRESS) && text.contains("ask your Internet"), "{text}");

@@ -1,12 +1,13 @@
 //! All kinds of sources, each with its real server across the lab network. All of them must return
 //! the correct address.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{
-    Lab, LabHost, LabLocaltunnelServer, LabProcess, LabServer, LabSshServer, LabTopology,
-    Miniupnpd, PemFiles, echo, echo_tls,
+    Lab, LabHost, LabLocaltunnelServer, LabServer, LabSshServer, LabTopology, Miniupnpd, PemFiles,
+    echo, echo_tls,
 };
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use serde_json::Value;
@@ -61,7 +62,7 @@ struct World {
     _daemons: Vec<LabServer>,
     _tunnels: (LabSshServer, LabLocaltunnelServer),
     _router: Miniupnpd,
-    _own: LabProcess,
+    _own: TestProcess,
     _pem: PemFiles,
     _folder: Folder,
     // The last field, so that the next lab starts only after this one has been removed.
@@ -163,10 +164,11 @@ impl World {
     /// another address.
     fn detect(&self, v4: (&str, &[&str]), v6: (&str, &[&str])) -> Value {
         for attempt in 0.. {
-            let output =
-                dynflare(&self.lab, LabHost::HOME, &["detect", "--json", "--config", &self.config]);
-            let found: Value = serde_json::from_slice(&output.stdout)
-                .unwrap_or_else(|_| panic!("{}", combined_output(&output)));
+            let output = self
+                .lab
+                .run(LabHost::HOME, dynflare(["detect", "--json", "--config", &self.config]));
+            let found: Value = serde_json::from_str(&output.stdout)
+                .unwrap_or_else(|_| panic!("{}", output.text()));
             let mut missing = Vec::new();
             for (family, (address, names)) in [("IPv4", v4), ("IPv6", v6)] {
                 let answers = answers(&found, family);
@@ -231,18 +233,16 @@ fn edges(pem: &PemFiles) -> String {
 
 /// Starts `dynflare serve --echo` with a signing key on the simulated Internet. Also returns the
 /// client's setting for the key.
-fn own_server(lab: &Lab, pem: &PemFiles, folder: &std::path::Path) -> (LabProcess, String) {
-    let made = dynflare(lab, LabHost::INTERNET, &["serve", "--echo", "--new-key", "ed25519"]);
-    let text = combined_output(&made);
+fn own_server(lab: &Lab, pem: &PemFiles, folder: &std::path::Path) -> (TestProcess, String) {
+    let made = lab.run(LabHost::INTERNET, dynflare(["serve", "--echo", "--new-key", "ed25519"]));
+    let text = made.text();
     let lines: Vec<&str> = text.lines().collect();
     let key = folder.join("server.key");
     std::fs::write(&key, lines[1]).expect("the file can be written");
     let key = format!("file:{}", key.display());
-    let program = env!("CARGO_BIN_EXE_dynflare");
     let listen = ["--listen", "198.51.100.40:443", "--listen", "[2001:db8:cafe::40]:443"];
     let tls = ["--tls-cert", &pem.certificate, "--tls-key", &pem.key, "--key", &key];
-    let argv = [[program, "serve", "--echo"].as_slice(), &listen, &tls].concat();
-    let own = lab.spawn_in(LabHost::INTERNET, &argv);
+    let own = lab.spawn(LabHost::INTERNET, dynflare(["serve", "--echo"]).args(listen).args(tls));
     lab.wait_until_listening(LabHost::INTERNET, "[2001:db8:cafe::40]:443", &own);
     (own, (*lines.last().expect("lines")).to_owned())
 }

@@ -1,7 +1,7 @@
 //! Real DNS and STUN servers that report the address they see, queried from home. Also detects a
 //! router that intercepts DNS queries.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_core::address::Family;
 use dynflare_net::{ConnectionRoute, Network, NetworkSettings};
 use dynflare_source::interception::{
@@ -9,7 +9,8 @@ use dynflare_source::interception::{
 };
 use dynflare_source::{AddressFilters, SourceQuestion};
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology};
+use dynflare_testkit::harness::TestProcess;
+use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
 use dynflare_testkit::requirements::installed;
 use std::fs;
 use std::path::Path;
@@ -21,7 +22,7 @@ const NAME_SERVERS: [&str; 2] = ["198.51.100.50", "2001:db8:cafe::50"];
 const STUN_SERVERS: [&str; 2] = ["198.51.100.30", "2001:db8:cafe::30"];
 
 /// Starts Knot on port 53 with a zone that returns the client's address.
-fn knot(lab: &Lab, folder: &Path) -> LabProcess {
+fn knot(lab: &Lab, folder: &Path) -> TestProcess {
     let path = folder.display();
     fs::write(
         folder.join(format!("{ZONE}.zone")),
@@ -44,12 +45,12 @@ fn knot(lab: &Lab, folder: &Path) -> LabProcess {
     let file = folder.join("knot.conf");
     fs::write(&file, text).expect("the folder can be written");
     let knot = lab.spawn_in(LabHost::INTERNET, &["knotd", "-c", &file.to_string_lossy()]);
-    knot.wait_for("server started");
+    knot.logs_blocking("server started");
     knot
 }
 
 /// Starts coturn on its default port.
-fn coturn(lab: &Lab, folder: &Path) -> LabProcess {
+fn coturn(lab: &Lab, folder: &Path) -> TestProcess {
     let file = |name: &str| folder.join(name).to_string_lossy().into_owned();
     let [v4, v6] = STUN_SERVERS;
     let fixed =
@@ -57,7 +58,7 @@ fn coturn(lab: &Lab, folder: &Path) -> LabProcess {
     let (pid, users) = (file("turnserver.pid"), file("users.db"));
     let given = ["--log-file", "stdout", "-L", v4, "-L", v6, "--pidfile", &pid, "--userdb", &users];
     let coturn = lab.spawn_in(LabHost::INTERNET, &[fixed.as_slice(), given.as_slice()].concat());
-    coturn.wait_for("Total General servers");
+    coturn.logs_blocking("Total General servers");
     coturn
 }
 
@@ -68,7 +69,7 @@ fn seen(lab: &Lab, source: &str) -> String {
     let allow = ["--allow", "203.0.113.0/24", "--allow", "2001:db8::/32"];
     let arguments = ["detect", "-v", "--panel", "1", "-s", voter, "-s", source];
     let output_text =
-        combined_output(&dynflare(lab, LabHost::HOME, &[arguments.as_slice(), &allow].concat()));
+        lab.run(LabHost::HOME, dynflare([arguments.as_slice(), &allow].concat())).text();
     let rows: Vec<&str> =
         output_text.lines().filter(|line| line.contains("://") || line.contains("stun:")).collect();
     if rows.is_empty() { output_text } else { rows.join("\n") }

@@ -1,13 +1,14 @@
 //! Files in the state directory: from a newer version, of another type, or left by a killed
 //! process.
 
-use crate::support::lab::{Lab, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeZone, RequestFilter, ScriptedFailure};
 use dynflare_testkit::deadline::LoopDeadline;
+use dynflare_testkit::harness::wait_until;
 use dynflare_testkit::signal::{Signal, send_signal};
 use std::fs;
 use std::io::Write;
-use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 const RECORDS: &[&str] = &["cloudflare:example.org:A:home", "cloudflare:example.com:A:home"];
@@ -54,16 +55,8 @@ async fn signals_do_not_end_a_daemon_that_reads_its_configuration() {
     let config = lab.folder.path().join("dynflare.toml");
     let made = std::process::Command::new("mkfifo").arg(&config).status();
     assert!(made.expect("mkfifo runs").success());
-    let mut daemon = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"))
-        .args(["run", "--config"])
-        .arg(&config)
-        .env_clear()
-        .env("CLOUDFLARE_API_TOKEN", TOKEN)
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .kill_on_drop(true)
-        .spawn()
-        .expect("the program can be started");
+    let mut daemon =
+        dynflare(["run", "--config"]).arg(&config).env("CLOUDFLARE_API_TOKEN", TOKEN).spawn();
     let text =
         lab.config(&format!("records = [{:?}]\nconfirm = false\nsentinel = \"off\"", RECORDS[0]));
     let id = daemon.id();
@@ -81,7 +74,7 @@ async fn signals_do_not_end_a_daemon_that_reads_its_configuration() {
     };
     let written = tokio::time::timeout(PATIENCE, tokio::task::spawn_blocking(write)).await;
     written.expect("the daemon reloads its configuration").expect("the daemon still runs");
-    daemon.kill().await.expect("the process is a child of the test");
+    daemon.kill();
 }
 
 #[cfg(target_os = "linux")]
@@ -104,10 +97,8 @@ async fn the_daemon_is_healthy_without_a_writable_state_directory() {
     );
     let note = daemon.says("cannot save").await;
     assert!(note.contains(&format!("cannot save state to {state}/memory.json")), "{note}");
-    let asked = async |arguments: &[&str]| {
-        let arguments = arguments.iter().map(|word| (*word).to_owned()).collect();
-        program(arguments, vec![("STATE_DIRECTORY".to_owned(), state.clone())]).await
-    };
+    let asked =
+        async |arguments: &[&str]| dynflare(arguments).env("STATE_DIRECTORY", &state).run().await;
     let start = Instant::now();
     while asked(&["status", "--check"]).await.code != 0 {
         assert!(start.elapsed() < PATIENCE, "{:?}", asked(&["status", "--check"]).await);
@@ -126,7 +117,7 @@ async fn the_daemon_is_healthy_without_a_writable_state_directory() {
         }
     };
     shown.await;
-    daemon.child.kill().await.expect("the process is a child of the test");
+    daemon.process.kill();
 }
 
 /// Cloudflare applies the change of one zone, but does not answer. The other zone is finished when
@@ -138,29 +129,19 @@ async fn the_history_contains_the_changes_of_a_killed_run() {
     (0..5).for_each(|source| lab.say(source, "203.0.113.8"));
     lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
     let state = lab.folder.path().join("state");
-    let mut killed = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"))
-        .arg("--config")
+    let mut killed = dynflare(["--config"])
         .arg(lab.folder.path().join("dynflare.toml"))
-        .env_clear()
         .env("CLOUDFLARE_API_TOKEN", TOKEN)
         .env("STATE_DIRECTORY", &state)
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .kill_on_drop(true)
-        .spawn()
-        .expect("the program can be started");
-    let is_finished = || {
+        .spawn();
+    let is_finished = async || {
         let text = fs::read_to_string(state.join("memory.json")).expect("the state");
         let state: serde_json::Value = serde_json::from_str(&text).expect("JSON");
         let places = state["places"].as_array().expect("a list");
         places.iter().any(|place| place["published"][0] == "203.0.113.8")
     };
-    let start = Instant::now();
-    while !is_finished() {
-        assert!(start.elapsed() < PATIENCE, "the other zone is not finished");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    killed.kill().await.expect("the process is a child of the test");
+    wait_until("the other zone is finished", is_finished).await;
+    killed.kill();
     lab.update(RECORDS, &[]).await.exits(0);
     lab.update(RECORDS, &[]).await.exits(0);
     let shown = lab.run("", &["history"]).await.exits(0).stdout;
@@ -206,10 +187,8 @@ async fn reports_a_time_zone_that_the_system_does_not_know() {
                 [providers.duckdns]\ntoken = \"a\"\n";
     let lab = world().await;
     let config = lab.folder.file("zone.toml", text).display().to_string();
-    let check = async |zone: &str| {
-        let arguments = ["check", "--config", &config].map(str::to_owned).to_vec();
-        program(arguments, vec![("TZ".to_owned(), zone.to_owned())]).await
-    };
+    let check =
+        async |zone: &str| dynflare(["check", "--config", &config]).env("TZ", zone).run().await;
     let ran = check("Europe/Atlantis").await.exits(2);
     assert!(
         ran.stderr.starts_with("error: `schedule`: unknown time zone `Europe/Atlantis`\n"),

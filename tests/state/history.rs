@@ -4,9 +4,8 @@ use crate::cli::terminal::at_terminal;
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::{FakeZone, RequestFilter, ScriptedFailure};
+use dynflare_testkit::harness::wait_for;
 use std::fs;
-use std::time::Duration;
-use tokio::time::{sleep, timeout};
 
 const RECORDS: &[&str] = &["cloudflare:example.org:A:home", "cloudflare:example.org:A:other"];
 
@@ -112,14 +111,8 @@ async fn shows_what_a_running_daemon_cannot_update() {
     begin_outage(&lab);
     let config = lab.config(&format!("records = {RECORDS:?}"));
     let daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
-    let mut shown = String::new();
-    let is_shown = async {
-        while !shown.contains(FAILURE) {
-            sleep(Duration::from_millis(50)).await;
-            shown = daemon.asked(&["history"]).await.stderr;
-        }
-    };
-    assert!(timeout(Duration::from_secs(60), is_shown).await.is_ok(), "{shown}");
+    let errors = async || daemon.asked(&["history"]).await.stderr;
+    wait_for(errors, |errors| errors.contains(FAILURE)).await;
     daemon.stop().await;
 }
 

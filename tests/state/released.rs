@@ -6,11 +6,12 @@
 //! updates that were refused or not confirmed, an account with a wrong password, and an IPv6
 //! address that has disappeared.
 
-use crate::support::lab::{Ran, program};
+use crate::support::program::dynflare;
 use crate::support::state::{move_times, pass_time};
 use dynflare::history;
 use dynflare::state_file::StateFile;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use serde_json::Value;
 
 const CONFIG: &str = include_str!("released/dynflare.toml");
@@ -59,10 +60,9 @@ async fn does_not_send_an_address_again_that_the_earlier_version_has_sent() {
     let source = ["--source", "static:203.0.113.9", "--panel", "1", "--quorum", "1"];
     let update =
         ["--config", &config, "--state-dir", &state, "--record", "noip:example.org:A:box", "-v"];
-    let arguments = update.iter().chain(&source).map(|argument| (*argument).to_owned()).collect();
     // The update would fail if it sent a request, because no server listens at the address in the
     // configuration.
-    let ran = program(arguments, Vec::new()).await.exits(0);
+    let ran = dynflare(update.iter().chain(&source)).run().await.exits(0);
     assert!(ran.stdout.contains("box.example.org A: up to date (203.0.113.9)\n"), "{ran:?}");
 }
 
@@ -74,11 +74,10 @@ async fn commands_show_the_stored_records_and_events() {
     folder.file("history.jsonl", HISTORY);
     let state = folder.path().display().to_string();
     let run = async |command: &str| {
-        let arguments = [command, "--config", &config, "--state-dir", &state].map(str::to_owned);
-        program(arguments.to_vec(), Vec::new()).await.exits(0)
+        dynflare([command, "--config", &config, "--state-dir", &state]).run().await.exits(0)
     };
     run("check").await;
-    let Ran { stdout: status, .. } = run("status").await;
+    let TestOutput { stdout: status, .. } = run("status").await;
     for text in [
         "existing.example.org  A     cloudflare  203.0.113.9",
         "box.example.org       A     noip        203.0.113.9",
@@ -90,7 +89,7 @@ async fn commands_show_the_stored_records_and_events() {
     // This record was removed from the configuration after it had failed.
     assert!(status.contains("note: www.example.org AAAA is not in this"), "{status}");
     assert_eq!(status.matches("www.example.org AAAA").count(), 1, "{status}");
-    let Ran { stdout: history, .. } = run("history").await;
+    let TestOutput { stdout: history, .. } = run("history").await;
     for text in [
         "existing.example.org A at cloudflare: 192.0.2.3 -> 203.0.113.7",
         "several.example.org A at cloudflare: not updated: ",
@@ -108,11 +107,11 @@ fn uses_a_state_in_a_directory_named_tilde_unless_the_home_directory_has_one() {
     let folder = Folder::new();
     folder.file("dynflare.toml", "version = 1\nstate_dir = \"~\"\n");
     let has_events = || {
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        command.current_dir(folder.path()).env_clear().env("HOME", folder.path());
-        command.args(["history", "--json", "--config", "dynflare.toml"]);
-        let output = command.output().expect("the program starts");
-        String::from_utf8_lossy(&output.stdout).contains("example.")
+        let output = dynflare(["history", "--json", "--config", "dynflare.toml"])
+            .current_dir(folder.path())
+            .env("HOME", folder.path())
+            .run_blocking();
+        output.stdout.contains("example.")
     };
 
     std::fs::create_dir(folder.path().join("~")).expect("the test owns the folder");
@@ -144,9 +143,8 @@ async fn the_states_of_versions_0_3_and_0_4_lose_no_pause_and_gain_none() {
             let [config, state] = [&config, folder.path()].map(|path| path.display().to_string());
             let plan = ["plan", "--json", "--config", &config, "--state-dir", &state];
             let source = ["--source", "static:203.0.113.9", "--panel", "1", "--quorum", "1"];
-            let arguments = plan.iter().chain(&source).map(ToString::to_string).collect();
 
-            let report = json(&program(arguments, Vec::new()).await.stdout);
+            let report = json(&dynflare(plan.iter().chain(&source)).run().await.stdout);
             let records = report["records"].as_array().expect("records").iter();
             let held = records.filter(|record| record["outcome"] != "pending");
             held.map(|record| record["name"].as_str().expect("a name").to_owned()).collect()
@@ -177,9 +175,13 @@ async fn a_state_with_paused_kept_and_removed_records_opens_whole_and_causes_no_
     let written = read["places"][0]["written"].as_i64().expect("a time");
     move_times(folder.path(), jiff::Timestamp::now().as_second() - written - 60);
     let [config, state] = [&config, folder.path()].map(|path| path.display().to_string());
-    let words = ["update", "--json", "--config", &config, "--state-dir", &state];
-    let report =
-        json(&program(words.map(str::to_owned).to_vec(), Vec::new()).await.exits(0).stdout);
+    let report = json(
+        &dynflare(["update", "--json", "--config", &config, "--state-dir", &state])
+            .run()
+            .await
+            .exits(0)
+            .stdout,
+    );
 
     let records = report["records"].as_array().expect("records");
     assert_eq!(records.iter().filter(|record| record["outcome"] == "unchanged").count(), 4);

@@ -1,50 +1,20 @@
 //! The test environment for the real binary: echo sources on loopback, a fake Cloudflare, and only
 //! the environment variables that a test sets.
 
+use crate::support::program::dynflare;
 use dynflare_core::quorum::QuorumTimeouts;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::{TestCommand, TestOutput};
 use dynflare_testkit::http_server::TestHttpServer;
 use std::fmt::Write as _;
-use std::process::{Command, Stdio};
 
 /// A token with all permissions.
 pub(crate) const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
 /// The built-in sources whose URLs the lab replaces. Each has a different operator.
 pub(crate) const OPERATED: [&str; 5] = ["akamai", "amazon", "hetzner", "ipify", "mullvad"];
-
-/// The result of a run of the program.
-#[derive(Debug)]
-pub(crate) struct Ran {
-    pub(crate) stdout: String,
-    pub(crate) stderr: String,
-    pub(crate) code: i32,
-}
-
-impl Ran {
-    /// Checks the exit code. If it differs, the message contains the output.
-    #[track_caller]
-    pub(crate) fn exits(self, code: i32) -> Self {
-        assert_eq!(self.code, code, "stdout:\n{}\nstderr:\n{}", self.stdout, self.stderr);
-        self
-    }
-
-    /// Checks that standard output equals `text`.
-    #[track_caller]
-    pub(crate) fn says(self, text: &str) -> Self {
-        assert_eq!(self.stdout, text, "stderr:\n{}", self.stderr);
-        self
-    }
-
-    /// Checks that standard error equals `text`.
-    #[track_caller]
-    pub(crate) fn warns(self, text: &str) -> Self {
-        assert_eq!(self.stderr, text, "stdout:\n{}", self.stdout);
-        self
-    }
-}
 
 /// The test servers and a directory for files.
 pub(crate) struct Lab {
@@ -114,21 +84,22 @@ impl Lab {
         text
     }
 
-    /// Runs the program with this configuration and these arguments.
-    pub(crate) async fn run(&self, more: &str, arguments: &[&str]) -> Ran {
-        let config = self.folder.file("dynflare.toml", &self.config(more));
-        let mut all = vec!["--config".to_owned(), config.display().to_string()];
-        all.extend(arguments.iter().map(|argument| (*argument).to_owned()));
-        let state = self.folder.path().join("state").display().to_string();
-        let variables = vec![
-            ("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned()),
-            ("STATE_DIRECTORY".to_owned(), state),
-        ];
-        program(all, variables).await
+    /// The program with this complete configuration, the token, and a state directory.
+    pub(crate) fn command(&self, config: &str, arguments: &[&str]) -> TestCommand {
+        dynflare(["--config"])
+            .arg(self.folder.file("dynflare.toml", config))
+            .args(arguments)
+            .env("CLOUDFLARE_API_TOKEN", TOKEN)
+            .env("STATE_DIRECTORY", self.folder.path().join("state"))
+    }
+
+    /// Runs the program with `more` at the top of the configuration.
+    pub(crate) async fn run(&self, more: &str, arguments: &[&str]) -> TestOutput {
+        self.command(&self.config(more), arguments).run().await
     }
 
     /// Runs the program for these records.
-    pub(crate) async fn update(&self, records: &[&str], arguments: &[&str]) -> Ran {
+    pub(crate) async fn update(&self, records: &[&str], arguments: &[&str]) -> TestOutput {
         let list: Vec<String> = records.iter().map(|record| format!("{record:?}")).collect();
         self.run(&format!("records = [{}]", list.join(", ")), arguments).await
     }
@@ -141,23 +112,4 @@ fn said(id: &str, address: &str) -> EchoAnswer {
         }
         _ => EchoAnswer::address(address),
     }
-}
-
-/// Runs the program with only these environment variables.
-pub(crate) async fn program(arguments: Vec<String>, variables: Vec<(String, String)>) -> Ran {
-    let run = move || {
-        let output = Command::new(env!("CARGO_BIN_EXE_dynflare"))
-            .args(arguments)
-            .env_clear()
-            .envs(variables)
-            .stdin(Stdio::null())
-            .output()
-            .expect("the program can be started");
-        Ran {
-            stdout: String::from_utf8(output.stdout).expect("UTF-8"),
-            stderr: String::from_utf8(output.stderr).expect("UTF-8"),
-            code: output.status.code().expect("an exit code, not a signal"),
-        }
-    };
-    tokio::task::spawn_blocking(run).await.expect("the program was waited for")
 }

@@ -4,8 +4,8 @@
 #[cfg(unix)]
 pub(crate) mod daemon;
 pub(crate) mod lab;
-pub(crate) mod network;
 mod network_lab;
+pub(crate) mod program;
 #[cfg(unix)]
 pub(crate) mod receiver;
 pub(crate) mod state;

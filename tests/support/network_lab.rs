@@ -1,6 +1,6 @@
 //! Tests of the lab itself: each server must see the address that the other tests expect.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, PacketAction, echo};
@@ -12,7 +12,7 @@ use std::path::Path;
 fn seen(lab: &Lab) -> String {
     let source = ["detect", "--panel", "1", "-s", "url:http://echo.example.com/"];
     let allow = ["--allow", "203.0.113.0/24", "--allow", "2001:db8::/32"];
-    combined_output(&dynflare(lab, LabHost::HOME, &[source.as_slice(), &allow].concat()))
+    lab.run(LabHost::HOME, dynflare([source.as_slice(), &allow].concat())).text()
 }
 
 /// Starts an echo server for each address family and adds its name to the hosts at home.
@@ -67,7 +67,7 @@ async fn a_machine_directly_on_the_internet_has_the_address_that_servers_see() {
     let allow = ["--allow", "203.0.113.0/24", "--allow", "2001:db8::/32"];
     let arguments = ["detect", "--quorum", "1", "-s", "interface"];
     let output_text =
-        combined_output(&dynflare(&lab, LabHost::HOME, &[arguments.as_slice(), &allow].concat()));
+        lab.run(LabHost::HOME, dynflare([arguments.as_slice(), &allow].concat())).text();
     assert!(output_text.contains("IPv4: 203.0.113.77 ("), "{output_text}");
     assert!(output_text.contains("IPv6: 2001:db8:ffff::5 ("), "{output_text}");
 }
@@ -98,8 +98,7 @@ async fn updates_a_real_name_server_from_home() {
         for address in [v4, v6] {
             lab.set_wan(address.parse().expect("an address"));
         }
-        let output_text =
-            combined_output(&dynflare(&lab, LabHost::HOME, &["update", "--config", &file]));
+        let output_text = lab.run(LabHost::HOME, dynflare(["update", "--config", &file])).text();
         for place in [LabHost::HOME, LabHost::INTERNET] {
             assert_eq!(
                 bind.read(&lab, place, ("home.example.org", "A")),

@@ -14,7 +14,10 @@ pub(crate) async fn receiver() -> (TestHttpServer, UnboundedReceiver<String>) {
 }
 
 /// Waits for a request that contains this text. The requests before it are skipped.
-pub(crate) async fn wait_for(requests: &mut UnboundedReceiver<String>, text: &str) -> String {
+pub(crate) async fn wait_for_request(
+    requests: &mut UnboundedReceiver<String>,
+    text: &str,
+) -> String {
     let find = async {
         loop {
             let request = requests.recv().await.expect("the server runs");

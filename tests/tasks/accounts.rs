@@ -1,7 +1,8 @@
 //! Tasks choose the right account, and one that fails or waits leaves the other names alone.
 
-use crate::page::tasks::{log_in, start_with_password, wait_until};
-use crate::support::lab::{TOKEN, program};
+use crate::page::tasks::{log_in, start_with_password};
+use crate::support::lab::TOKEN;
+use crate::support::program::dynflare;
 use crate::tasks::everyday::{ADDRESS, Home, NEW_TOKEN, ORG_TOKEN};
 use crate::tasks::init::{of_world, talk, world};
 use crate::tasks::safe_changes::assert_says;
@@ -9,8 +10,10 @@ use dynflare_testkit::cloudflare::{
     FakePermissions, FakeRecord, FakeZone, RequestFilter, ScriptedFailure,
 };
 use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
+use dynflare_testkit::harness::{TestProcess, wait_until};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use dynflare_testkit::signal::{Signal, send_signal};
+use dynflare_testkit::signal::Signal;
+use std::os::unix::process::CommandExt as _;
 use std::time::Duration;
 
 const ROUTER: &str = "router.example.com";
@@ -214,27 +217,14 @@ async fn a_task_cannot_be_suspended_while_it_has_the_lock() {
     home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
 
     // The system only suspends a process whose parent is in another group, as a shell is.
-    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    command
-        .args(home.words(&["add", "nas.example.org"]))
-        .env_clear()
-        .process_group(0)
-        .kill_on_drop(true);
-    let mut child = command
-        .stdin(std::process::Stdio::null())
-        .stderr(std::process::Stdio::null())
-        .spawn()
-        .expect("it starts");
-    wait_until("the task writes", || !home.lab.cloudflare.writes().is_empty()).await;
+    let mut command = dynflare(home.words(&["add", "nas.example.org"])).into_command();
+    command.process_group(0);
+    let mut task = TestProcess::start(command);
+    wait_until("the task writes", async || !home.lab.cloudflare.writes().is_empty()).await;
 
-    let id = child.id();
-    for signal in [Signal::TSTP, Signal::TERM] {
-        send_signal(id, signal);
-    }
-    let ended = tokio::time::timeout(Duration::from_secs(60), child.wait())
-        .await
-        .expect("it is not suspended");
-    assert_eq!(ended.expect("it ends").code(), Some(1));
+    task.signal(Signal::TSTP);
+    task.signal(Signal::TERM);
+    task.finish().await.exits(1);
 }
 
 #[tokio::test]
@@ -260,9 +250,7 @@ async fn init_and_import_wait_for_the_lock_before_they_replace_a_configuration()
             std::fs::File::open(home.path("state/config.lock")).expect("the update has created it");
         lock.lock_shared().expect("nothing else runs");
 
-        let words = line.split(' ').map(str::to_owned).collect();
-        let command =
-            tokio::spawn(program(words, vec![("STATE_DIRECTORY".to_owned(), state.clone())]));
+        let command = tokio::spawn(dynflare(line.split(' ')).env("STATE_DIRECTORY", &state).run());
         tokio::time::sleep(Duration::from_secs(1)).await;
         assert_eq!(home.read("dynflare.toml"), before, "{line}");
 
@@ -282,9 +270,7 @@ async fn init_refuses_a_token_that_can_only_read() {
         let words =
             [of_world(&lab), [name, "--provider", "cloudflare"].map(str::to_owned).to_vec()]
                 .concat();
-        let ran = program(words, vec![("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned())])
-            .await
-            .exits(1);
+        let ran = dynflare(words).env("CLOUDFLARE_API_TOKEN", TOKEN).run().await.exits(1);
         assert_says(&ran, "but cannot change it");
         assert!(!lab.folder.path().join("new").exists());
     }
@@ -310,9 +296,11 @@ async fn new_credentials_that_expire_soon_get_a_note() {
 
     let option = home.token_option(NEW_TOKEN);
     let init = format!("home.example.org --provider cloudflare --yes {option}");
-    let words = of_world(&home.lab).into_iter().chain(init.split(' ').map(str::to_owned)).collect();
-    let variables = vec![("HOME".to_owned(), home.lab.folder.path().display().to_string())];
-    assert_says(&program(words, variables).await.exits(0), "the token expires in");
+    let words = of_world(&home.lab).into_iter().chain(init.split(' ').map(str::to_owned));
+    assert_says(
+        &dynflare(words).env("HOME", home.lab.folder.path()).run().await.exits(0),
+        "the token expires in",
+    );
 
     for task in ["add nas.example.net --provider cloudflare", "login cloudflare"] {
         assert_says(

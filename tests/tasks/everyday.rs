@@ -1,8 +1,10 @@
 //! `dynflare add`, `set`, `remove`, `login`, `notify add` and `page`, against a fake Cloudflare.
 
-use crate::support::lab::{Lab, Ran, program};
+use crate::support::lab::Lab;
+use crate::support::program::dynflare;
 use crate::tasks::init::talk;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::{Value, json};
 use std::fs;
@@ -67,14 +69,12 @@ impl Home {
             .collect()
     }
 
-    pub(crate) async fn run(&self, words: &[&str]) -> Ran {
+    pub(crate) async fn run(&self, words: &[&str]) -> TestOutput {
         self.run_with(words, &[]).await
     }
 
-    pub(crate) async fn run_with(&self, words: &[&str], variables: &[(&str, &str)]) -> Ran {
-        let variables =
-            variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        let ran = program(self.words(words), variables.collect()).await;
+    pub(crate) async fn run_with(&self, words: &[&str], variables: &[(&str, &str)]) -> TestOutput {
+        let ran = dynflare(self.words(words)).envs(variables).run().await;
         assert!(!ran.stdout.contains("cfut_") && !ran.stderr.contains("cfut_"), "{ran:?}");
         ran
     }
@@ -409,8 +409,7 @@ async fn only_a_hash_of_the_password_is_saved() {
 
 #[tokio::test]
 async fn the_help_is_short_and_guesses_lead_to_the_right_command() {
-    let run =
-        async |line: &str| program(line.split(' ').map(str::to_owned).collect(), Vec::new()).await;
+    let run = async |line: &str| dynflare(line.split(' ')).run().await;
     let help = run("--help").await.exits(0).stdout;
     let places = ["Examples:", "Set up:", "Every day:", "Find problems:", "Advanced:"]
         .map(|title| help.find(title));
@@ -478,7 +477,7 @@ async fn remove_says_that_a_name_was_not_in_this_configuration() {
     let [missing, state] = ["typo.toml", "state"].map(|name| home.path(name).display().to_string());
     let words = ["remove", "home.example.org", "--yes", "-c", &missing, "--state-dir", &state];
 
-    let ran = program(words.map(str::to_owned).to_vec(), Vec::new()).await.exits(0);
+    let ran = dynflare(words).run().await.exits(0);
     ran.says("forgot home.example.org\n").warns(&format!(
         "note: home.example.org was not in this configuration ({missing} does not exist); the DNS \
          records stay; another job may update it\n"

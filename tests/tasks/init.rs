@@ -1,9 +1,11 @@
 //! `dynflare init` with arguments and as a dialogue at a terminal, against a fake Cloudflare.
 //! `check` accepts the configuration that it writes, and `update` can use it.
 
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::{BINARY, dynflare};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone, RequestFilter, ScriptedFailure};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::{TestCommand, TestOutput};
 use dynflare_testkit::requirements::installed;
 use serde_json::{Value, json};
 use std::fs;
@@ -41,20 +43,16 @@ pub(crate) fn of_world(lab: &Lab) -> Vec<String> {
     words.chain(more).collect()
 }
 
-async fn init(lab: &Lab, more: &[&str], variables: &[(&str, &str)]) -> Ran {
-    let words =
-        of_world(lab).into_iter().chain(more.iter().map(|word| (*word).to_owned())).collect();
-    let home = ("HOME".to_owned(), lab.folder.path().display().to_string());
-    let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-    program(words, variables.chain([home]).collect()).await
+async fn init(lab: &Lab, more: &[&str], variables: &[(&str, &str)]) -> TestOutput {
+    dynflare(of_world(lab)).args(more).envs(variables).env("HOME", lab.folder.path()).run().await
 }
 
 /// Runs a command with only the new configuration.
-pub(crate) async fn with_written(lab: &Lab, command: &str) -> Ran {
+pub(crate) async fn with_written(lab: &Lab, command: &str) -> TestOutput {
     let config = lab.folder.path().join("new/dynflare.toml").display().to_string();
     let state =
         ("STATE_DIRECTORY".to_owned(), lab.folder.path().join("state").display().to_string());
-    program(vec![command.to_owned(), "--config".to_owned(), config], vec![state]).await
+    dynflare([command, "--config", &config]).envs(&[state]).run().await
 }
 
 fn mode(path: &Path) -> u32 {
@@ -267,14 +265,13 @@ const PAGE: (&str, &str) = ("[no page]: ", "");
 const START: (&str, &str) = ("Start Dynflare automatically with [", "none");
 
 /// Creates a configuration for a name at Duck DNS, which needs no request.
-async fn duckdns(folder: &Folder, config: &str, token: &str, more: &[&str]) -> Ran {
+async fn duckdns(folder: &Folder, config: &str, token: &str, more: &[&str]) -> TestOutput {
     let given = folder.file("given", token).display().to_string();
     let config = folder.path().join(config).display().to_string();
     let words =
         ["init", "--provider", "duckdns", "--name", "home", "--type", "A", "--generate", "systemd"];
     let places = ["--token-file", &given, "--config", &config];
-    let words = words.iter().chain(&places).chain(more).map(|word| (*word).to_owned());
-    program(words.collect(), Vec::new()).await
+    dynflare(words.iter().chain(&places).chain(more)).run().await
 }
 
 /// The content of the secret file that a configuration refers to.
@@ -368,7 +365,7 @@ async fn generated_service_files_refer_to_the_new_configuration() {
         let text = fs::read_to_string(made.join(file)).expect("the file was written");
         let config = new.join("dynflare.toml").display().to_string();
         assert!(text.contains(&names.replace("FILE", &config)), "{kind}: {text}");
-        assert!(text.contains(env!("CARGO_BIN_EXE_dynflare")), "{kind}: {text}");
+        assert!(text.contains(BINARY), "{kind}: {text}");
         assert!(ran.stdout.contains(next), "{kind}: {}", ran.stdout);
         // A second daemon would update the same records.
         assert!(!ran.stdout.contains("keep the records up to date"), "{kind}: {}", ran.stdout);
@@ -389,12 +386,8 @@ async fn the_generated_crontab_line_updates_the_record() {
         .expect("the file was written");
     let line = crontab.lines().last().expect("a command");
     let command = line.splitn(6, ' ').nth(5).expect("five fields and a command");
-    let mut shell = Command::new("/bin/sh");
-    shell.args(["-c", command]).env_clear().env("STATE_DIRECTORY", lab.folder.path().join("state"));
-    shell.stdin(Stdio::null());
-    let ran = tokio::task::spawn_blocking(move || shell.output().expect("there is a shell")).await;
-    let ran = ran.expect("the task does not panic");
-    assert!(ran.status.success(), "{line}: {ran:?}");
+    let shell = TestCommand::new("/bin/sh").args(["-c", command]);
+    shell.env("STATE_DIRECTORY", lab.folder.path().join("state")).run().await.exits(0);
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
 }
 
@@ -440,21 +433,17 @@ pub(crate) async fn talk_through(
         return None;
     }
     let steps: Vec<[&str; 2]> = steps.iter().map(|(text, answer)| [*text, *answer]).collect();
-    let mut command = Command::new(PYTHON);
-    command
+    let output = TestCommand::new(PYTHON)
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/conversation.py"))
         .arg(json!(steps).to_string())
         .args(wrapper)
-        .arg(env!("CARGO_BIN_EXE_dynflare"))
+        .arg(BINARY)
         .args(words)
-        .env_clear()
         .env("TERM", terminal)
-        .stdin(Stdio::null());
-    let output =
-        tokio::task::spawn_blocking(move || command.output().expect("python starts")).await;
-    let output = output.expect("the task does not panic");
-    let told = String::from_utf8_lossy(&output.stderr).into_owned();
-    let value: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{told}"));
+        .run()
+        .await
+        .exits(0);
+    let value: Value = serde_json::from_str(&output.stdout).expect("JSON");
     let text = value["shown"].as_str().expect("a text").to_owned();
     Some((text, value["code"].as_i64().expect("a code"), value["shows"].as_bool().expect("a flag")))
 }
@@ -687,16 +676,15 @@ async fn writes_the_file_that_the_variable_names() {
 
     let home = lab.folder.path().display().to_string();
     let variables = [("DYNFLARE_CONFIG", &*path), ("CLOUDFLARE_API_TOKEN", TOKEN), ("HOME", &home)];
-    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    program(words.clone(), variables.to_vec()).await.exits(0);
+    dynflare(&words).envs(&variables).run().await.exits(0);
     with_written(&lab, "check").await.exits(0);
 
     // The file of another client is not replaced. A dry run keeps root out of `/etc`.
     let other = "protocol=duckdns\npassword=made-up\nhome.duckdns.org\n";
-    let mut variables = variables.to_vec();
-    variables[0].1 = lab.folder.file("ddclient.conf", other).display().to_string();
+    let other = lab.folder.file("ddclient.conf", other);
     words.extend(["--force", "--dry-run"].map(str::to_owned));
-    let shown = format!("{:?}", program(words, variables).await.exits(0));
+    let shown =
+        dynflare(words).envs(&variables).env("DYNFLARE_CONFIG", other).run().await.exits(0).text();
     assert!(shown.contains("dynflare.toml") && !shown.contains("ddclient.conf"), "{shown}");
 }
 
@@ -708,7 +696,7 @@ async fn names_the_proxy_that_later_runs_will_lack() {
 
     let ran = init(&lab, &ALL, &variables).await.exits(0);
     assert!(ran.stderr.contains("does not get $HTTPS_PROXY from your shell"), "{ran:?}");
-    assert!(!format!("{ran:?}").contains("hunter2"), "{ran:?}");
+    assert!(!ran.text().contains("hunter2"), "{ran:?}");
 }
 
 #[tokio::test]

@@ -1,27 +1,25 @@
 //! A task touches only what the user has named, is complete or undone, and leaves the files as the
 //! user keeps them.
 
-use crate::support::lab::Ran;
+use crate::support::program::dynflare;
 use crate::tasks::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
 use crate::tasks::init::talk;
 use crate::update::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
-use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::harness::{TestOutput, TestProcess, wait_for, wait_until};
 use dynflare_testkit::nameserver::{HOME_ONLY, KEYS, NameServerKind, TestNameServer, TestTsigKey};
 use dynflare_testkit::requirements::privileged;
-use dynflare_testkit::signal::{Signal, send_signal};
+use dynflare_testkit::signal::Signal;
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
-use std::process::Stdio;
 use std::time::Duration;
-use tokio::process::{Child, Command};
 
 const HOME: &str = "home.example.org";
 
 impl Home {
     /// Runs a command line without quotes.
-    pub(super) async fn type_in(&self, line: &str) -> Ran {
+    pub(super) async fn type_in(&self, line: &str) -> TestOutput {
         self.run(&line.split(' ').collect::<Vec<_>>()).await
     }
 
@@ -41,34 +39,26 @@ impl Home {
     }
 
     /// Starts a command behind another one, such as `unshare`.
-    pub(super) fn spawn(&self, behind: &[&str], line: &str, variables: &[(&str, &str)]) -> Child {
-        let argv = [behind, &[env!("CARGO_BIN_EXE_dynflare")]].concat();
-        let mut command = Command::new(argv[0]);
-        command.args(&argv[1..]).args(self.words(&line.split(' ').collect::<Vec<_>>()));
-        command.env_clear().env("PATH", "/usr/bin:/bin").envs(variables.iter().copied());
-        command
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .kill_on_drop(true)
-            .spawn()
-            .expect("it starts")
+    pub(super) fn spawn(
+        &self,
+        behind: &[&str],
+        line: &str,
+        variables: &[(&str, &str)],
+    ) -> TestProcess {
+        let command = dynflare(self.words(&line.split(' ').collect::<Vec<_>>()));
+        command.env("PATH", "/usr/bin:/bin").envs(variables).behind(behind).spawn()
     }
 
     /// Starts a daemon, and waits until it answers.
-    async fn start_daemon(&self, variables: &[(&str, &str)]) -> Child {
+    async fn start_daemon(&self, variables: &[(&str, &str)]) -> TestProcess {
         let daemon = self.spawn(&[], "run", variables);
-        let deadline = LoopDeadline::start();
-        while self.type_in("status --alive").await.code != 0 {
-            deadline.check();
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        wait_for(async || self.type_in("status --alive").await, |status| status.code == 0).await;
         daemon
     }
 }
 
 #[track_caller]
-pub(super) fn assert_says(ran: &Ran, expected: &str) {
+pub(super) fn assert_says(ran: &TestOutput, expected: &str) {
     assert!(
         ran.stdout.contains(expected) || ran.stderr.contains(expected),
         "{expected:?} is missing in {ran:#?}"
@@ -182,11 +172,10 @@ async fn all_of_several_simultaneous_tasks_are_saved() {
     let home = Home::new().await;
     let names: Vec<String> = (0..6).map(|number| format!("host{number}.example.org")).collect();
     for task in ["add NAME", "set NAME paused=true"] {
-        let children: Vec<Child> =
+        let children: Vec<TestProcess> =
             names.iter().map(|name| home.spawn(&[], &task.replace("NAME", name), &[])).collect();
-        for child in children {
-            let output = child.wait_with_output().await.expect("it ends");
-            assert!(output.status.success(), "{output:?}");
+        for mut child in children {
+            child.finish().await.exits(0);
         }
     }
     assert_eq!(home.read("dynflare.toml").matches("paused=true").count(), names.len());
@@ -230,16 +219,11 @@ async fn a_signal_ends_a_task_whose_provider_does_not_answer_and_undoes_it() {
     let (files, writes) = home.everything();
     home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
 
-    let child = home.spawn(&[], "add nas.example.org", &[]);
-    let deadline = LoopDeadline::start();
-    while home.lab.cloudflare.writes().len() == writes {
-        deadline.check();
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    send_signal(child.id(), Signal::TERM);
+    let mut child = home.spawn(&[], "add nas.example.org", &[]);
+    wait_until("the task writes", async || home.lab.cloudflare.writes().len() > writes).await;
+    child.signal(Signal::TERM);
 
-    let output = child.wait_with_output().await.expect("it ends");
-    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    child.finish().await.exits(1);
     assert_eq!((home.everything().0, home.record("nas.example.org")), (files, None));
 }
 
@@ -258,16 +242,8 @@ async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
     home.type_in("check").await.exits(0).warns("");
 
     home.edit("file:token", "env:ONLY_HERE");
-    let deadline = LoopDeadline::start();
-    while !home
-        .run_with(&["check"], &[("ONLY_HERE", NEW_TOKEN)])
-        .await
-        .stderr
-        .contains("has rejected the configuration")
-    {
-        deadline.check();
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    let check = async || home.run_with(&["check"], &[("ONLY_HERE", NEW_TOKEN)]).await;
+    wait_for(check, |check| check.stderr.contains("has rejected the configuration")).await;
     assert_says(
         &home.run_with(&["doctor"], &[("ONLY_HERE", NEW_TOKEN)]).await,
         "has rejected the configuration",
@@ -372,12 +348,8 @@ async fn a_file_keeps_its_access_list_and_can_be_mounted_alone() {
         "mount --bind \"$0\" \"$0\" && exec \"$@\"",
         config.to_str().expect("UTF-8"),
     ];
-    let output = home
-        .spawn(&mount, "remove nas.example.org --delete-records", &[])
-        .wait_with_output()
-        .await
-        .expect("it ends");
-    assert!(output.status.success(), "{output:?}");
+
+    home.spawn(&mount, "remove nas.example.org --delete-records", &[]).finish().await.exits(0);
     assert!(
         !home.read("dynflare.toml").contains("nas") && home.record("nas.example.org").is_none()
     );
@@ -714,19 +686,18 @@ async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
     let lock =
         fs::File::create(home.path("state/config.lock")).expect("the state directory exists");
     lock.lock().expect("no other process has it");
-    let child = home.spawn(&[], "set home.example.org ttl=120", &[]);
+    let mut child = home.spawn(&[], "set home.example.org ttl=120", &[]);
 
     // The task plans, and then waits for the lock. A slower machine cancels an earlier step.
     tokio::time::sleep(Duration::from_secs(1)).await;
     home.lab.sources.iter().for_each(|source| source.set_answer(EchoAnswer::Nothing));
     drop(lock);
     tokio::time::sleep(Duration::from_millis(300)).await;
-    send_signal(child.id(), Signal::TERM);
+    child.signal(Signal::TERM);
 
-    let output = child.wait_with_output().await.expect("it ends");
+    let output = child.finish().await;
     assert!(
-        String::from_utf8_lossy(&output.stderr)
-            .ends_with("cancelled; the configuration was not changed\n"),
+        output.stderr.ends_with("cancelled; the configuration was not changed\n"),
         "{output:?}"
     );
 }

@@ -1,9 +1,8 @@
 //! What commands say about records that only the saved state has.
 
-use crate::support::lab::program;
+use crate::support::program::dynflare;
 use crate::tasks::everyday::Home;
 use std::fs;
-use tokio::process::Command;
 
 const NOTE: &str = "is not in this configuration, and was last written";
 
@@ -17,8 +16,7 @@ async fn a_record_of_another_configuration_gets_no_note() {
     let text = home.read("dynflare.toml").replace("home.example.org", "nas.example.org");
     let other = home.lab.folder.file("other.toml", &text);
     let [config, state] = [&other, &home.path("state")].map(|path| path.display().to_string());
-    let update = ["--config", &config, "--state-dir", &state].map(str::to_owned);
-    program(update.to_vec(), Vec::new()).await.exits(0);
+    dynflare(["--config", &config, "--state-dir", &state]).run().await.exits(0);
 
     // A job can create its file for each run.
     fs::remove_file(other).expect("a file");
@@ -37,8 +35,7 @@ async fn a_paused_record_of_another_configuration_gets_no_note() {
     assert!(status(&home).await.contains(NOTE));
 
     let words = home.words(&["update"]).into_iter();
-    let other = words.map(|word| word.replace("dynflare.toml", "other.toml")).collect();
-    program(other, Vec::new()).await.exits(0);
+    dynflare(words.map(|word| word.replace("dynflare.toml", "other.toml"))).run().await.exits(0);
     assert!(!status(&home).await.contains(NOTE));
 }
 
@@ -74,8 +71,13 @@ async fn only_a_name_that_this_configuration_has_had_gets_a_note() {
     assert_eq!(shown.matches(NOTE).count(), 1, "{shown}");
 
     let words = home.words(&["status"]).into_iter();
-    let linked = words.map(|word| word.replace("dynflare.toml", "link.toml")).collect();
-    assert!(program(linked, Vec::new()).await.stdout.contains(NOTE));
+    assert!(
+        dynflare(words.map(|word| word.replace("dynflare.toml", "link.toml")))
+            .run()
+            .await
+            .stdout
+            .contains(NOTE)
+    );
 }
 
 #[tokio::test]
@@ -93,13 +95,9 @@ async fn a_removal_that_only_changes_the_state_fails_if_that_cannot_be_saved() {
 
     // Unlike the rights of a folder, this limit also applies to root.
     let without_files = "trap '' XFSZ; ulimit -f 0; exec \"$0\" \"$@\"";
-    let mut shell = Command::new("/bin/sh");
-    shell.args(["-c", without_files, env!("CARGO_BIN_EXE_dynflare")]).env_clear();
-    shell.args(home.words(&["remove", "nas.example.org", "--keep-records"]));
-
-    let output = shell.output().await.expect("there is a shell");
-    assert_eq!((output.status.code(), output.stdout.len()), (Some(1), 0), "{output:?}");
-    assert!(String::from_utf8_lossy(&output.stderr).contains("cannot save state"), "{output:?}");
+    let remove = dynflare(home.words(&["remove", "nas.example.org", "--keep-records"]));
+    let output = remove.behind(["sh", "-c", without_files]).run().await.exits(1).says("");
+    assert!(output.stderr.contains("cannot save state"), "{output:?}");
 }
 
 #[tokio::test]
@@ -110,7 +108,7 @@ async fn a_task_that_also_changes_the_file_says_once_that_the_state_cannot_be_sa
 
     for task in ["add nas.example.org", "remove nas.example.org --keep-records"] {
         let words = task.split(' ').chain(["--config", &config, "--state-dir", &below_a_file]);
-        let ran = program(words.map(str::to_owned).collect(), Vec::new()).await.exits(0);
+        let ran = dynflare(words).run().await.exits(0);
         assert_eq!(ran.stderr.matches("cannot save state").count(), 1, "{ran:?}");
     }
 }

@@ -1,6 +1,6 @@
 //! The zone of a new name, at a provider that needs it but cannot name it.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, LabUnbound};
 
@@ -29,8 +29,7 @@ fn the_zone_comes_from_dns_and_an_assumed_one_gets_a_note() {
             config.display()
         );
 
-        let output =
-            combined_output(&dynflare(&lab, LabHost::HOME, &line.split(' ').collect::<Vec<_>>()));
+        let output = lab.run(LabHost::HOME, dynflare(line.split(' '))).text();
         let text = std::fs::read_to_string(config).expect(&output);
         assert!(text.contains(entry), "{output}{text}");
         assert_eq!(output.contains("DNS does not show the zone"), is_assumed, "{output}");

@@ -1,6 +1,6 @@
 //! A long TTL that only the name servers show, because it belongs to the zone.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{Handler, TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, LabUnbound, echo};
@@ -87,7 +87,7 @@ async fn add_and_doctor_note_the_long_ttl_of_a_zone() {
         ("add netcup:example.org:A:www", None),
     ] {
         let arguments: Vec<&str> = command.split(' ').chain(["--config", &config]).collect();
-        let output = combined_output(&dynflare(&lab, LabHost::HOME, &arguments));
+        let output = lab.run(LabHost::HOME, dynflare(arguments)).text();
         assert!(output.contains(note.unwrap_or("www.example.org")), "{output}");
         assert_eq!(output.contains("shorten the TTL of the zone"), note.is_some(), "{output}");
     }

@@ -5,8 +5,8 @@ use crate::tunnel::{ask, ask_trusting, free_port, source};
 use dynflare_core::quorum::VotingRight;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_source::{Source, SourceSettings};
-use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_until;
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
 use dynflare_testkit::port::wait_until_closed;
 use dynflare_testkit::signal::is_running;
@@ -257,11 +257,7 @@ async fn reads_the_url_from_a_commands_output_and_ends_all_its_processes() {
     assert_eq!(ask(&source).await, Ok("203.0.113.7".to_owned()));
     let pids = std::fs::read_to_string(&pids).expect("the command ran");
     // Killed processes take a moment to end.
-    let deadline = LoopDeadline::start();
-    while pids.split_whitespace().any(alive) {
-        deadline.check();
-        tokio::time::sleep(std::time::Duration::from_millis(5)).await;
-    }
+    wait_until("the programs have ended", async || !pids.split_whitespace().any(alive)).await;
 }
 
 #[test]

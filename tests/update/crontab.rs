@@ -2,8 +2,10 @@
 //! messages that are not repeated.
 
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
@@ -37,11 +39,17 @@ impl World {
         Self { lab, told, server: server.await }
     }
 
-    async fn run(&self, tables: &str, token: &str, arguments: &[&str]) -> Ran {
+    async fn run(&self, tables: &str, token: &str, arguments: &[&str]) -> TestOutput {
         self.run_for(RECORD, tables, token, arguments).await
     }
 
-    async fn run_for(&self, records: &str, tables: &str, token: &str, arguments: &[&str]) -> Ran {
+    async fn run_for(
+        &self,
+        records: &str,
+        tables: &str,
+        token: &str,
+        arguments: &[&str],
+    ) -> TestOutput {
         let path = self
             .lab
             .folder
@@ -51,8 +59,7 @@ impl World {
         all.extend(arguments.iter().map(|argument| (*argument).to_owned()));
         let state = self.lab.folder.path().join("state").display().to_string();
         let variables = [("CLOUDFLARE_API_TOKEN", token), ("STATE_DIRECTORY", &state)];
-        program(all, variables.map(|(name, value)| (name.to_owned(), value.to_owned())).into())
-            .await
+        dynflare(all).envs(&variables).run().await
     }
 
     /// Runs the program with all notification targets. Returns the requests they received, sorted
@@ -240,13 +247,11 @@ async fn shows_a_notice_once_in_unattended_runs_and_always_on_request() {
         let state = world.lab.folder.path().join("state").display().to_string();
         let file = token.display().to_string();
         let variables = [("CLOUDFLARE_API_TOKEN_FILE", file), ("STATE_DIRECTORY", state)];
-        let all = [&["--config", &config], arguments].concat().into_iter().map(str::to_owned);
-        program(all.collect(), variables.map(|(name, value)| (name.to_owned(), value)).into())
-            .await
-            .exits(0)
+        dynflare([&["--config", &config], arguments].concat()).envs(&variables).run().await.exits(0)
     };
     let first = run(&[]).await;
-    let notes = |ran: &Ran| ran.stderr.lines().filter(|line| line.starts_with("note: ")).count();
+    let notes =
+        |ran: &TestOutput| ran.stderr.lines().filter(|line| line.starts_with("note: ")).count();
     assert_eq!(
         notes(&first),
         2,
@@ -267,12 +272,8 @@ async fn simultaneous_runs_do_not_lose_each_others_state() {
     let state = world.lab.folder.path().join("state").display().to_string();
     let runs = (0..8).map(|line| {
         let record = format!("cloudflare:example.org:A:host{line}");
-        let arguments = ["--config", &config, "-r", &record].map(str::to_owned).to_vec();
         let variables = [("CLOUDFLARE_API_TOKEN", TOKEN), ("STATE_DIRECTORY", &state)];
-        tokio::spawn(program(
-            arguments,
-            variables.map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
-        ))
+        tokio::spawn(dynflare(["--config", &config, "-r", &record]).envs(&variables).run())
     });
     for run in runs.collect::<Vec<_>>() {
         run.await.expect("the task does not panic").exits(0).warns("");
@@ -292,8 +293,7 @@ async fn a_daemon_continues_with_the_state_of_single_runs() {
     let path = world.lab.folder.file("dynflare.toml", &config).display().to_string();
     let variables =
         [("CLOUDFLARE_API_TOKEN", REVOKED), ("STATE_DIRECTORY", &state.display().to_string())];
-    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    program(vec!["--config".to_owned(), path], variables.into()).await.exits(1);
+    dynflare(["--config", &path]).envs(&variables).run().await.exits(1);
     let left = || fs::read_to_string(state.join("memory.json")).expect("the saved state");
     assert!(left().contains("\"told\": \"failing\""), "{}", left());
     let mut daemon = Daemon::start_in(world.lab, &Start { config: &config, ..Start::default() });

@@ -1,7 +1,9 @@
 //! A name as a complete command: `dynflare home.example.org`.
 
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::harness::TestOutput;
 
 async fn world() -> Lab {
     let lab = Lab::new().await;
@@ -13,7 +15,7 @@ async fn world() -> Lab {
 
 /// Runs the program on a machine with these addresses. A file is the only source, because it can
 /// report that there is no address.
-async fn run_with(lab: &Lab, addresses: &str, arguments: &[&str]) -> Ran {
+async fn run_with(lab: &Lab, addresses: &str, arguments: &[&str]) -> TestOutput {
     let config = format!(
         "version = 1\n\
          quorum = 1\n\
@@ -28,9 +30,7 @@ async fn run_with(lab: &Lab, addresses: &str, arguments: &[&str]) -> Ran {
     let config = lab.folder.file("dynflare.toml", &config).display().to_string();
     let state = lab.folder.path().join("state").display().to_string();
     let variables = [("CLOUDFLARE_API_TOKEN", TOKEN), ("STATE_DIRECTORY", &state)];
-    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    let arguments = [&["--config", &config], arguments].concat().into_iter().map(str::to_owned);
-    program(arguments.collect(), variables.into()).await
+    dynflare([&["--config", &config], arguments].concat()).envs(&variables).run().await
 }
 
 fn addresses(lab: &Lab, name: &str) -> [Vec<String>; 2] {
@@ -120,16 +120,15 @@ async fn a_name_outside_the_zones_of_the_account_is_an_error() {
 
 #[tokio::test]
 async fn explains_in_two_lines_how_to_set_credentials() {
-    let ran = program(vec!["home.example.org".to_owned()], Vec::new()).await.exits(2).says("");
+    let ran = dynflare(["home.example.org"]).run().await.exits(2).says("");
     assert_eq!(
         ran.stderr,
         "error: cannot update home.example.org without the credentials of its DNS provider\n  \
          hint: for Cloudflare, set CLOUDFLARE_API_TOKEN; `dynflare providers` lists all others\n"
     );
     let tokens = [("CLOUDFLARE_API_TOKEN", TOKEN), ("DUCKDNS_TOKEN", "a-b-c")];
-    let tokens = tokens.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
     for (name, account) in [("home.example.org", "cloudflare"), ("home.duckdns.org", "duckdns")] {
-        let ran = program(vec![name.to_owned()], tokens.clone()).await.exits(2);
+        let ran = dynflare([name]).envs(&tokens).run().await.exits(2);
         assert!(ran.stderr.ends_with(&format!("the name: `{account}:{name}`\n")), "{ran:?}");
     }
 }

@@ -1,10 +1,12 @@
 //! `dynflare -r rfc2136:…` at real BIND, Knot and PowerDNS, as seen by `dig`.
 
-use crate::support::lab::{Lab, Ran, program};
+use crate::support::lab::Lab;
+use crate::support::program::dynflare;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
 
 /// Runs the program against a server, with its key in the environment.
-async fn run(lab: &Lab, server: &TestNameServer, arguments: &[&str]) -> Ran {
+async fn run(lab: &Lab, server: &TestNameServer, arguments: &[&str]) -> TestOutput {
     let config = lab.folder.file("dynflare.toml", &lab.config(""));
     let state = lab.folder.path().join(format!("state-{:?}", server.kind()));
     let key = &KEYS[0];
@@ -14,8 +16,7 @@ async fn run(lab: &Lab, server: &TestNameServer, arguments: &[&str]) -> Ran {
         ("RFC2136_KEY", format!("{}:{}:{}", key.algorithm, key.name, key.secret)),
         ("STATE_DIRECTORY", state.display().to_string()),
     ];
-    let variables = variables.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
-    program(arguments.iter().map(|argument| (*argument).to_owned()).collect(), variables).await
+    dynflare(arguments).envs(&variables).run().await
 }
 
 fn servers() -> impl Iterator<Item = TestNameServer> {
@@ -99,10 +100,8 @@ async fn reports_a_wrong_key_at_every_server_and_changes_nothing() {
             ("RFC2136_SERVER", server.v4().to_string()),
             ("RFC2136_KEY", format!("{}:bm90IHRoZSByaWdodCBvbmU=", KEYS[0].name)),
         ];
-        let variables =
-            variables.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
-        let arguments = ["-r".to_owned(), format!("rfc2136:{ZONE}:A:refused")].to_vec();
-        let ran = program(arguments, variables).await;
+        let ran =
+            dynflare(["-r", &format!("rfc2136:{ZONE}:A:refused")]).envs(&variables).run().await;
         assert_eq!(ran.code, 1, "{:?}: {ran:?}", server.kind());
         assert!(
             ran.stderr
@@ -152,21 +151,16 @@ async fn updates_many_names_with_few_open_files() {
     let records: Vec<String> =
         (0..300).map(|number| format!("rfc2136:auto:A:h{number}.{ZONE}")).collect();
     let config = lab.folder.file("dynflare.toml", &lab.config(&format!("records = {records:?}")));
-    let mut command = tokio::process::Command::new("/bin/sh");
-    command
-        .args(["-c", r#"ulimit -n 64 && exec "$0""#, env!("CARGO_BIN_EXE_dynflare")])
-        .env_clear();
-    command.env("DYNFLARE_CONFIG", config).env("STATE_DIRECTORY", lab.folder.path().join("state"));
-    command.env("RFC2136_SERVER", server.v4().to_string());
-    command
-        .env("RFC2136_KEY", format!("{}:{}:{}", KEYS[0].algorithm, KEYS[0].name, KEYS[0].secret));
-    let output = command.output().await.expect("the program can be started");
-    let created = String::from_utf8_lossy(&output.stdout).matches("created 203.0.113.7").count();
-    assert_eq!(
-        (output.status.code(), created),
-        (Some(0), 300),
-        "{}",
-        String::from_utf8_lossy(&output.stderr)
-    );
+    let key = &KEYS[0];
+    let output = dynflare(["--config"])
+        .arg(config)
+        .env("STATE_DIRECTORY", lab.folder.path().join("state"))
+        .env("RFC2136_SERVER", server.v4().to_string())
+        .env("RFC2136_KEY", format!("{}:{}:{}", key.algorithm, key.name, key.secret))
+        .behind(["sh", "-c", "ulimit -n 64 && exec \"$@\"", "sh"])
+        .run()
+        .await
+        .exits(0);
+    assert_eq!(output.stdout.matches("created 203.0.113.7").count(), 300);
     assert_eq!(server.read(&format!("h299.{ZONE}"), "A"), ["203.0.113.7"]);
 }

@@ -1,8 +1,9 @@
 //! Options of existing records: those that the user changes are applied, and changes at the
 //! provider are kept and shown.
 
-use crate::support::lab::{Lab, Ran};
+use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::harness::TestOutput;
 use serde_json::Value;
 
 const ADDRESS: &str = "203.0.113.7";
@@ -19,7 +20,7 @@ async fn lab_with(record: FakeRecord) -> Lab {
 }
 
 /// Runs a command for the record with these options.
-async fn run(lab: &Lab, command: &[&str], options: &str) -> Ran {
+async fn run(lab: &Lab, command: &[&str], options: &str) -> TestOutput {
     let record = format!("cloudflare:example.org:A:home?{options}");
     lab.update(&[record.trim_end_matches('?')], command).await
 }

@@ -1,7 +1,9 @@
 //! Compatibility with the original program: its crontab line, arguments and variables.
 
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::harness::TestOutput;
 
 const EMAIL: &str = "me@example.com";
 const KEY: &str = "0123456789abcdef0123456789abcdef01234";
@@ -18,11 +20,11 @@ async fn world() -> Lab {
 }
 
 /// Runs the program with a configuration file that contains only the addresses of the test servers.
-async fn run(lab: &Lab, variables: &[(&str, &str)], arguments: &[&str]) -> Ran {
+async fn run(lab: &Lab, variables: &[(&str, &str)], arguments: &[&str]) -> TestOutput {
     let config = lab.folder.file("dynflare.toml", &lab.config(""));
     let mut all = vec![("DYNFLARE_CONFIG".to_owned(), config.display().to_string())];
     all.extend(variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
-    program(arguments.iter().map(|argument| (*argument).to_owned()).collect(), all).await
+    dynflare(arguments).envs(&all).run().await
 }
 
 #[tokio::test]

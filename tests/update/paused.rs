@@ -91,11 +91,8 @@ async fn a_paused_record_outlasts_the_daemon_and_is_still_managed_afterwards() {
     daemon.signal(Signal::HUP);
     daemon.shows("1 name paused").await;
     daemon.signal(Signal::TERM);
-    let mut log = String::new();
-    let mut errors = daemon.child.stderr.take().expect("a pipe");
-    tokio::io::AsyncReadExt::read_to_string(&mut errors, &mut log).await.expect("text");
+    let log = daemon.process.finish().await.stderr;
     assert!(!log.contains("last written"), "{log}");
-    daemon.child.wait().await.expect("the process ends");
     assert_eq!(contents(&daemon.lab, "home"), ["203.0.113.7"]);
 
     daemon.lab.cloudflare.clear_log();

@@ -1,9 +1,10 @@
 //! What single update URLs do differently, tested with the real binary and a server that gives a
 //! chosen reply.
 
-use crate::support::lab::{Ran, program};
+use crate::support::program::dynflare;
 use crate::support::state::pass_time;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use std::future::ready;
 use std::sync::{Arc, Mutex};
@@ -47,15 +48,11 @@ impl Machine {
         Self { folder, exchanges, _server: server }
     }
 
-    async fn run(&self, command: &str) -> Ran {
+    async fn run(&self, command: &str) -> TestOutput {
         let [config, state] = ["dynflare.toml", "state"]
             .map(|name| self.folder.path().join(name).display().to_string());
         let words = command.split(' ').chain(["--config", &config, "--state-dir", &state]);
-        program(
-            words.map(str::to_owned).collect(),
-            vec![("SECRET".to_owned(), "s3cr3t".to_owned())],
-        )
-        .await
+        dynflare(words).env("SECRET", "s3cr3t").run().await
     }
 
     fn edit_config(&self, old: &str, new: &str) {
@@ -78,7 +75,7 @@ impl Machine {
 }
 
 #[track_caller]
-fn assert_warns(ran: &Ran, text: &str) {
+fn assert_warns(ran: &TestOutput, text: &str) {
     assert!(ran.stderr.contains(text), "{text}: {ran:?}");
 }
 
@@ -127,7 +124,7 @@ async fn ipv64_only_gets_the_changed_address() {
     let machine =
         Machine::new("ipv64", &["ipv64:auto:A+AAAA:home.ipv64.net"], r#"{"info":"good"}"#).await;
     let first = machine.run("update -v").await.exits(0);
-    assert!(!format!("{first:?}").contains("delete"), "{first:?}");
+    assert!(!first.text().contains("delete"), "{first:?}");
 
     for address in [IPV4, "203.0.113.8"] {
         machine.take_queries();

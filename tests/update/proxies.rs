@@ -1,8 +1,10 @@
 //! The setting `proxy` and the variables of the system, with squid. Only squid can resolve the name
 //! of the fake API.
 
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::proxy::forward::{ForwardProxy, LOGIN, NAME_AT_PROXY, TunnelPorts};
 
@@ -25,18 +27,15 @@ async fn run(
     command: &[&str],
     (more, account): (&str, &str),
     variable: (&str, &str),
-) -> Ran {
+) -> TestOutput {
     let api = lab.api().replace("127.0.0.1", NAME_AT_PROXY);
     let text = lab.config_at(&format!("records = [{RECORD:?}]\n{more}"), &api);
     let text =
         text.replace("[providers.cloudflare]\n", &format!("[providers.cloudflare]\n{account}\n"));
     let config = lab.folder.file("dynflare.toml", &text).display().to_string();
-    let arguments =
-        command.iter().copied().chain(["--config", &config]).map(str::to_owned).collect();
     let state = lab.folder.path().join("state").display().to_string();
     let variables = [("CLOUDFLARE_API_TOKEN", TOKEN), ("STATE_DIRECTORY", &state), variable];
-    program(arguments, variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec())
-        .await
+    dynflare(command.iter().copied().chain(["--config", &config])).envs(&variables).run().await
 }
 
 #[tokio::test]
@@ -100,7 +99,7 @@ async fn no_output_contains_the_password_of_the_proxy() {
     let ignored = run(&lab, &["plan"], ("", ""), ("HTTPS_PROXY", &variable)).await;
     assert!(ignored.stderr.contains("the proxy in $HTTPS_PROXY is ignored"), "{ignored:?}");
     for ran in [config, doctor, update, invalid, ignored] {
-        assert!(!format!("{ran:?}").contains(LOGIN.1), "{ran:?}");
+        assert!(!ran.text().contains(LOGIN.1), "{ran:?}");
     }
 }
 
@@ -115,8 +114,7 @@ async fn notifications_use_the_proxy_unless_their_table_says_otherwise() {
         let text =
             format!("{}\n[notify.webhook]\nwebhook_url = {hook:?}\n{table}", lab.config(&setting));
         let config = lab.folder.file("dynflare.toml", &text).display().to_string();
-        let arguments = ["notify", "test", "--config", &config].map(str::to_owned).to_vec();
-        let ran = program(arguments, vec![]).await;
+        let ran = dynflare(["notify", "test", "--config", &config]).run().await;
         assert_eq!(ran.code == 0, code == 0, "{ran:?}");
     }
     assert_eq!(server.connection_count(), 1);

@@ -1,9 +1,11 @@
 //! Write-only providers, tested with the real binary and a dyndns2 server: which requests are sent,
 //! and which are not repeated.
 
-use crate::support::lab::{Lab, Ran, program};
+use crate::support::lab::Lab;
+use crate::support::program::dynflare;
 use crate::support::state::pass_time;
 use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::nameserver::{NameServerKind, TestNameServer};
 use dynflare_testkit::nsupdate_info::NsupdateInfo;
 use std::fs;
@@ -30,11 +32,11 @@ impl World {
         Self { lab: Lab::new().await, server }
     }
 
-    async fn run(&self, more: &str) -> Ran {
+    async fn run(&self, more: &str) -> TestOutput {
         self.run_as(more, PASSWORD, &[]).await
     }
 
-    async fn run_as(&self, more: &str, password: &str, arguments: &[&str]) -> Ran {
+    async fn run_as(&self, more: &str, password: &str, arguments: &[&str]) -> TestOutput {
         let base = self.server.base();
         // The name servers of example.org do not know the records of the tests.
         let mut text = self.lab.config(&format!("confirm = false\n{more}"));
@@ -52,8 +54,7 @@ impl World {
             ("STRATO_PASSWORD", password),
             ("STATE_DIRECTORY", &state),
         ];
-        let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        program(all, variables.to_vec()).await
+        dynflare(all).envs(&variables).run().await
     }
 
     fn says(&self, address: &str) {
@@ -141,8 +142,7 @@ async fn names_what_an_update_removes_before_it_is_sent() {
         "\n[providers.pubyun]\nbase_url = {base:?}\nusername = {USER:?}\npassword = \"wrong\"\n"
     );
     let file = world.lab.folder.file("dynflare.toml", &(world.lab.config(config) + &account));
-    let ran =
-        program(vec!["--config".to_owned(), file.display().to_string()], Vec::new()).await.exits(1);
+    let ran = dynflare(["--config", &file.display().to_string()]).run().await.exits(1);
     let place = |text: &str| ran.stderr.find(text).unwrap_or_else(|| panic!("{text}: {ran:?}"));
     let note =
         "note: each update at PubYun (3322.org) also removes the mail server (MX) of the name";
@@ -502,7 +502,7 @@ async fn masks_a_password_that_the_server_repeats() {
     for arguments in [&["-v"][..], &["--json"], &["plan"], &["records"], &["check"], &["config"]] {
         let ran = world.run_as(HOME, PASSWORD, arguments).await;
         for form in forms {
-            assert!(!format!("{ran:?}").contains(form), "{arguments:?}: {ran:?}");
+            assert!(!ran.text().contains(form), "{arguments:?}: {ran:?}");
         }
     }
     assert!(!world.server.take_requests().is_empty());
@@ -542,7 +542,7 @@ fn mine(world: &World, more: &str) -> String {
 
 const HOME_AT_MINE: &str = "records = [\"mine:example.org:A:home\"]";
 
-async fn run_mine(world: &World, more: &str, arguments: &[&str]) -> Ran {
+async fn run_mine(world: &World, more: &str, arguments: &[&str]) -> TestOutput {
     let text = mine(world, more);
     let (records, table) = text.split_once('\n').expect("two parts");
     let config = format!("{}\n{table}", world.lab.config(records));
@@ -551,7 +551,7 @@ async fn run_mine(world: &World, more: &str, arguments: &[&str]) -> Ran {
     all.extend(arguments.iter().map(|argument| (*argument).to_owned()));
     let state = world.lab.folder.path().join("state").display().to_string();
     let variables = [("MY_PASSWORD", PASSWORD), ("STATE_DIRECTORY", &state)];
-    program(all, variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec()).await
+    dynflare(all).envs(&variables).run().await
 }
 
 #[tokio::test]
@@ -570,10 +570,7 @@ async fn a_provider_can_be_defined_in_the_configuration() {
         "the definition contains the refresh interval: {ran:?}"
     );
     for command in ["config", "check", "plan"] {
-        assert!(
-            !format!("{:?}", run_mine(&world, "", &[command]).await).contains(PASSWORD),
-            "{command}"
-        );
+        assert!(!run_mine(&world, "", &[command]).await.text().contains(PASSWORD), "{command}");
     }
 }
 
@@ -626,8 +623,7 @@ async fn supports_any_dyndns2_server() {
     let run = async |text: String| {
         let config = world.lab.folder.file("dynflare.toml", &text).display().to_string();
         let state = world.lab.folder.path().join("state").display().to_string();
-        program(vec!["--config".to_owned(), config], vec![("STATE_DIRECTORY".to_owned(), state)])
-            .await
+        dynflare(["--config", &config]).env("STATE_DIRECTORY", state).run().await
     };
     let ran = run(with("http://dyn.example.org")).await.exits(2);
     assert!(ran.stderr.contains("`server`: expected the name of an HTTPS server"), "{ran:?}");
@@ -656,8 +652,7 @@ async fn updates_a_real_nsupdate_info_service_and_reports_a_wrong_password() {
         let config = lab.folder.file("dynflare.toml", &text).display().to_string();
         let state = lab.folder.path().join("state").display().to_string();
         let variables = [("NSUPDATE_INFO_SECRET", password), ("STATE_DIRECTORY", &state)];
-        let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
-        program(vec!["--config".to_owned(), config], variables).await
+        dynflare(["--config", &config]).envs(&variables).run().await
     };
     let refused = run("a wrong one").await.exits(1);
     assert!(

@@ -1,8 +1,10 @@
 //! Record policies: deleting a record that has lost its address, refreshing it, and settings that
 //! are rejected.
 
-use crate::support::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
 use std::fs;
 
@@ -16,11 +18,16 @@ fn config(lab: &Lab, more: &str) -> String {
     text.replace(pool, &format!("pool = [\"file:{file}\"]"))
 }
 
-async fn run(lab: &Lab, more: &str, variables: &[(&str, String)]) -> Ran {
+async fn run(lab: &Lab, more: &str, variables: &[(&str, String)]) -> TestOutput {
     run_command(lab, "update", more, variables).await
 }
 
-async fn run_command(lab: &Lab, command: &str, more: &str, variables: &[(&str, String)]) -> Ran {
+async fn run_command(
+    lab: &Lab,
+    command: &str,
+    more: &str,
+    variables: &[(&str, String)],
+) -> TestOutput {
     let config = lab.folder.file("dynflare.toml", &config(lab, more));
     let state = lab.folder.path().join("state").display().to_string();
     let mut all = vec![
@@ -30,7 +37,7 @@ async fn run_command(lab: &Lab, command: &str, more: &str, variables: &[(&str, S
     all.extend(variables.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
     let mut words: Vec<String> = command.split(' ').map(str::to_owned).collect();
     words.extend(["--config".to_owned(), config.display().to_string()]);
-    program(words, all).await
+    dynflare(words).envs(&all).run().await
 }
 
 async fn world() -> Lab {
@@ -88,9 +95,7 @@ async fn reports_a_published_address_that_no_longer_exists_once_and_keeps_it_in_
     run(&lab, both, &[]).await.exits(0).warns("").says("");
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "AAAA"), ["2001:db8::7"]);
     let state = lab.folder.path().join("state").display().to_string();
-    let shown = program(vec!["status".to_owned()], vec![("STATE_DIRECTORY".to_owned(), state)])
-        .await
-        .exits(0);
+    let shown = dynflare(["status"]).env("STATE_DIRECTORY", state).run().await.exits(0);
     let line = shown.stdout.lines().find(|line| line.contains(" AAAA ")).unwrap_or_default();
     assert_eq!(
         line, "warning: home.example.org AAAA at cloudflare: this address is gone, or has no route",
@@ -226,8 +231,7 @@ async fn rejects_invalid_policies_before_sending_any_request() {
         .config(RECORD)
         .replace("[providers.cloudflare]", "[providers.cloudflare]\nrefresh_after = \"7d\"");
     let config = lab.folder.file("dynflare.toml", &text);
-    let ran =
-        program(vec!["--config".to_owned(), config.display().to_string()], vec![]).await.exits(2);
+    let ran = dynflare(["--config", &config.display().to_string()]).run().await.exits(2);
     assert!(
         ran.stderr.contains("`refresh_after`: records do not expire at Cloudflare"),
         "{}",

@@ -1,9 +1,10 @@
 //! Refusals that may end by themselves, tested with the real binary: when updates are tried again.
 
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, Ran};
+use crate::support::lab::Lab;
 use crate::support::state::pass_time;
 use dynflare_testkit::cloudflare::{FakeZone, RequestFilter, ScriptedFailure};
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use rustix::process::Signal;
 use serde_json::{Value, json};
@@ -76,7 +77,7 @@ impl Provider {
     }
 }
 
-async fn update(lab: &Lab, settings: &str) -> Ran {
+async fn update(lab: &Lab, settings: &str) -> TestOutput {
     lab.run(settings, &[]).await
 }
 

@@ -1,6 +1,7 @@
 //! Failures at the provider: writes without a response, rate limits and refusals.
 
-use crate::support::lab::{Lab, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone, RequestFilter, ScriptedFailure};
 use dynflare_testkit::http_server::{TestHttpServer, handler};
 
@@ -79,9 +80,11 @@ async fn creates_a_record_again_that_was_deleted_meanwhile() {
 
     let config = lab.config_at(&format!("records = [{RECORD:?}]"), server.base());
     let config = lab.folder.file("dynflare.toml", &config).display().to_string();
-    let arguments = vec!["update".to_owned(), "--config".to_owned(), config];
-    let variables = vec![("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned())];
-    program(arguments, variables).await.exits(0);
+    dynflare(["update", "--config", &config])
+        .env("CLOUDFLARE_API_TOKEN", TOKEN)
+        .run()
+        .await
+        .exits(0);
 
     assert_eq!(contents(&lab), ["203.0.113.7"]);
     assert_ne!(lab.cloudflare.records("example.org")[0].id, old_id, "the record is a new one");
@@ -189,9 +192,11 @@ async fn an_unclear_write_stays_unconfirmed_if_the_configuration_is_replaced_mea
 
         let config = lab.config_at(&format!("records = [{RECORD:?}]"), server.base());
         let config = lab.folder.file("dynflare.toml", &config).display().to_string();
-        let arguments = vec!["update".to_owned(), "--config".to_owned(), config];
-        let variables = vec![("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned())];
-        let ran = program(arguments, variables).await.exits(75);
+        let ran = dynflare(["update", "--config", &config])
+            .env("CLOUDFLARE_API_TOKEN", TOKEN)
+            .run()
+            .await
+            .exits(75);
 
         assert_eq!(contents(&lab), ["203.0.113.7"]);
         assert!(

@@ -2,7 +2,8 @@
 
 #[cfg(unix)]
 use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, program};
+use crate::support::lab::Lab;
+use crate::support::program::dynflare;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -84,9 +85,9 @@ async fn every_command_ends_its_session() {
     let (lab, pihole) = (Lab::new().await, PiHole::new().await);
     let config = lab.folder.file("dynflare.toml", &pihole.config(&lab)).display().to_string();
     for command in ["plan", "update", "records", "doctor"] {
-        let arguments = ["--config", &config, command].map(str::to_owned).to_vec();
         let state = lab.folder.path().join("state").display().to_string();
-        let ran = program(arguments, vec![("STATE_DIRECTORY".to_owned(), state)]).await;
+        let ran =
+            dynflare(["--config", &config, command]).env("STATE_DIRECTORY", state).run().await;
         assert_eq!(pihole.take_sessions(), (1, 0), "{command}: {ran:?}");
     }
 }

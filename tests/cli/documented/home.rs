@@ -4,20 +4,17 @@
 use super::pages::Block;
 use super::tables::How;
 use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::BINARY;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::folder::{Folder, write_program};
+use dynflare_testkit::harness::{TestCommand, wait_for};
 use dynflare_testkit::port;
-use dynflare_testkit::signal::{Signal, send_signal};
+use dynflare_testkit::signal::Signal;
 use dynflare_testkit::tls::CertificateAuthority;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
-use tokio::io::AsyncWriteExt as _;
-use tokio::process::{Child, Command};
-
-/// How long a command may run, and how long a daemon may take to become healthy.
-const PATIENCE: Duration = Duration::from_secs(60);
+use std::process::Stdio;
 
 /// The quick start page, which contains the default configuration.
 const START: &str = include_str!("../../../docs/guide/start.md");
@@ -105,10 +102,10 @@ impl Home {
     fn program(&self) {
         let text = format!(
             "#!/bin/sh\ncase $1 in\ninit) set -- \"$@\" --base-url '{}/client/v4' --allow \
-             203.0.113.0/24 --source 'url:{}/' --panel 1 --quorum 1 ;;\nesac\nexec '{}' \"$@\"\n",
+             203.0.113.0/24 --source 'url:{}/' --panel 1 --quorum 1 ;;\nesac\n\
+             exec '{BINARY}' \"$@\"\n",
             self.lab.api(),
-            self.lab.sources[0].base(),
-            env!("CARGO_BIN_EXE_dynflare")
+            self.lab.sources[0].base()
         );
         write_program(&self.folder.path().join("bin/dynflare"), text);
     }
@@ -166,17 +163,17 @@ impl Home {
         let command = "dynflare check --config shown.toml";
         let (code, output_text) =
             self.run(command, &["CLOUDFLARE_API_TOKEN", "HEALTHCHECKS_URL"]).await;
-        if code == Some(0) { Ok(()) } else { Err(format!("{}\n{output_text}", block.text)) }
+        if code == 0 { Ok(()) } else { Err(format!("{}\n{output_text}", block.text)) }
     }
 
     /// Prepares a shell in this home directory that runs a documented command line.
-    fn shell(&self, line: &str) -> Command {
+    fn shell(&self, line: &str) -> TestCommand {
         let line = line
             .replace("cargo run --profile quick --", "dynflare")
             .replace("/etc/dynflare", &format!("{}/etc/dynflare", self.folder.path().display()))
             .replace("/var/lib/dynflare", &format!("{}/state", self.folder.path().display()))
             .replace("127.0.0.1:9153", &format!("127.0.0.1:{}", self.port));
-        let mut shell = Command::new("/bin/sh");
+
         // The program replaces the shell, so that a signal to the shell's process reaches the
         // program.
         let line = if line.starts_with("dynflare ") { format!("exec {line}") } else { line };
@@ -184,34 +181,30 @@ impl Home {
         let place = if line.contains("dynflare init") { "empty" } else { "here" };
         let place = self.folder.path().join(place);
         fs::create_dir_all(&place).expect("the directory can be created");
-        shell.args(["-euc", &line]).current_dir(place).env_clear();
-        shell.env("PATH", format!("{}:/usr/bin:/bin", self.folder.path().join("bin").display()));
-        shell.env("HOME", self.folder.path()).env("TOKEN", TOKEN).env("TZ", "UTC");
-        shell.env("STATE_DIRECTORY", self.folder.path().join("state")).kill_on_drop(true);
-        shell.stdin(std::process::Stdio::piped());
-        shell.stdout(std::process::Stdio::piped()).stderr(std::process::Stdio::piped());
-        shell
+        TestCommand::new("/bin/sh")
+            .args(["-euc", &line])
+            .current_dir(place)
+            .env("PATH", format!("{}:/usr/bin:/bin", self.folder.path().join("bin").display()))
+            .env("HOME", self.folder.path())
+            .env("TOKEN", TOKEN)
+            .env("TZ", "UTC")
+            .env("STATE_DIRECTORY", self.folder.path().join("state"))
+            .stdin(Stdio::piped())
     }
 
     /// Runs a command to its end with a token on standard input. Returns the exit code and the
     /// output.
-    async fn run(&self, line: &str, variables: &[&str]) -> (Option<i32>, String) {
+    async fn run(&self, line: &str, variables: &[&str]) -> (i32, String) {
         let mut shell = self.shell(line);
-        let value = |name: &str| {
-            if name.ends_with("_URL") { "https://hc.example.org/a-b-c" } else { TOKEN }
-        };
-        shell.envs(variables.iter().map(|name| (name, value(name))));
-        let mut child = shell.spawn().expect("there is a shell");
-        let mut input = child.stdin.take().expect("a pipe");
-        // The write fails if the command ends without reading its input, which is not an error.
-        let _unread = input.write_all(format!("{TOKEN}\n").as_bytes()).await;
-        drop(input);
-        let ended = tokio::time::timeout(PATIENCE, child.wait_with_output()).await;
-        let ended = ended.map(|output| output.expect("the output can be read"));
-        let Ok(output) = ended else { return (None, "it does not end by itself".to_owned()) };
-        let output_text = [output.stdout, output.stderr]
-            .map(|octets| String::from_utf8_lossy(&octets).into_owned());
-        (output.status.code(), output_text.concat())
+        for name in variables {
+            let value = if name.ends_with("_URL") { "https://hc.example.org/a-b-c" } else { TOKEN };
+            shell = shell.env(name, value);
+        }
+
+        let mut process = shell.spawn();
+        process.type_in(&format!("{TOKEN}\n"));
+        let output = process.finish().await;
+        (output.code, output.text())
     }
 
     /// Runs a documented command and returns what went wrong.
@@ -219,58 +212,26 @@ impl Home {
         match how {
             How::Exits(codes) => {
                 let (code, output_text) = self.run(line, &[]).await;
-                let right = code.is_some_and(|code| codes.contains(&code));
+                let right = codes.contains(&code);
                 if !right || output_text.contains(TOKEN) {
                     return Err(format!("`{line}` ended with {code:?}:\n{output_text}"));
                 }
             }
             How::BesideDaemon => {
                 let of_page = line.starts_with("dynflare run");
-                let mut daemon = self.shell(if of_page { line } else { "dynflare run" });
-                let mut daemon = daemon.spawn().expect("there is a shell");
-                self.is_well(line, &mut daemon).await?;
+                let mut daemon = self.shell(if of_page { line } else { "dynflare run" }).spawn();
+                let health = async || self.run("dynflare status --check", &[]).await;
+                wait_for(health, |(code, _)| *code == 0).await;
                 if !of_page {
                     let (code, output_text) = self.run(line, &[]).await;
-                    if code != Some(0) {
+                    if code != 0 {
                         return Err(format!("`{line}` ended with {code:?}:\n{output_text}"));
                     }
                 }
-                end(daemon, line).await?;
+                daemon.signal(Signal::TERM);
+                daemon.finish().await.exits(0);
             }
         }
         Ok(())
-    }
-
-    /// Waits until the daemon reports that it is healthy.
-    async fn is_well(&self, line: &str, daemon: &mut Child) -> Result<(), String> {
-        let until = Instant::now() + PATIENCE;
-        loop {
-            let (code, output_text) = self.run("dynflare status --check", &[]).await;
-            if code == Some(0) {
-                return Ok(());
-            }
-            if let Some(status) = daemon.try_wait().expect("the process is a child of the test") {
-                return Err(format!("the daemon of `{line}` ended at once: {status}"));
-            }
-            if Instant::now() > until {
-                return Err(format!("beside `{line}`: {output_text}"));
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    }
-}
-
-/// Stops a daemon.
-async fn end(daemon: Child, line: &str) -> Result<(), String> {
-    send_signal(daemon.id(), Signal::TERM);
-    let output = tokio::time::timeout(PATIENCE, daemon.wait_with_output()).await;
-    let output = output
-        .map_err(|_| format!("the daemon of `{line}` does not end"))?
-        .expect("the output can be read");
-    let output_text = String::from_utf8_lossy(&output.stderr);
-    if output.status.code() == Some(0) {
-        Ok(())
-    } else {
-        Err(format!("`{line}` at its end:\n{output_text}"))
     }
 }

@@ -72,7 +72,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
     ),
     ("", "dynflare page", "it changes the configuration", "tests/tasks/everyday.rs", "\"page\""),
     ("", "dynflare doctor --write", "it is interactive", "tests/doctor/write.rs", "--write"),
-    ("", "dynflare demo$", "it waits for keyboard input", "tests/cli/demo.rs", ".arg(\"demo\")"),
+    ("", "dynflare demo$", "it waits for keyboard input", "tests/cli/demo.rs", "[\"demo\"]"),
     (
         "",
         "dynflare doctor home.example.org:",

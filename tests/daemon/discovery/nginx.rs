@@ -2,8 +2,8 @@
 
 use super::fake_docker::FakeDocker;
 use super::{GRACE, daemon, keeps, lab, names, reaches, single_run};
-use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_until;
 use dynflare_testkit::port;
 use dynflare_testkit::requirements::installed;
 use std::fs;
@@ -71,11 +71,8 @@ impl NginxFolder {
         command.args(["-e", "stderr", "-c"]).arg(self.path("etc/nginx.conf")).kill_on_drop(true);
         let server = command.spawn().expect("nginx starts");
 
-        let deadline = LoopDeadline::start();
-        while TcpStream::connect(("127.0.0.1", self.port)).is_err() {
-            deadline.check();
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        wait_until("nginx listens", async || TcpStream::connect(("127.0.0.1", self.port)).is_ok())
+            .await;
         server
     }
 
@@ -153,7 +150,7 @@ async fn a_name_stays_private_while_its_container_is_stopped() {
     keeps(&daemon.lab, &["admin.example.org"]).await;
 
     // A single run only has the saved state.
-    daemon.child.kill().await.expect("the daemon runs");
+    daemon.process.kill();
     let state = daemon.state.file_name().and_then(|name| name.to_str()).expect("a name").to_owned();
     single_run(&daemon.lab, &state, &platforms, &["update"]).await.exits(0);
     let addresses = || daemon.lab.cloudflare.contents("example.org", "admin.example.org", "A");

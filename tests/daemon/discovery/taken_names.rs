@@ -1,8 +1,9 @@
 //! Names that have no record, but are configured or already lead elsewhere.
 
 use super::{FakeDocker, lab, names, single_run};
-use crate::support::lab::program;
+use crate::support::program::BINARY;
 use dynflare_testkit::cloudflare::FakeRecord;
+use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer};
 
 /// Records that were made by hand: name, type and content. This machine has the address
@@ -80,9 +81,7 @@ async fn a_foreign_wildcard_at_a_name_server_is_not_hidden() {
         ("RFC2136_KEY", format!("{}:{}:{}", key.algorithm, key.name, key.secret)),
         ("STATE_DIRECTORY", lab.folder.path().join("state").display().to_string()),
     ];
-    let ran = program(Vec::new(), variables.map(|(name, value)| (name.to_owned(), value)).into())
-        .await
-        .exits(1);
+    let ran = TestCommand::new(BINARY).envs(&variables).run().await.exits(1);
     let leads_here = |host: &str| server.read(&complete(host), "A") == ["203.0.113.7"];
     assert_eq!(
         (TAKEN.map(leads_here), FREE.map(leads_here)),

@@ -7,8 +7,7 @@ const API: &str = "api.example.com";
 
 /// The number of IPv6 packets from home to the provider.
 fn sent(lab: &Lab) -> u32 {
-    let rules = lab.run_in(LabHost::HOME, &["nft", "list", "table", "inet", "lab"]);
-    let rules = String::from_utf8_lossy(&rules.stdout).into_owned();
+    let rules = lab.run_in(LabHost::HOME, &["nft", "list", "table", "inet", "lab"]).stdout;
     let count = rules
         .split("counter packets ")
         .nth(1)
@@ -36,7 +35,7 @@ async fn lost_ipv6_packets_delay_the_daemon_by_less_than_a_second() {
         let address = format!("203.0.113.{last}");
         lab.set_wan(address.parse().expect("an address"));
         let daemon = world.run(LabHost::HOME, sources.each_ref().map(String::as_str), API);
-        daemon.wait_for(&format!("-> {address}"));
+        daemon.logs_blocking(&format!("-> {address}"));
         assert_eq!(world.contents(), [address]);
         packets.push(sent(lab));
         if packets.last() == Some(&1) {

@@ -23,7 +23,7 @@ async fn uses_a_changed_resolv_conf_after_the_resolver_failed() {
     world.lab.resolver(LabHost::HOME, DEAD);
     let sources = SOURCES.map(name);
     let daemon = world.run(LabHost::HOME, sources.each_ref().map(String::as_str), &name(PROVIDER));
-    daemon.wait_for("cannot update home.example.com A");
+    daemon.logs_blocking("cannot update home.example.com A");
     for question in 0..QUESTIONS {
         let asked = dead.recv(&mut [0; 512]);
         assert!(asked.is_ok(), "question {question} is not asked: {}", daemon.log());
@@ -33,6 +33,6 @@ async fn uses_a_changed_resolv_conf_after_the_resolver_failed() {
 
     // The daemon reads the system's setting again for each query, so it needs no event.
     world.lab.resolver(LabHost::HOME, LabBind::V4);
-    daemon.wait_for("home.example.com A at cloudflare: 203.0.113.99 -> 203.0.113.5");
+    daemon.logs_blocking("home.example.com A at cloudflare: 203.0.113.99 -> 203.0.113.5");
     assert_eq!((world.contents(), world.fake.writes().len()), (vec!["203.0.113.5".to_owned()], 1));
 }

@@ -1,33 +1,23 @@
 //! After a change, the daemon asks the name servers of the zone, and `status` shows how many have
 //! the new value. The option `confirm` of a name decides whether they are asked.
 
-use super::{PATIENCE, PROVIDER, SOURCES, World, v4};
-use crate::support::network::{combined_output, dynflare};
+use super::{PROVIDER, SOURCES, World, v4};
+use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::harness::wait_for_blocking;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use dynflare_testkit::lab::{LabBind, LabHost, LabProcess};
+use dynflare_testkit::lab::{LabBind, LabHost};
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use std::fs;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
 
 /// Waits until `dynflare status` shows this text, and returns its output.
-fn until_shown(world: &World, daemon: &LabProcess, text: &str) -> String {
+fn until_shown(world: &World, text: &str) -> String {
     let state = world.folder.path().join("state").display().to_string();
-    let end = Instant::now() + PATIENCE;
-    loop {
-        let shown = combined_output(&dynflare(
-            &world.lab,
-            LabHost::HOME,
-            &["status", "-v", "--state-dir", &state],
-        ));
-        if shown.contains(text) {
-            return shown;
-        }
-        assert!(Instant::now() < end, "{text:?} is never in\n{shown}\n{}", daemon.log());
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    let status =
+        || world.lab.run(LabHost::HOME, dynflare(["status", "-v", "--state-dir", &state])).text();
+    wait_for_blocking(status, |shown| shown.contains(text))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -65,8 +55,8 @@ async fn confirms_a_change_at_the_name_server_listed_in_the_zone() {
             key.secret,
         ),
     );
-    daemon.wait_for(&format!("home.{ZONE} A at rfc2136: created 203.0.113.5"));
-    let shown = until_shown(&world, &daemon, "1 of 1 name servers in ");
+    daemon.logs_blocking(&format!("home.{ZONE} A at rfc2136: created 203.0.113.5"));
+    let shown = until_shown(&world, "1 of 1 name servers in ");
     assert_eq!(
         shown.matches(" of 1 name servers").count(),
         1,
@@ -132,10 +122,10 @@ fn start_wrong_name_server(world: &World) -> Option<LabBind> {
 
 /// Runs a command with the file that the previous command has left. Returns its exit code and its
 /// output.
-fn run_again(world: &World, arguments: &[&str]) -> (Option<i32>, String) {
+fn run_again(world: &World, arguments: &[&str]) -> (i32, String) {
     let file = world.folder.path().join("command.toml").display().to_string();
-    let output = dynflare(&world.lab, LabHost::HOME, &[arguments, &["--config", &file]].concat());
-    (output.status.code(), combined_output(&output))
+    let output = world.lab.run(LabHost::HOME, dynflare([arguments, &["--config", &file]].concat()));
+    (output.code, output.text())
 }
 
 /// Checks that `confirm=false` ends the difference of the name `home` at once, and that later runs
@@ -147,10 +137,7 @@ fn assert_option_ends_difference(world: &World) {
     let name = format!("home.{ZONE}");
     for arguments in [&["set", &name, "confirm=false"][..], &["status"], &["update"]] {
         let (code, output) = run_again(world, arguments);
-        assert!(
-            code == Some(0) && !output.contains(OTHER_ADDRESS),
-            "{arguments:?}: {code:?} {output}"
-        );
+        assert!(code == 0 && !output.contains(OTHER_ADDRESS), "{arguments:?}: {code:?} {output}");
     }
 }
 
@@ -172,7 +159,7 @@ async fn turning_confirm_off_for_a_name_ends_its_difference_without_an_update() 
     assert_option_ends_difference(&world);
     assert!(world.fake.writes().is_empty());
 
-    assert_eq!(run_again(&world, &["set", &format!("home.{ZONE}"), "confirm="]).0, Some(0));
+    assert_eq!(run_again(&world, &["set", &format!("home.{ZONE}"), "confirm="]).0, 0);
     let (_, output) = run_again(&world, &["plan"]);
     assert!(output.contains(OTHER_ADDRESS), "without the option, the setting applies: {output}");
 }
@@ -229,15 +216,15 @@ async fn turning_confirm_off_ends_the_difference_in_a_running_daemon() {
     world.fake.add_record(ZONE, FakeRecord::new("A", &name, "203.0.113.5"));
 
     let config = world.usual_config().replace("example.com", ZONE).replace("confirm = false\n", "");
-    let daemon = world.run_with(LabHost::HOME, &config);
-    until_shown(&world, &daemon, OTHER_ADDRESS);
+    let _daemon = world.run_with(LabHost::HOME, &config);
+    until_shown(&world, OTHER_ADDRESS);
 
     let file = world.folder.path().join("dynflare.toml").display().to_string();
     for arguments in [&["set", &name, "confirm=false"][..], &["status"], &["status", "--check"]] {
         let output =
-            dynflare(&world.lab, LabHost::HOME, &[arguments, &["--config", &file]].concat());
-        let text = combined_output(&output);
-        assert!(output.status.success() && !text.contains(OTHER_ADDRESS), "{arguments:?}: {text}");
+            world.lab.run(LabHost::HOME, dynflare([arguments, &["--config", &file]].concat()));
+        let text = output.text();
+        assert!(output.code == 0 && !text.contains(OTHER_ADDRESS), "{arguments:?}: {text}");
     }
     assert!(world.fake.writes().is_empty());
 }

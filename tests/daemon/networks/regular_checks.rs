@@ -1,15 +1,15 @@
 //! Regular checks of the daemon with its default sources, and real name servers that differ from
 //! the provider.
 
-use super::{PATIENCE, PROVIDER, TOKEN, World, v4};
-use crate::support::network::{combined_output, dynflare};
+use super::{PROVIDER, TOKEN, World, v4};
+use crate::support::program::dynflare;
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
-use dynflare_testkit::lab::{LabBind, LabHost, LabProcess, LabUnbound, PublicServices};
+use dynflare_testkit::harness::{TestProcess, wait_for_blocking, wait_until_blocking};
+use dynflare_testkit::lab::{LabBind, LabHost, LabUnbound, PublicServices};
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use serde_json::Value;
-use std::time::{Duration, Instant};
 
 const ADDRESS: &str = "11.22.33.44";
 
@@ -44,7 +44,7 @@ impl Home {
     }
 
     /// Starts the daemon, and waits for its first check.
-    fn run(&self, records: &[&str], account: &str) -> LabProcess {
+    fn run(&self, records: &[&str], account: &str) -> TestProcess {
         let config = format!(
             "version = 1\n\
              records = {records:?}\n\
@@ -62,26 +62,23 @@ impl Home {
 
     fn status(&self, arguments: &[&str]) -> String {
         let state = self.world.folder.path().join("state").display().to_string();
-        combined_output(&dynflare(
-            &self.world.lab,
-            LabHost::HOME,
-            &[&["status", "--state-dir", &state], arguments].concat(),
-        ))
+        self.world
+            .lab
+            .run(LabHost::HOME, dynflare([&["status", "--state-dir", &state], arguments].concat()))
+            .text()
     }
 
     /// Returns how many answers the sources have given in all checks.
     fn wait_for_check(&self, number: u64) -> u64 {
-        let end = Instant::now() + PATIENCE;
-        loop {
+        let read = || {
             let status: Value = serde_json::from_str(&self.status(&["--json"])).unwrap_or_default();
-            let counters = &status["status"]["counters"];
-            if counters["rounds"].as_u64() >= Some(number) {
-                let sources = counters["sources"].as_object().expect("a map").values();
-                return sources.filter_map(|counts| counts[0].as_u64()).sum();
-            }
-            assert!(Instant::now() < end, "there is no check {number}: {status}");
-            std::thread::sleep(Duration::from_millis(200));
-        }
+            status["status"]["counters"].clone()
+        };
+        let counters =
+            wait_for_blocking(read, |counters| counters["rounds"].as_u64() >= Some(number));
+
+        let sources = counters["sources"].as_object().expect("a map").values();
+        sources.filter_map(|counts| counts[0].as_u64()).sum()
     }
 
     fn set_in_dns(&self, label: &str, address: Option<&str>) {
@@ -115,11 +112,9 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
     );
 
     let answers = home.wait_for_check(1);
-    let end = Instant::now() + PATIENCE;
-    while !fake.log().iter().any(|request| request.path.contains("/verify")) {
-        assert!(Instant::now() < end, "the token is never verified");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    wait_until_blocking("the token is verified", || {
+        fake.log().iter().any(|request| request.path.contains("/verify"))
+    });
     fake.clear_log();
     assert_eq!(
         (home.wait_for_check(2) - answers, fake.log().len()),
@@ -236,15 +231,7 @@ async fn no_names_are_looked_up_for_a_family_without_a_route() {
         ),
     );
     // A lookup of a name would come before the next request over IPv4.
-    let end = Instant::now() + PATIENCE;
-    let counters = loop {
-        let list = lab.run_in(LabHost::HOME, &["nft", "list", "table", "ip", "count"]);
-        let counters = combined_output(&list);
-        if !counters.contains("443 counter packets 0 ") {
-            break counters;
-        }
-        assert!(Instant::now() < end, "IPv4 is not asked: {counters}");
-        std::thread::sleep(Duration::from_millis(200));
-    };
+    let list = || lab.run_in(LabHost::HOME, &["nft", "list", "table", "ip", "count"]).text();
+    let counters = wait_for_blocking(list, |list| !list.contains("443 counter packets 0 "));
     assert!(counters.contains(&format!("{} counter packets 0 ", LabBind::RESOLVER)), "{counters}");
 }

@@ -54,9 +54,9 @@ async fn the_first_question_of_the_sentinel_notices_a_change_if_udp_is_blocked()
     let config =
         world.usual_config().replace("pool = [", &format!("sentinel = \"10s\"\npool = [{stun}"));
     let daemon = world.run_with(LabHost::HOME, &config);
-    daemon.wait_for("-> 203.0.113.5");
+    daemon.logs_blocking("-> 203.0.113.5");
     world.lab.set_wan("203.0.113.6".parse().expect("an address"));
     // Four questions over UDP would take longer than the test waits.
-    daemon.wait_for("203.0.113.5 -> 203.0.113.6");
+    daemon.logs_blocking("203.0.113.5 -> 203.0.113.6");
     assert_eq!(world.contents(), ["203.0.113.6"]);
 }

@@ -12,7 +12,7 @@ async fn a_daemon_started_before_its_network_writes_nothing_and_updates_the_reco
     world.lab.add(BOOTING);
     let sources = SOURCES.map(v4);
     let daemon = world.run(BOOTING, sources.each_ref().map(String::as_str), &v4(PROVIDER));
-    daemon.wait_for("cannot update home.example.com A");
+    daemon.logs_blocking("cannot update home.example.com A");
     assert!(world.fake.log().is_empty(), "{}", daemon.log());
 
     // The network becomes available in steps: first the provider is reachable, but no source.
@@ -26,11 +26,11 @@ async fn a_daemon_started_before_its_network_writes_nothing_and_updates_the_reco
         BOOTING,
         "link set eth0 up\naddr add 192.0.2.9/24 dev eth0\nroute add default via 192.0.2.1",
     );
-    world.until_asked(&daemon);
+    world.until_asked();
     assert_eq!((world.contents(), world.fake.writes().len()), (vec!["203.0.113.99".to_owned()], 0));
 
     // Then the sources are reachable as well. The daemon gets no event for this.
     lab.unblock(BOOTING);
-    daemon.wait_for("home.example.com A at cloudflare: 203.0.113.99 -> 192.0.2.9");
+    daemon.logs_blocking("home.example.com A at cloudflare: 203.0.113.99 -> 192.0.2.9");
     assert_eq!((world.contents(), world.fake.writes().len()), (vec!["192.0.2.9".to_owned()], 1));
 }

@@ -1,8 +1,9 @@
 //! Follows the manual's example of a port test, and its recipes for tests and tunnels.
 
 use super::site::{HOME6, KEY, Site, WAN};
-use crate::support::network::combined_output;
-use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabSshServer, LabTopology};
+use crate::support::program::{BINARY, dynflare};
+use dynflare_testkit::harness::TestProcess;
+use dynflare_testkit::lab::{Lab, LabHost, LabSshServer, LabTopology};
 use dynflare_testkit::requirements::installed;
 use std::net::TcpListener;
 use std::time::Duration;
@@ -35,8 +36,8 @@ fn recipes(heading: &str) -> Vec<&'static str> {
 #[track_caller]
 fn run(lab: &Lab, host: LabHost, script: &str) -> String {
     let output = lab.run_in(host, &["sh", "-ec", &format!("PATH=$PATH:/usr/sbin\n{script}")]);
-    assert!(output.status.success(), "{script}: {}", combined_output(&output));
-    combined_output(&output).trim().to_owned()
+    assert_eq!(output.code, 0, "{script}: {}", output.text());
+    output.text().trim().to_owned()
 }
 
 #[test]
@@ -52,14 +53,11 @@ fn the_own_server_confirms_the_port_forwarding_and_the_ipv6_firewall_rule() {
 
     let adapt = |text: &str| {
         let text = text.replace("/etc/dynflare/echo.key", &site.file("echo.key", KEY));
-        text.replace(
-            "dynflare serve",
-            concat!("exec env -i '", env!("CARGO_BIN_EXE_dynflare"), "' serve"),
-        )
+        text.replace("dynflare serve", &format!("exec env -i '{BINARY}' serve"))
     };
     let [_, command, config] = recipes("Test from outside")[..] else { panic!("three blocks") };
     let server = site.lab.spawn_in(LabHost::INTERNET, &["sh", "-c", &adapt(command)]);
-    server.wait_for("listening on");
+    server.logs_blocking("listening on");
     let config = site.file("guide.toml", &adapt(config));
     let arguments = [
         "doctor",
@@ -71,9 +69,7 @@ fn the_own_server_confirms_the_port_forwarding_and_the_ipv6_firewall_rule() {
         "--deadline",
         "60s",
     ];
-    let doctor = || {
-        combined_output(&crate::support::network::dynflare(&site.lab, LabHost::HOME, &arguments))
-    };
+    let doctor = || site.lab.run(LabHost::HOME, dynflare(arguments)).text();
 
     let before = doctor();
     assert_eq!(before.matches("visitors from the Internet cannot connect").count(), 2, "{before}");
@@ -131,11 +127,11 @@ fn the_wireguard_peer_follows_the_name() {
     }
     // All namespaces share the directory of the control sockets.
     let interface = format!("dfl{}", std::process::id());
-    let wireguard: LabProcess = lab.spawn_in(
+    let wireguard: TestProcess = lab.spawn_in(
         LabHost::INTERNET,
         &["env", "LOG_LEVEL=verbose", "wireguard-go", "--foreground", &interface],
     );
-    wireguard.wait_for("UAPI listener started");
+    wireguard.logs_blocking("UAPI listener started");
     let key = run(&lab, LabHost::INTERNET, "wg genkey | wg pubkey");
     let command = recipes("Let WireGuard follow the name")[0]
         .replace("wg0", &interface)

@@ -1,8 +1,9 @@
 //! A home network with everything that a visitor needs, and the means to break each part.
 
-use crate::support::network::{combined_output, dynflare};
+use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabProcess, LabTopology, Miniupnpd};
+use dynflare_testkit::harness::TestProcess;
+use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, Miniupnpd};
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
 
@@ -28,7 +29,7 @@ pub(super) struct Site {
     pub(super) is_complete_server: bool,
     router: Miniupnpd,
     name_server: LabBind,
-    _resolver: LabProcess,
+    _resolver: TestProcess,
     folder: Folder,
     pub(super) lab: Lab,
 }
@@ -36,7 +37,7 @@ pub(super) struct Site {
 /// The result of the command.
 pub(super) struct Diagnosis {
     pub(super) text: String,
-    exit: Option<i32>,
+    exit: i32,
 }
 
 impl Site {
@@ -149,11 +150,11 @@ impl Site {
         let curl = ["curl", "--fail", "--noproxy", "*", "-H", &action, "--data", &body, url];
         let output =
             self.lab.run_in(if device == HOME { LabHost::HOME } else { DEVICE_HOST }, &curl);
-        assert!(output.status.success(), "{}{}", combined_output(&output), self.router_log());
+        assert_eq!(output.code, 0, "{}{}", output.text(), self.router_log());
     }
 
     pub(super) fn router_rules(&self) -> String {
-        combined_output(&self.lab.run_in(LabHost::ROUTER, &["nft", "list", "ruleset"]))
+        self.lab.run_in(LabHost::ROUTER, &["nft", "list", "ruleset"]).text()
     }
 
     pub(super) fn router_log(&self) -> String {
@@ -161,7 +162,7 @@ impl Site {
     }
 
     /// Starts the user's server on the Internet. A new one has not counted any requests.
-    pub(super) fn start_server(&self) -> LabProcess {
+    pub(super) fn start_server(&self) -> TestProcess {
         let key = format!("file:{}", self.file("echo.key", KEY));
         let settings = format!(
             "version = 1\n\
@@ -175,14 +176,14 @@ impl Site {
             self.connects_back
         );
         let config = self.file("serve.toml", &settings);
-        let mut words = vec!["env", "-i", env!("CARGO_BIN_EXE_dynflare"), "serve"];
+        let mut words = vec!["serve"];
         if self.is_complete_server {
             words.extend(["--config", &config]);
         } else {
             words.extend(["--echo", "--key", &key, "--listen", "[::]:8053"]);
             words.extend(self.connects_back.then_some("--connect-back"));
         }
-        let server = self.lab.spawn_in(LabHost::INTERNET, &words);
+        let server = self.lab.spawn(LabHost::INTERNET, dynflare(words));
         self.lab.wait_until_listening(LabHost::INTERNET, "198.51.100.10:8053", &server);
         server
     }
@@ -223,8 +224,8 @@ impl Site {
         let (_server, config) = (self.start_server(), self.config(record));
         let words: Vec<&str> =
             ["doctor", "--config", &config].into_iter().chain(arguments.split(' ')).collect();
-        let output = dynflare(&self.lab, LabHost::HOME, &words);
-        Diagnosis { text: combined_output(&output), exit: output.status.code() }
+        let output = self.lab.run(LabHost::HOME, dynflare(words));
+        Diagnosis { text: output.text(), exit: output.code }
     }
 }
 
@@ -240,7 +241,7 @@ impl Diagnosis {
                 self.text
             );
         }
-        assert_eq!(self.exit, Some(exit), "{}", self.text);
+        assert_eq!(self.exit, exit, "{}", self.text);
         self
     }
 

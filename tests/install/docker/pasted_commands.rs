@@ -3,7 +3,7 @@
 
 use super::{API, GUIDE, HOME, Host, TOKEN, block, recommended, with_variables};
 use dynflare_testkit::cloudflare::FakePermissions;
-use dynflare_testkit::deadline::LoopDeadline;
+use dynflare_testkit::harness::wait_for_blocking;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabBind, LabHost};
 use std::sync::{Arc, Mutex};
@@ -102,11 +102,7 @@ async fn the_commands_for_a_container_with_the_page_work_on_the_host() {
     let third = host.revoke(&second, 51);
     host.wait_for_log("failing for");
     let hint = || alarm.lock().expect("the mutex is not poisoned").clone();
-    let deadline = LoopDeadline::start();
-    while !hint().contains("login") {
-        deadline.check();
-        std::thread::sleep(std::time::Duration::from_millis(100));
-    }
+    wait_for_blocking(hint, |hint| hint.contains("login"));
     host.paste(&copy(&hint(), "login"), &third);
     host.wait_for_record("home", "11.22.33.51");
 

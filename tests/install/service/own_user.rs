@@ -1,7 +1,6 @@
 //! The init script `etc/openrc/dynflare`, and `dynflare run --user`: when the daemon gives up root.
 
 use super::{FakeSystem, TOKEN};
-use crate::install::text;
 use dynflare_testkit::requirements::installed;
 
 /// Starts the service as the init system does, and waits until it runs. Afterwards, the commands in
@@ -38,14 +37,14 @@ fn installation() -> Option<FakeSystem> {
     let earlier = "umask 077; echo private | tee /root/token /etc/dynflare/other; mkdir \
                    /var/lib/dynflare; chmod go= /root /etc/dynflare/cloudflare-token; : > \
                    /var/lib/dynflare/history.jsonl";
-    assert!(system.run(&[], &["sh", "-ec", earlier]).status.success());
+    assert_eq!(system.run(&[], &["sh", "-ec", earlier]).code, 0);
     Some(system)
 }
 
 fn start(system: &FakeSystem, commands: &str) -> String {
     let ran = system.run(&[], &["sh", "-c", START, "sh", commands]);
-    assert!(ran.status.success(), "{}{}", text(&ran.stdout), text(&ran.stderr));
-    text(&ran.stdout)
+    assert_eq!(ran.code, 0, "{}{}", ran.stdout, ran.stderr);
+    ran.stdout
 }
 
 #[test]
@@ -108,7 +107,7 @@ fn a_service_that_keeps_root_has_no_page() {
     system.write("root/password", "0123456789");
     let ran = system.run(&[], &["/opt/dynflare", "page", "--password-file", "/root/password"]);
     assert!(
-        text(&ran.stderr).contains("the service would run as root: only root can use the `mark`"),
+        ran.stderr.contains("the service would run as root: only root can use the `mark`"),
         "{ran:?}"
     );
     assert_eq!(system.read(CONFIG), config);

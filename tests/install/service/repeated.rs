@@ -1,7 +1,6 @@
 //! `dynflare service install` on a system that already has the files of the service.
 
 use super::{FakeSystem, RESTARTED, TOKEN};
-use crate::install::text;
 use std::os::unix::fs::MetadataExt as _;
 
 #[test]
@@ -38,7 +37,7 @@ fn names_the_given_settings_that_the_service_does_not_get() {
         .run(&[], &["/opt/dynflare", "--panel", "5", "service", "install", "nas.example.org"]);
     let note = "note: ignored `panel`, because the service keeps its settings; to change them, \
                 edit /etc/dynflare/dynflare.toml";
-    assert!(text(&ran.stderr).contains(note), "{ran:?}");
+    assert!(ran.stderr.contains(note), "{ran:?}");
 }
 
 #[test]
@@ -47,7 +46,7 @@ fn takes_its_own_secrets_from_another_group_and_names_those_of_the_user() {
     system.service(&[&format!("CLOUDFLARE_API_TOKEN={TOKEN}")], &["install", "home.example.org"]);
     let restore = "cd /etc/dynflare; cp -p cloudflare-token own; chgrp 1234 cloudflare-token \
                    dynflare.toml own";
-    assert!(system.run(&[], &["sh", "-ec", restore]).status.success());
+    assert_eq!(system.run(&[], &["sh", "-ec", restore]).code, 0);
     let group = |name| {
         system
             .root
@@ -67,7 +66,7 @@ fn takes_its_own_secrets_from_another_group_and_names_those_of_the_user() {
         "{notes:?}"
     );
 
-    assert!(system.run(&[], &["sh", "-ec", restore]).status.success());
+    assert_eq!(system.run(&[], &["sh", "-ec", restore]).code, 0);
     let (_, notes) = system.service(&[], &["upgrade"]);
     assert_eq!(
         (group("cloudflare-token"), notes.len()),
@@ -75,11 +74,9 @@ fn takes_its_own_secrets_from_another_group_and_names_those_of_the_user() {
         "a package only names them: {notes:?}"
     );
 
-    assert!(
-        system
-            .run(&[], &["ln", "/etc/dynflare/cloudflare-token", "/etc/other-name"])
-            .status
-            .success()
+    assert_eq!(
+        system.run(&[], &["ln", "/etc/dynflare/cloudflare-token", "/etc/other-name"]).code,
+        0
     );
     system.service(&[], &["install"]);
     assert_eq!(group("cloudflare-token"), 1234, "a file with another name keeps its group");

@@ -1,13 +1,13 @@
 //! A machine with nginx, Docker and Dynflare.
 
 use super::zone::HostedZone;
+use crate::program::dynflare;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use itertools::Itertools;
 use serde_json::{Value, json};
-use std::process::Stdio;
-use tokio::process::Command;
 use tokio::sync::watch;
 
 /// The public address at the start, and after a change.
@@ -92,7 +92,7 @@ impl Homelab {
         self.set_source("wan", &format!("{SECOND} 2001:db8::2"));
     }
 
-    pub(super) fn command(&self, arguments: &str) -> Command {
+    pub(super) fn command(&self, arguments: &str) -> TestCommand {
         let folder = self.folder.path().display();
         let config = format!(
             "version = 1\nconfirm = false\npool = ['echo']\npanel = 1\nquorum = 1\n\
@@ -113,27 +113,20 @@ impl Homelab {
             self.folder.file("dynflare.toml", &config);
         }
 
-        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        command.args(arguments.split(' ')).env_clear().stdin(Stdio::null()).kill_on_drop(true);
-        command.env("DYNFLARE_CONFIG", file);
-        command.env("STATE_DIRECTORY", self.folder.path().join("state"));
-        command
+        dynflare(arguments.split(' '))
+            .env("DYNFLARE_CONFIG", file)
+            .env("STATE_DIRECTORY", self.folder.path().join("state"))
     }
 
     /// Runs a command, checks its exit code, and returns both outputs.
     pub(super) async fn run(&self, arguments: &str, code: i32) -> String {
-        let output = self.command(arguments).output().await.expect("the program starts");
-        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        println!("$ dynflare {arguments}\n{text}");
-        assert_eq!(output.status.code(), Some(code));
-        text
+        self.command(arguments).run().await.exits(code).text()
     }
 
     /// Runs an update, and returns the result of each record.
     pub(super) async fn update(&self) -> Vec<Value> {
-        let output = self.command("update --json").output().await.expect("the program starts");
-        let result: Value = serde_json::from_slice(&output.stdout)
-            .unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr)));
+        let output = self.command("update --json").run().await;
+        let result: Value = serde_json::from_str(&output.stdout).expect("JSON");
         result["records"].as_array().unwrap_or_else(|| panic!("{result}")).clone()
     }
 }

@@ -2,10 +2,7 @@
 
 use super::homelab::{FIRST, Homelab};
 use super::zone::HostedZone;
-use dynflare_testkit::deadline::LoopDeadline;
 use itertools::Itertools;
-use std::fs::{self, File};
-use std::time::Duration;
 
 const GROUP: &str = "app10.example.org, app11.example.org, app12.example.org and 27 more at \
                      cloudflare: left alone (alias of always.example.org, which Dynflare updates)\n";
@@ -38,24 +35,16 @@ async fn thirty_aliases_make_one_line_that_cron_does_not_repeat() {
 #[tokio::test]
 async fn the_daemon_logs_aliases_once_and_notices_when_one_is_deleted() {
     let lab = with_thirty_aliases().await;
-    let log = lab.folder.path().join("log");
-    let output = File::create(&log).expect("a new file");
-    let _daemon = lab.command("run").stdout(output).spawn().expect("the program starts");
-    let wait_for_log = async |text: &str| {
-        let deadline = LoopDeadline::start();
-        while !fs::read_to_string(&log).expect("the log").contains(text) {
-            deadline.check();
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
+    let mut daemon = lab.command("run").spawn();
 
-    wait_for_log("and app39.example.org at cloudflare: left alone").await;
+    daemon.says("and app39.example.org at cloudflare: left alone").await;
     assert!(lab.run("status", 0).await.contains(GROUP));
 
     lab.zone.delete("app10");
     lab.run("kick", 0).await;
-    wait_for_log("app10.example.org A at cloudflare: created").await;
-    assert_eq!(fs::read_to_string(&log).expect("the log").matches("left alone").count(), 1);
+    daemon.says("app10.example.org A at cloudflare: created").await;
+    daemon.kill();
+    assert_eq!(daemon.finish().await.stdout.matches("left alone").count(), 1);
 }
 
 #[tokio::test]
@@ -72,10 +61,9 @@ async fn the_hints_for_a_conflict_keep_the_other_records() {
     assert!(errors.contains("add `cloudflare:app.example.org` to `exclude`"));
     assert!(errors.contains("add `cloudflare:*.old.example.org?paused=true` to `records`"));
 
-    let mut with_variables = lab.command("plan");
-    with_variables.env("DYNFLARE_DISCOVERY_DOMAINS", &lab.domains);
-    let errors = with_variables.output().await.expect("the program starts").stderr;
-    assert!(String::from_utf8_lossy(&errors).contains("set `DYNFLARE_DISCOVERY_TAKE_OVER=true`"));
+    let plan = lab.command("plan").env("DYNFLARE_DISCOVERY_DOMAINS", &lab.domains);
+    let errors = plan.run().await.stderr;
+    assert!(errors.contains("set `DYNFLARE_DISCOVERY_TAKE_OVER=true`"));
 
     lab.settings.push_str("\ndiscovery.exclude = ['cloudflare:app.example.org']");
     lab.settings.push_str("\nrecords = ['cloudflare:*.old.example.org?paused=true']");

@@ -4,6 +4,7 @@
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::intercepted::{intercepted, rewritten};
+use crate::program::dynflare;
 use crate::running_fake::{NAME, World, key, name};
 use crate::store::Store;
 use dynflare_core::fault::FaultClass;
@@ -246,12 +247,8 @@ async fn only_a_pihole_with_a_password_needs_one() {
             world.base()
         );
 
-        let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        command.args(["update", "--config"]).arg(folder.file("dynflare.toml", &config));
-        command.env_clear().env("STATE_DIRECTORY", folder.path().join("state"));
-        let output = command.output().await.expect("the program starts");
-
-        let errors = String::from_utf8_lossy(&output.stderr);
+        let update = dynflare(["update", "--config"]).arg(folder.file("dynflare.toml", &config));
+        let errors = update.env("STATE_DIRECTORY", folder.path().join("state")).run().await.stderr;
         assert_eq!(world.values(NAME, "A"), expected, "{errors}");
         assert_eq!(errors.contains("`password`"), expected.is_empty(), "{errors}");
     }

@@ -12,11 +12,11 @@ use dynflare_core::record::RecordType::A;
 use dynflare_net::encoding::{from_form, from_percent, json};
 use dynflare_net::xml::escaped;
 use dynflare_provider::registry::FieldVisibility;
+use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::reply;
 use hyper::Request;
 use hyper::body::Bytes;
 use regex_lite::Regex;
-use std::process::Output;
 use std::sync::{Arc, Mutex};
 
 /// The providers whose fakes issue a session or a token after a login.
@@ -46,7 +46,7 @@ pub(super) fn refusal_that_repeats(request: &Request<Bytes>) -> String {
 
 /// Checks that the entries contain `wanted`, and none of the secrets in any encoding.
 pub(super) fn check_entries(
-    output: &Output,
+    output: &TestOutput,
     wanted: &str,
     secrets: &[String],
 ) -> Result<(), String> {
@@ -67,9 +67,8 @@ pub(super) fn check_entries(
     Ok(())
 }
 
-fn entries(output: &Output) -> String {
-    let text = String::from_utf8_lossy(&output.stderr);
-    text.lines().filter(|line| line.starts_with("debug: ")).collect::<Vec<_>>().join("\n")
+fn entries(output: &TestOutput) -> String {
+    output.stderr.lines().filter(|line| line.starts_with("debug: ")).collect::<Vec<_>>().join("\n")
 }
 
 /// The sessions and tokens in the headers and the body of a reply.
@@ -86,7 +85,7 @@ fn issued_secrets(reply: &Reply) -> Vec<String> {
 }
 
 /// Runs an update with `--debug`. Also returns the configured secrets.
-async fn update(world: &World, fake: &dyn Fake) -> (Output, Vec<String>) {
+async fn update(world: &World, fake: &dyn Fake) -> (TestOutput, Vec<String>) {
     let mut values = invented_values(world.info);
     values.extend(values_of_fake(fake));
     let setup = Setup::new(world.info, &values, Place::Files).with_server(world.base());
@@ -153,7 +152,7 @@ async fn a_changed_api_shows_in_the_entries_and_its_error_mentions_the_option() 
         });
         let (output, _) = update(&world.await, fake).await;
 
-        let text = String::from_utf8_lossy(&output.stderr);
+        let text = &output.stderr;
         assert!(Regex::new(evidence).expect("a pattern").is_match(&entries(&output)), "{text}");
         assert!(text.contains("report it with the output of `--debug`"), "{id}: {text}");
     }

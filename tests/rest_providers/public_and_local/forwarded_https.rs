@@ -1,7 +1,7 @@
 //! The note about proxied hostnames whose HTTPS queries Pi-hole forwards.
 
 use super::{BOTH, Home};
-use std::fs;
+use dynflare_testkit::harness::wait_for;
 
 const NOTE: &str = "browsers at home may be unable to open";
 const RULE: &str = r"`(^|\.)example\.org$;querytype=AAAA,HTTPS;reply=nodata`";
@@ -66,11 +66,11 @@ async fn a_task_gives_the_note_for_either_record() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_daemon_logs_the_note_once_and_stays_healthy() {
     let home = Home::new().await;
-    let _daemon = home.start("");
+    let daemon = home.start("");
     home.wait_for_status("up to date: 2 names").await;
     home.add_site("shop.conf", "shop.example.org");
     home.wait_for_status("up to date: 3 names").await;
 
-    let log = fs::read_to_string(home.log_path()).expect("a file");
+    let log = wait_for(async || daemon.log(), |log| log.contains("shop.example.org")).await;
     assert_eq!(log.matches(RULE).count(), 1, "{log}");
 }

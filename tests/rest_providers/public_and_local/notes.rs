@@ -102,15 +102,14 @@ async fn a_deletion_is_only_announced_for_records_that_dynflare_has_created() {
         let home = Home::new().await;
         let existing = FakeRecord::new("A", "shop.example.org", "198.51.100.1");
         home.cloudflare.add_record("example.org", existing);
-        let mut update = home.command("update", domains, "");
-        update.env("DYNFLARE_DISCOVERY_TAKE_OVER", take_over);
+        let update = || {
+            home.command("update", domains, "").env("DYNFLARE_DISCOVERY_TAKE_OVER", take_over).run()
+        };
 
         let site = home.add_site("shop.conf", "shop.example.org");
-        update.output().await.expect("it starts");
+        update().await;
         fs::remove_file(site).expect("an own file");
-        let output = update.output().await.expect("it starts");
-
-        let errors = String::from_utf8_lossy(&output.stderr);
+        let errors = update().await.stderr;
         let start = "note: nginx no longer requests shop.example.org; ";
         assert_eq!(errors.lines().find_map(|line| line.strip_prefix(start)), expected, "{errors}");
     }

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::serve::updates::account;
+use dynflare_testkit::harness::wait_until_blocking;
 use dynflare_testkit::signal::Signal;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -20,7 +21,7 @@ impl Instance {
 
     /// Repeats an update until it is acknowledged.
     fn publish(&self, address: &str, login: &str) {
-        wait_until(address, || is_acknowledged(&self.set(HOST, address, login)));
+        wait_until_blocking(address, || is_acknowledged(&self.set(HOST, address, login)));
     }
 
     fn is_healthy(&self) -> bool {
@@ -41,9 +42,9 @@ fn a_write_that_waited_for_a_lock_does_not_replace_a_newer_address() {
     // The router sends nothing more.
     let writing =
         "SELECT count(*) FROM pg_stat_activity WHERE usename = 'pdns' AND xact_start IS NOT NULL";
-    wait_until("PowerDNS is still writing", || cluster.sql(writing).trim() == "0");
+    wait_until_blocking("PowerDNS has written", || cluster.sql(writing).trim() == "0");
     let finished = format!("dynflare_serve_open_wishes{{zone=\"{ZONE}\"}} 0\n");
-    wait_until("the late write has won", || {
+    wait_until_blocking("the late write is undone", || {
         get(&second.serving.at("status"), "/metrics", "").contains(&finished)
             && addresses(&cluster, 1, HOST) == ["198.18.0.1"]
     });
@@ -117,8 +118,8 @@ fn an_instance_without_its_name_server_is_unhealthy_and_leaves_the_updates_to_th
     assert_eq!(second.set(HOST, "198.18.0.7", &login), "911");
     assert!(!second.is_healthy());
     cluster.start_name_server(0);
-    wait_until("the update is not written", || addresses(&cluster, 0, HOST) == ["198.18.0.7"]);
+    wait_until_blocking("the update is written", || addresses(&cluster, 0, HOST) == ["198.18.0.7"]);
     assert_eq!((first.is_healthy(), second.is_healthy()), (true, false));
     cluster.start_name_server(1);
-    wait_until("the instance stays unhealthy", || second.is_healthy());
+    wait_until_blocking("the instance is healthy", || second.is_healthy());
 }

@@ -5,6 +5,7 @@
 
 use super::*;
 use dynflare_core::random::Random;
+use dynflare_testkit::harness::wait_until_blocking;
 use dynflare_testkit::signal::Signal;
 use std::io::{self, Read as _, Write as _};
 use std::net::TcpStream;
@@ -117,8 +118,7 @@ fn disturb_instances(cluster: &ServerCluster, instances: &mut [Instance; 2], mut
             serving.signal(Signal::CONT);
             continue;
         }
-        serving.child.kill().expect("the instance is running");
-        serving.child.wait().expect("the instance ends");
+        serving.process.kill();
         let Instance { folder, serving } = &mut instances[index];
         *serving = Serving::start(folder, &config(cluster, index), &["web", "status"]);
     }
@@ -191,7 +191,7 @@ fn every_name_ends_with_its_last_acknowledged_address_or_a_later_one() {
     });
 
     // No router sends anything from now on.
-    wait_until("updates are still open", || open_records(&cluster) == "0");
+    wait_until_blocking("no update is open", || open_records(&cluster) == "0");
     let start = Instant::now();
     loop {
         let wrong = [0, 1].map(|index| wrong_names(&cluster, index, &routers)).concat();

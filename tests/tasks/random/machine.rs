@@ -4,9 +4,11 @@
 use super::model::{Account, DnsRecord, INITIAL_RECORDS, Slot, TaskOutcome};
 use super::{variable, whole_names};
 use crate::support::lab::Lab;
+use crate::support::program::BINARY;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::dyndns2::FakeDyndns2;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::{TestCommand, TestProcess};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::nameserver::{self, KEYS, NameServerKind, TestNameServer, TestTsigKey, ZONE};
 use dynflare_testkit::requirements::is_privileged;
@@ -18,7 +20,6 @@ use std::path::PathBuf;
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 
 /// The files with tokens for `login`, and their contents. The last one cannot write.
@@ -50,7 +51,7 @@ pub(super) struct Machine {
     folder: Folder,
     /// The process that keeps the small disk. Only root can mount it.
     disk: Option<std::process::Child>,
-    daemon: RefCell<Option<Child>>,
+    daemon: RefCell<Option<TestProcess>>,
     has_daemon: bool,
     address_number: u8,
     /// How long the last undisturbed task has taken.
@@ -61,7 +62,7 @@ pub(super) struct Machine {
 pub(super) struct RunningCommand<'m> {
     machine: &'m Machine,
     line: String,
-    child: Child,
+    process: TestProcess,
 }
 
 pub(super) struct EndedCommand {
@@ -154,19 +155,8 @@ impl Machine {
     /// Fails with everything that has happened, unless the condition is true.
     #[track_caller]
     pub(super) fn expect(&self, condition: bool, problem: impl FnOnce() -> String) {
-        let context = || {
-            [
-                self.log.borrow().join("\n"),
-                self.read("dynflare.toml"),
-                fs::read_to_string(self.daemon_log()).unwrap_or_default(),
-            ]
-            .join("\n\n")
-        };
+        let context = || [self.log.borrow().join("\n"), self.read("dynflare.toml")].join("\n\n");
         assert!(condition, "{}\n\nseed {} failed: {}", context(), self.seed, problem());
-    }
-
-    fn daemon_log(&self) -> PathBuf {
-        self.lab.folder.path().join("daemon.log")
     }
 
     /// The path of a file for this process, which is outside the mount namespace.
@@ -226,13 +216,11 @@ impl Machine {
         self.has_daemon
     }
 
-    fn command(&self, words: &[impl AsRef<str>]) -> Command {
-        let program = variable("DYNFLARE_TEST_PROGRAM")
-            .unwrap_or_else(|| env!("CARGO_BIN_EXE_dynflare").to_owned());
-        let mut command =
-            Command::new(if self.disk.is_some() { "/usr/bin/nsenter" } else { &program });
+    fn command(&self, words: &[impl AsRef<str>]) -> TestCommand {
+        let program = variable("DYNFLARE_TEST_PROGRAM").unwrap_or_else(|| BINARY.to_owned());
+        let mut command = TestCommand::new(program);
         if let Some(disk) = &self.disk {
-            command.args(["--mount", "--target", &disk.id().to_string(), &program]);
+            command = command.behind(["nsenter", "--mount", "--target", &disk.id().to_string()]);
         }
 
         let in_folder =
@@ -243,21 +231,14 @@ impl Machine {
             "--state-dir",
             "./state",
         ]);
-        command.args(words.map(in_folder)).env_clear().stdin(Stdio::null()).kill_on_drop(true);
-        command
+        command.args(words.map(in_folder))
     }
 
     pub(super) fn start(&self, words: &[impl AsRef<str>]) -> RunningCommand<'_> {
-        let child = self
-            .command(words)
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
-            .expect("the program starts");
         RunningCommand {
             machine: self,
             line: words.iter().map(AsRef::as_ref).collect::<Vec<_>>().join(" "),
-            child,
+            process: self.command(words).spawn(),
         }
     }
 
@@ -270,27 +251,15 @@ impl Machine {
         }
 
         if self.daemon.borrow().is_none() {
-            let log = fs::File::options()
-                .create(true)
-                .append(true)
-                .open(self.daemon_log())
-                .expect("a log");
-            let errors = log.try_clone().expect("a log");
-            *self.daemon.borrow_mut() = Some(
-                self.command(&["run"])
-                    .stdout(log)
-                    .stderr(errors)
-                    .spawn()
-                    .expect("the program starts"),
-            );
+            *self.daemon.borrow_mut() = Some(self.command(&["run"]).spawn());
         }
         self.start(&["kick"]).finish(None).await;
 
         if let Some(time) = kill_after {
             sleep(time).await;
-            self.log("the daemon is killed".to_owned());
             let mut daemon = self.daemon.take().expect("it was started");
-            daemon.kill().await.expect("it belongs to the test");
+            daemon.kill();
+            self.log(format!("the daemon is killed after:\n{}", daemon.log()));
         }
     }
 
@@ -406,12 +375,11 @@ impl RunningCommand<'_> {
         let start = Instant::now();
         if let Some(time) = kill_after {
             sleep(time).await;
-            self.child.start_kill().expect("it belongs to the test");
+            self.process.kill();
         }
-
-        let output = self.child.wait_with_output().await.expect("the program ends");
-        let text = String::from_utf8([output.stdout, output.stderr].concat()).expect("UTF-8");
-        let code = output.status.code();
+        let output = self.process.finish().await;
+        let text = output.text();
+        let code = (output.code >= 0).then_some(output.code);
 
         if !self.line.starts_with("status") && self.line != "kick" {
             self.machine.log(format!("$ dynflare {}: {code:?}\n{text}", self.line));

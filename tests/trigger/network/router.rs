@@ -140,7 +140,6 @@ fn sends_no_packet_to_the_router_if_it_only_listens() {
         watched.watches(TriggerKind::Router).await;
         watched.quiet().await;
     });
-    let rules = lab.run_in(LabHost::HOME, &["nft", "list", "table", "inet", "lab"]);
-    let rules = String::from_utf8_lossy(&rules.stdout).into_owned();
+    let rules = lab.run_in(LabHost::HOME, &["nft", "list", "table", "inet", "lab"]).stdout;
     assert!(rules.contains("counter packets 0 bytes 0"), "{rules}");
 }

@@ -5,11 +5,11 @@
 //! environment of a test may not allow them.
 
 use crate::folder::Folder;
+use crate::harness::TestOutput;
 use crate::process::command;
 use crate::requirements::{installed, privileged};
 use std::fs;
 use std::path::Path;
-use std::process::{Output, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -42,27 +42,22 @@ impl Image {
         let store = Folder::new();
         let image = Self { store, name: name.to_owned() };
         let output = image.podman(&["load", "--quiet", "--input", &archive.display().to_string()]);
-        assert!(
-            output.status.success(),
-            "podman load: {}",
-            String::from_utf8_lossy(&output.stderr)
-        );
+        output.exits(0);
         Some(image)
     }
 
     /// Runs a container to its end with this user and group ID.
-    pub fn run(&self, user: u32, options: &[&str], arguments: &[&str]) -> Output {
+    pub fn run(&self, user: u32, options: &[&str], arguments: &[&str]) -> TestOutput {
         self.begin(&["--rm", "--no-healthcheck"], user, options, arguments)
     }
 
     /// Starts a container with this user and group ID. It runs until the value is dropped.
     pub fn start(&self, user: u32, options: &[&str], arguments: &[&str]) -> Container<'_> {
-        let output = self.begin(&["--detach"], user, options, arguments);
-        assert!(output.status.success(), "podman run: {}", String::from_utf8_lossy(&output.stderr));
-        Container { image: self, id: String::from_utf8_lossy(&output.stdout).trim().to_owned() }
+        let output = self.begin(&["--detach"], user, options, arguments).exits(0);
+        Container { image: self, id: output.stdout.trim().to_owned() }
     }
 
-    fn begin(&self, flags: &[&str], user: u32, options: &[&str], arguments: &[&str]) -> Output {
+    fn begin(&self, flags: &[&str], user: u32, options: &[&str], arguments: &[&str]) -> TestOutput {
         let user = format!("--user={user}:{user}");
         let has_network = options.iter().any(|option| option.starts_with("--network="));
         let network: &[&str] = if has_network { &[] } else { &["--network=host"] };
@@ -72,7 +67,7 @@ impl Image {
         )
     }
 
-    fn podman(&self, arguments: &[&str]) -> Output {
+    fn podman(&self, arguments: &[&str]) -> TestOutput {
         let store = self.store.path();
         let mut podman = command("unshare");
         podman.args(["-m", "sh", "-c", BEGIN, "sh", "podman", "--cgroup-manager=cgroupfs"]);
@@ -84,7 +79,7 @@ impl Image {
             .args(arguments);
         // The test runs the health check itself, so no systemd timers are needed.
         podman.env("STORAGE_DRIVER", "vfs").env("DISABLE_HC_SYSTEMD", "true");
-        podman.stdin(Stdio::null()).output().expect("unshare is installed")
+        TestOutput::of(&mut podman)
     }
 }
 
@@ -99,13 +94,12 @@ impl Container<'_> {
     /// container's output.
     pub fn wait_until_healthy(&self, timeout: Duration) -> Result<(), String> {
         let until = Instant::now() + timeout;
-        while !self.image.podman(&["healthcheck", "run", &self.id]).status.success() {
+        while self.image.podman(&["healthcheck", "run", &self.id]).code != 0 {
             if Instant::now() > until {
                 let state =
                     self.image.podman(&["inspect", "--format", "{{json .State}}", &self.id]);
                 let output = self.image.podman(&["logs", &self.id]);
-                let log = [state.stdout, output.stdout, output.stderr].concat();
-                return Err(String::from_utf8_lossy(&log).into_owned());
+                return Err(state.stdout + &output.text());
             }
             thread::sleep(Duration::from_millis(100));
         }
@@ -116,7 +110,7 @@ impl Container<'_> {
     /// release.
     pub fn private_memory(&self) -> u64 {
         let output = self.image.podman(&["inspect", "--format", "{{.State.Pid}}", &self.id]);
-        let pid = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+        let pid = output.stdout.trim().to_owned();
         let status = fs::read_to_string(format!("/proc/{pid}/status")).expect("the container runs");
         let value =
             status.lines().find_map(|line| line.strip_prefix("RssAnon:")?.strip_suffix("kB"));
@@ -131,14 +125,10 @@ impl Container<'_> {
         // While a container ends, its files cannot be found.
         loop {
             let output = self.image.podman(&arguments);
-            if output.status.success() {
+            if output.code == 0 {
                 break;
             }
-            assert!(
-                Instant::now() < until,
-                "podman cp: {}",
-                String::from_utf8_lossy(&output.stderr)
-            );
+            assert!(Instant::now() < until, "podman cp: {}", output.stderr);
             thread::sleep(Duration::from_millis(100));
         }
         fs::read(copy).expect("podman has written the file")

@@ -3,10 +3,11 @@
 //! `cargo xtask test` downloads them.
 
 use crate::downloads;
+use crate::harness::TestOutput;
 use crate::skipped::note_skipped;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 
 /// The installed tools.
 pub struct KubernetesTools {
@@ -33,15 +34,17 @@ impl KubernetesTools {
     }
 
     /// Runs `kubectl kustomize` for a directory.
-    pub fn kustomize(&self, folder: &Path) -> Output {
-        output(Command::new(self.programs.join("kubectl/kubectl")).arg("kustomize").arg(folder))
+    pub fn kustomize(&self, folder: &Path) -> TestOutput {
+        TestOutput::of(
+            Command::new(self.programs.join("kubectl/kubectl")).arg("kustomize").arg(folder),
+        )
     }
 
     /// Runs a helm command for a chart.
-    pub fn helm(&self, words: &[&str], chart: &Path) -> Output {
+    pub fn helm(&self, words: &[&str], chart: &Path) -> TestOutput {
         let (command, options) = words.split_first().expect("a command of helm");
         let mut helm = Command::new(self.programs.join("helm/helm"));
-        output(
+        TestOutput::of(
             helm.arg(command)
                 .args(["home"].iter().filter(|_| *command == "template"))
                 .arg(chart)
@@ -65,8 +68,4 @@ impl KubernetesTools {
         let reported = String::from_utf8_lossy(&message).into_owned();
         if output.status.success() && written.is_ok() { Ok(reported) } else { Err(reported) }
     }
-}
-
-fn output(command: &mut Command) -> Output {
-    command.stdin(Stdio::null()).output().expect("the program is installed")
 }

@@ -18,7 +18,6 @@ mod dns_hierarchy;
 mod echo_source;
 mod miniupnpd;
 mod namespace;
-mod process;
 mod public_services;
 mod server;
 mod topology;
@@ -29,20 +28,24 @@ pub use bind::LabBind;
 pub use dns_hierarchy::DnsHierarchy;
 pub use echo_source::{echo, echo_tls};
 pub use miniupnpd::Miniupnpd;
-pub use process::LabProcess;
 pub use public_services::{LabUnbound, PublicServices};
 pub use server::{LabServer, PemFiles};
 pub use tunnel::{LabLocaltunnelServer, LabSshServer};
 
+use crate::harness::{TestCommand, TestOutput, TestProcess};
 use crate::requirements::{installed, ipv6_loopback, privileged};
 use crate::skipped::{MachineLimit, skip};
 use namespace::Namespace;
 use std::io::{self, ErrorKind};
 use std::net::{SocketAddr, TcpListener, UdpSocket};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
+
+/// How long a test waits for a line of a program. The daemon's sentinel needs 30 seconds, so it
+/// cannot hide that the daemon has missed an event of the network.
+const LINE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The network between the home machine and the Internet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -196,16 +199,35 @@ impl Lab {
 
     /// Runs a program to its end.
     #[track_caller]
-    pub fn run_in(&self, host: LabHost, argv: &[&str]) -> Output {
+    pub fn run_in(&self, host: LabHost, argv: &[&str]) -> TestOutput {
         let (program, arguments) = argv.split_first().expect("a program");
-        self.command_in(host, program).args(arguments).output().expect("the program can be started")
+        TestOutput::of(self.command_in(host, program).args(arguments))
     }
 
     /// Starts a program. It is killed when the returned value is dropped.
     #[track_caller]
-    pub fn spawn_in(&self, host: LabHost, argv: &[&str]) -> LabProcess {
+    pub fn spawn_in(&self, host: LabHost, argv: &[&str]) -> TestProcess {
         let (program, arguments) = argv.split_first().expect("a program");
-        LabProcess::start(self.command_in(host, program).args(arguments))
+        let mut command = self.command_in(host, program);
+        command.args(arguments);
+        start_process(command)
+    }
+
+    /// The wrapper that starts a command on a host, for [`TestCommand::behind`].
+    pub fn wrapper(&self, host: LabHost) -> [&str; 4] {
+        ["ip", "netns", "exec", self.namespace(host).name()]
+    }
+
+    /// Runs a command of the harness on a host to its end.
+    #[track_caller]
+    pub fn run(&self, host: LabHost, command: TestCommand) -> TestOutput {
+        command.behind(self.wrapper(host)).run_blocking()
+    }
+
+    /// Starts a command of the harness on a host.
+    #[track_caller]
+    pub fn spawn(&self, host: LabHost, command: TestCommand) -> TestProcess {
+        command.behind(self.wrapper(host)).spawn().with_patience(LINE_TIMEOUT)
     }
 
     /// Runs a closure on a thread inside a host's namespace and waits for it. Sockets created there
@@ -322,4 +344,10 @@ fn possible() -> bool {
         skip(MachineLimit::NoNamespaces);
     }
     is_available
+}
+
+#[track_caller]
+fn start_process(mut command: Command) -> TestProcess {
+    command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    TestProcess::start(command).with_patience(LINE_TIMEOUT)
 }

@@ -1,5 +1,6 @@
 //! Servers for tests and benchmarks, with a module for each. They listen on loopback, on ports that
-//! the kernel assigns or [`port`] reserves, and stop when they are dropped.
+//! the kernel assigns or [`port`] reserves, and stop when they are dropped. [`harness`] starts the
+//! program that is tested.
 
 pub mod api_server;
 pub mod broker;
@@ -17,6 +18,7 @@ mod downloads;
 pub mod dyndns2;
 pub mod echo;
 pub mod folder;
+pub mod harness;
 pub mod http_server;
 pub mod json_schema;
 pub mod kubernetes;

@@ -6,6 +6,7 @@
 //! groups. Without them, a test is skipped, or fails in CI.
 
 use crate::folder::Folder;
+use crate::harness::TestOutput;
 use crate::lab::{Lab, LabHost};
 use crate::process::command;
 use crate::requirements::installed;
@@ -14,7 +15,7 @@ use crate::skipped::note_skipped;
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
 /// A generous time limit for busy machines.
@@ -211,25 +212,19 @@ impl SystemdMachine {
     }
 
     /// Runs a program inside the machine, with only `PATH` in its environment.
-    pub fn run(&self, argv: &[&str]) -> Output {
+    pub fn run(&self, argv: &[&str]) -> TestOutput {
         let mut inside = command("nsenter");
         inside
             .args(["-a", "-t", &self.first.to_string(), "env", "-i", "PATH=/usr/bin:/usr/sbin"])
             .args(argv);
-        inside.stdin(Stdio::null()).output().expect("nsenter is installed")
+        TestOutput::of(&mut inside)
     }
 
     /// Runs a program inside the machine that must succeed, and returns its output.
     #[track_caller]
     pub fn run_checked(&self, argv: &[&str]) -> String {
         let output = self.run(argv);
-        let reported = String::from_utf8_lossy(&output.stderr);
-        assert!(
-            output.status.success(),
-            "{argv:?}: {}{reported}\n{}",
-            text(&output),
-            self.journal()
-        );
+        assert!(output.code == 0, "{output:?}\n{}", self.journal());
         text(&output)
     }
 
@@ -299,16 +294,15 @@ fn write(root: &Path, path: &str, text: &str) {
         .expect("the file can be written");
 }
 
-fn text(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stdout).trim().to_owned()
+fn text(output: &TestOutput) -> String {
+    output.stdout.trim().to_owned()
 }
 
 /// Runs `systemd-analyze`, for checks of units without a machine. Returns `None` if it is not
 /// installed.
-pub fn analyze(arguments: &[&str]) -> Option<Output> {
+pub fn analyze(arguments: &[&str]) -> Option<TestOutput> {
     if !installed(&["systemd-analyze"]) {
         return None;
     }
-    let mut analyze: Command = command("systemd-analyze");
-    Some(analyze.args(arguments).stdin(Stdio::null()).output().expect("the program is installed"))
+    Some(TestOutput::of(command("systemd-analyze").args(arguments)))
 }

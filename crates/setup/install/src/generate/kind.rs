@@ -236,10 +236,7 @@ mod tests {
             else {
                 break;
             };
-            assert!(
-                output.status.success() && output.stderr.is_empty(),
-                "{exec_start}: {output:?}"
-            );
+            assert!(output.code == 0 && output.stderr.is_empty(), "{exec_start}: {output:?}");
         }
     }
 

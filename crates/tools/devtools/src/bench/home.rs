@@ -5,9 +5,10 @@ use crate::bench::page::{PageRow, verdict};
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{
-    DnsHierarchy, Lab, LabBind, LabHost, LabProcess, LabTopology, LabUnbound, PublicServices,
+    DnsHierarchy, Lab, LabBind, LabHost, LabTopology, LabUnbound, PublicServices,
 };
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity, TestCertificate};
@@ -84,7 +85,7 @@ fn visitor_times(home: &Home<'_>, number: u8) -> Result<Vec<Duration>, String> {
         format!("RFC2136_KEY={}:{}:{}", key.algorithm, key.name, key.secret),
     ];
     let mut resolver = LabUnbound::start(&home.lab);
-    home.start(&variables, &[&name]).wait_for("created");
+    home.start(&variables, &[&name]).logs_blocking("created");
     let daemon = home.start(&variables, &["run", &name]);
 
     let visit = || {
@@ -147,7 +148,7 @@ fn idle_traffic(home: &Home<'_>) -> Result<u64, String> {
     let bytes = home.traffic()? - before;
 
     // A daemon that fails can be quiet, too.
-    let status = home.start(&variables, &["status"]).wait_for("IPv4");
+    let status = home.start(&variables, &["status"]).logs_blocking("IPv4");
     if !status.contains(&address) || daemon.log().contains("error") {
         return Err(format!("the daemon was not idle: {status}{}", daemon.log()));
     }
@@ -210,7 +211,7 @@ impl<'r> Home<'r> {
         })
     }
 
-    fn start(&self, variables: &[String], arguments: &[&str]) -> LabProcess {
+    fn start(&self, variables: &[String], arguments: &[&str]) -> TestProcess {
         let own = [
             format!("DYNFLARE_STATE_DIR={}", self.folder.path().display()),
             format!("DYNFLARE_CA_FILE={}", self.authority.file().display()),
@@ -227,7 +228,7 @@ impl<'r> Home<'r> {
         let output =
             self.lab.run_in(LabHost::HOME, &["ip", "-json", "-stats", "link", "show", "lan0"]);
         let links: serde_json::Value =
-            serde_json::from_slice(&output.stdout).map_err(|error| error.to_string())?;
+            serde_json::from_str(&output.stdout).map_err(|error| error.to_string())?;
         let bytes = ["rx", "tx"].map(|direction| links[0]["stats64"][direction]["bytes"].as_u64());
         bytes
             .into_iter()

@@ -4,8 +4,9 @@
 
 use crate::bench::page::PageRow;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabProcess, LabTopology, Miniupnpd, echo_tls};
+use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, Miniupnpd, echo_tls};
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::fmt::Write as _;
@@ -189,7 +190,7 @@ fn wan(number: u8) -> IpAddr {
 struct HomeDaemon {
     command: [String; 4],
     /// `None` only during a restart.
-    daemon: Option<LabProcess>,
+    daemon: Option<TestProcess>,
     _folder: Folder,
     _servers: Vec<TestHttpServer>,
     _authority: CertificateAuthority,
@@ -260,7 +261,7 @@ impl HomeDaemon {
         let right = [address.to_string()];
         while bind.read(lab, LabHost::INTERNET, (&format!("home.{ZONE}"), "A")) != right {
             if Instant::now() > end {
-                let log = self.daemon.as_ref().map(LabProcess::log).unwrap_or_default();
+                let log = self.daemon.as_ref().map(TestProcess::log).unwrap_or_default();
                 return Err(format!("the name server did not return {address} in time: {log}"));
             }
         }

@@ -1,7 +1,8 @@
 //! Runs BIND 9 on the Internet of a lab with the zones of [`crate::nameserver`].
 
 use crate::folder::Folder;
-use crate::lab::{Lab, LabHost, LabProcess};
+use crate::harness::TestProcess;
+use crate::lab::{Lab, LabHost, start_process};
 use crate::nameserver::{KEYS, TestTsigKey, ZONE, bind, client};
 use crate::requirements::installed;
 use crate::signal::{Signal, send_signal};
@@ -10,7 +11,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 /// A running name server at [`LabBind::V4`] and [`LabBind::V6`], on port 53 over UDP and TCP. It
 /// has the zones and keys of [`TestNameServer`](crate::nameserver::TestNameServer).
 pub struct LabBind {
-    process: LabProcess,
+    process: TestProcess,
     /// Dropped after the process has ended.
     directory: Folder,
 }
@@ -35,14 +36,14 @@ impl LabBind {
             .expect("the files can be written");
         let mut command = lab.command_in(LabHost::INTERNET, "named");
         command.args(launch.command.get_args()).current_dir(directory.path());
-        let process = LabProcess::start(&mut command);
-        process.wait_for(launch.ready);
+        let process = start_process(command);
+        process.logs_blocking(launch.ready);
         Some(Self { process, directory })
     }
 
     /// Starts a second BIND, which caches the answers of this one for their whole TTL. The NS
     /// record of the zone then leads to this server.
-    pub fn start_resolver(&self, lab: &Lab) -> LabProcess {
+    pub fn start_resolver(&self, lab: &Lab) -> TestProcess {
         let (server, resolver, path) = (Self::V4, Self::RESOLVER, self.directory.path().display());
         self.change(
             lab,
@@ -59,7 +60,7 @@ impl LabBind {
         let file = self.directory.file("resolver.conf", &settings).display().to_string();
         let process =
             lab.spawn_in(LabHost::INTERNET, &["named", "-4", "-g", "-n", "1", "-c", &file]);
-        process.wait_for("all zones loaded");
+        process.logs_blocking("all zones loaded");
         process
     }
 
@@ -91,7 +92,7 @@ impl LabBind {
             .file("named.conf", &settings.lines().map(revoke).collect::<Vec<_>>().join("\n"));
 
         send_signal(self.process.id(), Signal::HUP);
-        self.process.wait_for("reloading zones succeeded");
+        self.process.logs_blocking("reloading zones succeeded");
     }
 
     /// The log of the server so far.

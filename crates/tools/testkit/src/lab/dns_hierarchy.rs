@@ -2,13 +2,14 @@
 //! resolver that starts at this root. Both servers are BIND 9.
 
 use crate::folder::Folder;
-use crate::lab::{Lab, LabHost, LabProcess};
+use crate::harness::TestProcess;
+use crate::lab::{Lab, LabHost};
 use crate::nameserver::{ZONE, bind, client};
 use crate::requirements::installed;
 
 /// Two name servers on the Internet. They end when the value is dropped.
 pub struct DnsHierarchy {
-    _servers: [LabProcess; 2],
+    _servers: [TestProcess; 2],
     /// Dropped after the processes have ended.
     _directory: Folder,
 }
@@ -82,7 +83,7 @@ impl DnsHierarchy {
         let servers = [served, resolving].map(|file| {
             let named = ["named", "-4", "-g", "-n", "1", "-c", &file];
             let process = lab.spawn_in(LabHost::INTERNET, &named);
-            process.wait_for("all zones loaded");
+            process.logs_blocking("all zones loaded");
             process
         });
         Some(Self { _servers: servers, _directory: directory })
@@ -93,9 +94,12 @@ impl DnsHierarchy {
         let resolver = format!("@{}", Self::RESOLVER);
         let output =
             lab.run_in(host, &["dig", &resolver, "+short", "+tries=1", "+timeout=3", name, rtype]);
-        let text = String::from_utf8_lossy(&output.stdout).into_owned();
-        let mut found: Vec<String> =
-            text.lines().filter(|line| !line.starts_with(';')).map(str::to_owned).collect();
+        let mut found: Vec<String> = output
+            .stdout
+            .lines()
+            .filter(|line| !line.starts_with(';'))
+            .map(str::to_owned)
+            .collect();
         found.sort();
         found
     }

@@ -1,7 +1,8 @@
 //! Runs miniupnpd on the router of a lab: UPnP IGD, NAT-PMP and PCP.
 
 use crate::folder::Folder;
-use crate::lab::{Lab, LabHost, LabProcess};
+use crate::harness::TestProcess;
+use crate::lab::{Lab, LabHost};
 use crate::requirements::installed;
 
 /// The firewall chains that miniupnpd requires.
@@ -19,7 +20,7 @@ const CHAINS: &str = "table inet upnp {
 /// A running miniupnpd.
 pub struct Miniupnpd {
     /// The process and its output.
-    pub process: LabProcess,
+    pub process: TestProcess,
     /// Dropped after the process has ended.
     _directory: Folder,
 }
@@ -64,7 +65,7 @@ impl Miniupnpd {
         lab.nft(LabHost::ROUTER, CHAINS);
         let process =
             lab.spawn_in(LabHost::ROUTER, &["miniupnpd", "-d", "-f", &file, "-P", &path("pid")]);
-        process.wait_for("HTTP listening on port");
+        process.logs_blocking("HTTP listening on port");
         Some(Self { process, _directory: directory })
     }
 }

@@ -1,8 +1,9 @@
 //! Stands in for the built-in address services, so that Dynflare can run with its default sources.
 
 use crate::folder::Folder;
+use crate::harness::TestProcess;
 use crate::http_server::{TestHttpServer, handler, reply, serve_http};
-use crate::lab::{Lab, LabBind, LabHost, LabProcess};
+use crate::lab::{Lab, LabBind, LabHost};
 use crate::nameserver::ZONE;
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
@@ -69,7 +70,7 @@ impl PublicServices {
 /// Unbound at [`LabBind::RESOLVER`]. It asks [`LabBind`] for its zone, and leads all other
 /// names to the [`PublicServices`].
 pub struct LabUnbound {
-    _process: LabProcess,
+    _process: TestProcess,
     _directory: Folder,
 }
 
@@ -113,7 +114,7 @@ impl LabUnbound {
         );
         let file = directory.file("unbound.conf", &settings).display().to_string();
         let process = lab.spawn_in(LabHost::INTERNET, &["unbound", "-d", "-c", &file]);
-        process.wait_for("start of service");
+        process.logs_blocking("start of service");
         Some(Self { _process: process, _directory: directory })
     }
 }

@@ -2,7 +2,8 @@
 //! files.
 
 use crate::folder::Folder;
-use crate::lab::{Lab, LabHost, LabProcess};
+use crate::harness::TestProcess;
+use crate::lab::{Lab, LabHost};
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::net::{SocketAddr, TcpStream};
@@ -15,7 +16,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 /// A running server. It ends when the value is dropped.
 pub struct LabServer {
     /// The process and its output.
-    pub process: LabProcess,
+    pub process: TestProcess,
     /// Dropped after the process has ended.
     _directory: Folder,
 }
@@ -156,7 +157,7 @@ impl LabServer {
 impl Lab {
     /// Waits until a server accepts connections at this address of its own host.
     #[track_caller]
-    pub fn wait_until_listening(&self, host: LabHost, address: &str, process: &LabProcess) {
+    pub fn wait_until_listening(&self, host: LabHost, address: &str, process: &TestProcess) {
         let address: SocketAddr = address.parse().expect("a socket address");
         let deadline = Instant::now() + TIMEOUT;
         while self.enter(host, || TcpStream::connect_timeout(&address, TIMEOUT)).is_err() {

@@ -1,6 +1,7 @@
 //! Runs tunnel servers on the Internet of a lab: OpenSSH for `ssh -R`, and localtunnel.
 
-use crate::lab::{Lab, LabHost, LabProcess};
+use crate::harness::TestProcess;
+use crate::lab::{Lab, LabHost, start_process};
 use crate::proxy::{localtunnel, ssh};
 use crate::requirements::installed;
 use std::net::SocketAddr;
@@ -8,7 +9,7 @@ use std::net::SocketAddr;
 /// An OpenSSH server on the Internet that only allows port forwarding.
 pub struct LabSshServer {
     files: ssh::SshServerFiles,
-    _process: LabProcess,
+    _process: TestProcess,
 }
 
 impl LabSshServer {
@@ -21,7 +22,8 @@ impl LabSshServer {
         let address: SocketAddr = listen.parse().expect("a socket address");
         let files = ssh::SshServerFiles::new(address);
         let mut command = lab.command_in(LabHost::INTERNET, "sshd");
-        let process = LabProcess::start(command.args(files.arguments()));
+        command.args(files.arguments());
+        let process = start_process(command);
         lab.wait_until_listening(LabHost::INTERNET, listen, &process);
         Some(Self { files, _process: process })
     }
@@ -37,7 +39,7 @@ impl LabSshServer {
 pub struct LabLocaltunnelServer {
     client: localtunnel::LocaltunnelClient,
     base: String,
-    _process: LabProcess,
+    _process: TestProcess,
 }
 
 impl LabLocaltunnelServer {
@@ -60,7 +62,7 @@ impl LabLocaltunnelServer {
             "--port",
             &port,
         ]);
-        let process = LabProcess::start(&mut command);
+        let process = start_process(command);
         lab.wait_until_listening(LabHost::INTERNET, listen, &process);
         let client = localtunnel::LocaltunnelClient::new(&folder);
         Some(Self { client, base: format!("http://{listen}"), _process: process })

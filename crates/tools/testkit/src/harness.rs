@@ -1,0 +1,24 @@
+//! Starts a program, checks its result, and waits for conditions.
+//!
+//! | to | use |
+//! |---|---|
+//! | start a program with a clean environment | [`TestCommand`] |
+//! | check its exit code and output | [`TestOutput`] |
+//! | follow a daemon | [`TestProcess`] |
+//! | wait for anything else | [`wait_until`], [`wait_for`] |
+//!
+//! A test that fails shows each command with both of its outputs.
+//!
+//! The servers of an async test run on the test's own thread, so the functions that wait are async.
+//! Other tests use the versions whose names end with `_blocking`.
+
+mod command;
+mod output;
+mod pipes;
+mod process;
+mod wait;
+
+pub use command::TestCommand;
+pub use output::TestOutput;
+pub use process::TestProcess;
+pub use wait::{wait_for, wait_for_blocking, wait_until, wait_until_blocking};
