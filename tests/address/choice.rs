@@ -1,12 +1,12 @@
 //! The machine has more than one way to the Internet, or more than one network.
 
-use crate::daemon::networks::{SOURCES, World, v4, v6};
+use crate::daemon::networks::{DaemonNetwork, SOURCES, v4, v6};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::lab::{LabHost, echo};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn host_id_does_not_guess_between_the_prefixes_of_two_interfaces() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let _services = SOURCES
         .map(|source| echo(world.lab.listen(LabHost::INTERNET, &format!("[{}]:80", v6(source)))));
     world.lab.cable((LabHost::HOME, "br-lan"), (LabHost::ROUTER, "nas0"));
@@ -40,7 +40,7 @@ async fn host_id_does_not_guess_between_the_prefixes_of_two_interfaces() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_record_stays_on_one_of_two_lines_until_that_one_fails() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let config = world.usual_config();
     world.command(&["update"], &config, 0);
 

@@ -2,7 +2,7 @@
 //!
 //! The daemon has no schedule: it only reacts to changes that the kernel reports.
 
-use crate::daemon::networks::{PROVIDER, SOURCES, TOKEN, World, v4, v6};
+use crate::daemon::networks::{DaemonNetwork, PROVIDER, SOURCES, TOKEN, v4, v6};
 use crate::support::program::dynflare;
 use dynflare_testkit::harness::{TestProcess, wait_for_blocking};
 use dynflare_testkit::http_server::TestHttpServer;
@@ -30,19 +30,19 @@ const HOME: &str =
 const SECOND: LabHost = LabHost("second");
 
 /// A home network and a provider.
-struct Home {
-    world: World,
+struct Ipv6Home {
+    world: DaemonNetwork,
 }
 
 /// The number of routers that were started.
 static STARTS: AtomicU32 = AtomicU32::new(0);
 
-impl Home {
+impl Ipv6Home {
     fn new() -> Option<Self> {
         if !installed(&["radvd"]) {
             return None;
         }
-        let world = World::new()?;
+        let world = DaemonNetwork::new()?;
         world.lab.run_in(LabHost::HOME, &["sh", "-c", HOME]).exits(0);
         Some(Self { world })
     }
@@ -133,7 +133,7 @@ impl Home {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn publishes_the_stable_address_once_although_advertisements_renew_it() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = Ipv6Home::new() else { return };
     let _router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let daemon = home.run();
     let stable = format!("{OLD}:{STABLE}");
@@ -147,7 +147,7 @@ async fn publishes_the_stable_address_once_although_advertisements_renew_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn publishes_the_stable_address_although_services_see_the_temporary_one() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = Ipv6Home::new() else { return };
     let world = &home.world;
     let _router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let stable = format!("{OLD}:{STABLE}");
@@ -187,7 +187,7 @@ async fn publishes_the_stable_address_although_services_see_the_temporary_one() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn publishes_the_new_address_when_the_router_deprecates_the_old_prefix() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = Ipv6Home::new() else { return };
     let router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let daemon = home.run();
     home.wait_until_published(&format!("{OLD}:{STABLE}"));
@@ -199,7 +199,7 @@ async fn publishes_the_new_address_when_the_router_deprecates_the_old_prefix() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn publishes_the_new_address_after_the_router_has_forgotten_the_old_prefix() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = Ipv6Home::new() else { return };
     let router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let _daemon = home.run();
     let old = home.wait_until_published(&format!("{OLD}:{STABLE}"));
@@ -222,7 +222,7 @@ async fn publishes_the_new_address_after_the_router_has_forgotten_the_old_prefix
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn keeps_the_published_address_if_one_of_two_routers_is_silent() {
-    let Some(mut home) = Home::new() else { return };
+    let Some(mut home) = Ipv6Home::new() else { return };
     let lab = &mut home.world.lab;
     lab.add(SECOND);
     let second = lab.name(SECOND);
@@ -263,7 +263,7 @@ async fn a_dhcpv6_address_stays_published_until_its_prefix_is_no_longer_advertis
     if !installed(&["dhclient", "dnsmasq"]) {
         return;
     }
-    let Some(home) = Home::new() else { return };
+    let Some(home) = Ipv6Home::new() else { return };
     let lab = &home.world.lab;
     let file = |name: &str| home.world.folder.path().join(name).display().to_string();
     let range = format!("--dhcp-range={OLD}::1000,{OLD}::1fff,64,2h");

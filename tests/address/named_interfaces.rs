@@ -1,19 +1,19 @@
 //! One daemon publishes the public address, the address in the home network, and that of a mesh
 //! VPN.
 
-use crate::daemon::networks::World;
+use crate::daemon::networks::DaemonNetwork;
 use dynflare_testkit::lab::LabHost;
 
 const RECORDS: &str = "\"cloudflare:example.com:A:home\", \
                        \"lan.example.com?source=interface:lan0\", \
                        \"mesh.example.com?source=interface:mesh0\"";
 
-fn config(world: &World) -> String {
+fn config(world: &DaemonNetwork) -> String {
     let config = world.usual_config().replace("\"cloudflare:example.com:A:home\"", RECORDS);
     config.replace("allow = [", "allow = [\"2001:db8::/32\", ")
 }
 
-fn addresses(world: &World, host: &str) -> Vec<String> {
+fn addresses(world: &DaemonNetwork, host: &str) -> Vec<String> {
     ["A", "AAAA"]
         .map(|rtype| world.fake.contents("example.com", &format!("{host}.example.com"), rtype))
         .concat()
@@ -21,7 +21,7 @@ fn addresses(world: &World, host: &str) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_name_follows_its_own_interface() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let daemon = world.run_with(LabHost::HOME, &config(&world));
     daemon.logs_blocking("the source `interface:mesh0` failed: interface mesh0 does not exist");
     assert_eq!(world.contents(), [world.lab.wan().to_string()]);
@@ -48,7 +48,7 @@ async fn each_name_follows_its_own_interface() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_private_address_is_only_used_if_the_interface_has_no_public_one() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let config = config(&world).replace("interface:mesh0", "interface:lan0?prefix=fd00::/8");
     // The unique local address has the longest lifetime.
     world.lab.ip(

@@ -25,7 +25,7 @@ enum Ill {
 }
 
 /// A home network, five operators that can fail, and a provider that always works.
-struct World {
+struct FiveOperators {
     lab: Lab,
     fake: FakeCloudflare,
     folder: Folder,
@@ -33,7 +33,7 @@ struct World {
     _servers: Vec<TestHttpServer>,
 }
 
-impl World {
+impl FiveOperators {
     fn new() -> Option<Self> {
         let lab = Lab::new(LabTopology::Plain)?;
         let fake = FakeCloudflare::new();
@@ -125,7 +125,7 @@ fn subsets(size: u32) -> Vec<Vec<u8>> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn any_two_of_five_operators_can_fail_without_effect_on_the_result() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = FiveOperators::new() else { return };
     let truths = ["203.0.113.6", "203.0.113.5"];
     let sets: Vec<Vec<u8>> = (0..=2).flat_map(subsets).collect();
     assert_eq!(sets.len(), 16);
@@ -145,7 +145,7 @@ async fn any_two_of_five_operators_can_fail_without_effect_on_the_result() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_nothing_if_three_of_five_operators_are_down_or_disagree() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = FiveOperators::new() else { return };
     world.lab.set_wan("203.0.113.6".parse().expect("an address"));
     for ill in [Ill::Dead, Ill::Lying] {
         for set in subsets(3) {

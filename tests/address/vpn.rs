@@ -1,7 +1,7 @@
 //! A VPN or a transparent proxy starts, so that services see its address instead of that of the
 //! connection.
 
-use crate::daemon::networks::{PATIENCE, PROVIDER, World, v4};
+use crate::daemon::networks::{DaemonNetwork, PATIENCE, PROVIDER, v4};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabHost, echo};
 
@@ -13,8 +13,8 @@ const CAUSE: &str = "probably belongs to your VPN on the interface `wg0`";
 const START: &str = "route add 0.0.0.0/1 via 192.0.2.1\nroute add 128.0.0.0/1 via 192.0.2.1";
 
 /// A home with the interface `wg0`, which has no routes to the Internet yet.
-fn with_vpn() -> Option<World> {
-    let world = World::new()?;
+fn with_vpn() -> Option<DaemonNetwork> {
+    let world = DaemonNetwork::new()?;
     world.lab.cable((LabHost::HOME, "wg0"), (LabHost::INTERNET, "vpn0"));
     world.lab.ip(LabHost::INTERNET, "addr add 192.0.2.1/24 dev vpn0\nlink set vpn0 up");
     world.lab.ip(LabHost::HOME, &format!("addr add {EXIT}/24 dev wg0\nlink set wg0 up"));
@@ -125,7 +125,7 @@ async fn five_minutes_of_a_hold_are_no_reason_to_ping_a_failure() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     // No program reads from the tunnel, so only the source address of the connections is in it.
     world.lab.ip(
         LabHost::HOME,
@@ -162,7 +162,7 @@ async fn only_the_connections_to_the_services_decide_whether_a_vpn_is_in_the_way
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_address_of_a_transparent_proxy_is_not_published() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let names = ["a.example.net", "b.example.org", "c.example.com"];
     let config = world.config(names, &v4(PROVIDER));
     let resolve_to = |addresses: [&str; 3]| {
@@ -188,7 +188,7 @@ async fn the_address_of_a_transparent_proxy_is_not_published() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_source_that_was_reached_is_not_said_to_be_blocked() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     for (source, hint) in [
         ("static:104.28.0.7", "hint: turn off Cloudflare WARP"),
         ("interface:pppoe-wan", "hint: start the connection that creates pppoe-wan"),

@@ -1,7 +1,7 @@
 //! A router deprecates a prefix in which the machine also has an address from DHCP, whose lease
 //! continues.
 
-use crate::daemon::networks::{PROVIDER, SOURCES, World, v4, v6};
+use crate::daemon::networks::{DaemonNetwork, PROVIDER, SOURCES, v4, v6};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{LabHost, echo};
 
@@ -13,15 +13,15 @@ const NEW: &str = "2001:db8:1:200";
 const RECORDS: [&str; 2] = [":AAAA:home", ":AAAA:home?source=interface:lan0"];
 
 /// A machine with addresses from DHCP (`::dc`) and from advertisements (`::5`) in the old prefix.
-struct Home {
-    world: World,
+struct RenumberedHost {
+    world: DaemonNetwork,
     _services: [TestHttpServer; 3],
 }
 
-impl Home {
+impl RenumberedHost {
     /// The router has deprecated the prefix, which still works.
     fn new() -> Option<Self> {
-        let world = World::new()?;
+        let world = DaemonNetwork::new()?;
         let lab = &world.lab;
         lab.ip(LabHost::INTERNET, &format!("route add {OLD}::/64 via 2001:db8:ffff::5"));
         lab.ip(
@@ -73,7 +73,7 @@ impl Home {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_dhcpv6_address_with_a_deprecated_prefix_is_published_until_there_is_a_new_prefix() {
     for record in RECORDS {
-        let Some(home) = Home::new() else { return };
+        let Some(home) = RenumberedHost::new() else { return };
         assert_eq!(home.update(record), [format!("{OLD}::dc")], "{record}");
 
         home.change_prefix();

@@ -2,7 +2,7 @@
 
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::OPERATED;
-use crate::tasks::everyday::Home;
+use crate::tasks::everyday::ConfiguredUser;
 use crate::tasks::init::{talk, talk_through};
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -12,7 +12,7 @@ const QUESTION: &str = "Continue anyway? [y/N]: ";
 
 /// Starts a daemon that only asks this source. Also returns a command that adds a name.
 async fn daemon_with_source(source: &str) -> (Daemon, Vec<String>) {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let config = home.read("dynflare.toml");
     let [file, state] = [home.path("dynflare.toml"), Daemon::state(&home.lab)]
         .map(|path| path.display().to_string());
@@ -91,7 +91,7 @@ async fn a_script_that_was_started_at_a_terminal_gets_the_warning_without_a_ques
 
 #[tokio::test]
 async fn a_command_does_not_ask_about_an_option_that_an_earlier_daemon_may_have() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let file = home.path("dynflare.toml");
     let socket = UnixListener::bind(home.path("state/control.sock")).expect("a short path");
     // Answers like version 0.5, whose report has no options.

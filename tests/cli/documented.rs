@@ -10,7 +10,7 @@ mod tables;
 
 use dynflare::cli::args;
 use dynflare_testkit::requirements::installed;
-use home::Home;
+use home::ReaderHome;
 use pages::{Block, commands, pages, spans};
 use std::ffi::OsString;
 use std::fs;
@@ -170,7 +170,7 @@ async fn every_documented_command_runs() {
         if here.is_empty() {
             continue;
         }
-        let home = Home::new(&blocks).await;
+        let home = ReaderHome::new(&blocks).await;
         for line in here {
             let how = if OF_DAEMON.iter().any(|command| line.starts_with(command)) {
                 How::BesideDaemon
@@ -233,7 +233,7 @@ async fn every_code_block_is_valid_in_its_language() {
                 }
                 "toml" => {
                     if home.is_none() {
-                        home = Some(Home::new(&blocks).await);
+                        home = Some(ReaderHome::new(&blocks).await);
                     }
                     if let Err(why) = home.as_ref().expect("just made").takes(block).await {
                         wrong.push(format!("{page}:\n{why}"));

@@ -5,7 +5,7 @@ use crate::cli::terminal::{at_terminal, line_at_terminal};
 use crate::support::daemon::Daemon;
 use crate::support::lab::{Lab, OPERATED, TOKEN};
 use crate::support::program::{BINARY, dynflare};
-use crate::tasks::everyday::Home;
+use crate::tasks::everyday::ConfiguredUser;
 use crate::tasks::init::talk;
 use dynflare::cli::args::clap_command;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
@@ -135,7 +135,7 @@ async fn an_option_that_loses_against_the_configuration_gets_a_note() {
 
 #[tokio::test]
 async fn a_token_file_that_loses_against_a_credential_gets_a_note() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let file = home.path("token").display().to_string();
     let credential = format!("token=file:{file}");
     let ran = home.run(&["login", "-v", "--token-file", &file, "--credential", &credential]).await;
@@ -145,7 +145,7 @@ async fn a_token_file_that_loses_against_a_credential_gets_a_note() {
 
 #[tokio::test]
 async fn add_and_set_warn_about_options_that_later_checks_lack() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
 
     // The warning comes before the error that the option causes.
     let ran = home.run(&["add", "lan.example.org", "--source", "interface:lo"]).await.exits(2);
@@ -174,7 +174,7 @@ async fn add_and_set_warn_about_options_that_later_checks_lack() {
 
 #[tokio::test]
 async fn a_smaller_vote_only_gets_a_warning_if_the_sources_have_not_all_agreed() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let mut add = vec!["add", "nas.example.org", "--dry-run", "--panel", "3", "--quorum", "2"];
     add.extend(OPERATED[..3].iter().flat_map(|id| ["--source", id]));
     home.run(&add).await.exits(0).warns("");
@@ -187,7 +187,7 @@ async fn a_smaller_vote_only_gets_a_warning_if_the_sources_have_not_all_agreed()
 
 #[tokio::test]
 async fn an_option_that_a_change_does_not_use_is_no_reason_for_a_warning() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     for (line, option) in [
         ("add lan.example.org source=static:192.168.1.2 --rule plurality", "--rule"),
         ("add nas.example.org source=static:192.168.1.3 --allow 192.168.0.0/16", "--allow"),
@@ -212,7 +212,7 @@ async fn an_option_that_a_change_does_not_use_is_no_reason_for_a_warning() {
 
 #[tokio::test]
 async fn the_owner_is_not_used_at_a_provider_without_comments() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let duckdns =
         TestHttpServer::http(handler(|_| async { reply(200, "OK\n203.0.113.7\n\nUPDATED") })).await;
     let add = ["add", "myhome.duckdns.org", "--base-url", duckdns.base(), "--owner", "a", "-v"];
@@ -224,7 +224,7 @@ async fn the_owner_is_not_used_at_a_provider_without_comments() {
 
 #[tokio::test]
 async fn an_option_is_not_mentioned_if_later_checks_keep_the_change() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let same_address = "--source static:203.0.113.7 --panel 1";
     let same_pool: Vec<_> = OPERATED.iter().rev().map(|id| format!("--source {id}")).collect();
     for line in [
@@ -241,7 +241,7 @@ async fn an_option_is_not_mentioned_if_later_checks_keep_the_change() {
 
 #[tokio::test]
 async fn privacy_gets_no_warning_if_later_checks_ask_the_same_sources() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let add = ["add", "nas.example.org", "--privacy", "provider-only"];
     let own_source = [("DYNFLARE_POOL", "static:203.0.113.7"), ("DYNFLARE_PANEL", "1")];
 
@@ -251,7 +251,7 @@ async fn privacy_gets_no_warning_if_later_checks_ask_the_same_sources() {
 
 #[tokio::test]
 async fn an_option_without_which_no_check_could_have_run_gets_no_warning() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let text = home.read("dynflare.toml").replace("confirm =", "panel = 3\nquorum = 4\nconfirm =");
     home.lab.folder.file("dynflare.toml", &text);
 
@@ -260,7 +260,7 @@ async fn an_option_without_which_no_check_could_have_run_gets_no_warning() {
 
 #[tokio::test]
 async fn set_says_that_the_record_of_another_owner_keeps_its_options() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.run(&["add", "nas.example.org", "--owner", "office"]).await.exits(0);
     let note = "its options were not changed";
     let is_proxied = || home.record("nas.example.org").expect("a record").proxied;
@@ -274,7 +274,7 @@ async fn set_says_that_the_record_of_another_owner_keeps_its_options() {
 
 #[tokio::test]
 async fn a_hint_for_another_command_repeats_what_decides_the_records() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let record = FakeRecord::new("AAAA", "home.example.org", "2001:db8::1");
     home.lab.cloudflare.add_record("example.org", record);
 
@@ -293,7 +293,7 @@ async fn a_hint_for_another_command_repeats_what_decides_the_records() {
 
 #[tokio::test]
 async fn login_warns_if_an_option_gives_the_names_another_address() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let file = home.path("token").display().to_string();
     for (source, warns) in [("static:203.0.113.7", false), ("static:203.0.113.9", true)] {
         let login = ["login", "--token-file", &file, "--source", source, "--panel", "1", "--yes"];
@@ -330,7 +330,7 @@ async fn a_closed_page_is_no_subject_for_a_single_run() {
 
 #[tokio::test]
 async fn at_a_terminal_add_asks_before_it_uses_an_option_that_is_not_saved() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let question = "Continue anyway? [y/N]: ";
     let add =
         |more: &[&str]| home.words(&[&["add", "nas.example.org", "--owner", "a"], more].concat());
@@ -347,7 +347,7 @@ async fn at_a_terminal_add_asks_before_it_uses_an_option_that_is_not_saved() {
 
 #[tokio::test]
 async fn certificates_that_may_not_be_needed_get_a_warning_without_a_question() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let authority = CertificateAuthority::new();
     let file = authority.file().display().to_string();
 

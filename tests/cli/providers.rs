@@ -2,7 +2,7 @@
 //! chooses for one.
 
 use crate::support::program::dynflare;
-use crate::tasks::everyday::Home;
+use crate::tasks::everyday::ConfiguredUser;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 
@@ -48,7 +48,7 @@ async fn a_name_below_a_domain_at_dynu_gets_its_zone() {
         async move { reply(200, if is_alias { "good" } else { "badauth" }) }
     }))
     .await;
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
 
     let add = [
         "add",
@@ -83,7 +83,7 @@ async fn a_minimum_ttl_that_depends_on_the_domain_is_not_written_to_the_file() {
         async move { reply(status, body) }
     }))
     .await;
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
 
     let add =
         ["add", "nas.example.com", "--provider", "desec", "--dry-run", "--base-url", desec.base()];

@@ -40,13 +40,13 @@ fn probe() -> Option<&'static Path> {
 }
 
 /// A user with a home directory, which contains the configuration and the state.
-struct Home<'a> {
+struct SandboxedUser<'a> {
     folder: &'a Folder,
     /// The command that starts the program.
     launcher: Vec<String>,
 }
 
-impl<'a> Home<'a> {
+impl<'a> SandboxedUser<'a> {
     fn new(folder: &'a Folder, config: &str) -> Self {
         folder.file("dynflare.toml", config);
         folder.file("diary", "private");
@@ -149,7 +149,7 @@ fn contacted(ran: &TestOutput) -> BTreeSet<String> {
 #[tokio::test]
 async fn a_single_run_cannot_read_the_home_directory_write_outside_its_state_or_start_a_program() {
     let (Some(probe), lab) = (probe(), lab().await) else { return };
-    let home = Home::new(&lab.folder, &lab.config(RECORD));
+    let home = SandboxedUser::new(&lab.folder, &lab.config(RECORD));
     let Some(access) = home.enforced_access().await else { return };
     let ran = home.run_with_attempts(probe, "update").await.exits(0);
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
@@ -186,7 +186,7 @@ async fn a_single_run_cannot_read_the_home_directory_write_outside_its_state_or_
 #[tokio::test]
 async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_restart() {
     let (Some(probe), lab, settings) = (probe(), lab().await, Folder::new()) else { return };
-    let home = Home::new(&lab.folder, &lab.config(RECORD));
+    let home = SandboxedUser::new(&lab.folder, &lab.config(RECORD));
     let Some(_) = home.enforced_access().await else { return };
     let replace = |more: &str| {
         let new = settings.file("new", &lab.config(more));
@@ -237,7 +237,7 @@ async fn the_setting_and_a_configured_program_turn_the_sandbox_off_and_check_say
         (program, "the configuration names a program, which would inherit the limits"),
     ] {
         let lab = lab().await;
-        let home = Home::new(&lab.folder, &lab.config(&format!("{RECORD}\n{setting}")));
+        let home = SandboxedUser::new(&lab.folder, &lab.config(&format!("{RECORD}\n{setting}")));
         fs::create_dir(lab.folder.path().join("state")).expect("a new directory");
         let ran = home.run_with_attempts(probe, "plan").await.exits(4);
         assert_attempts(
@@ -266,7 +266,7 @@ async fn a_confined_run_uses_a_named_file_a_program_for_a_secret_and_a_link_in_i
         address.display()
     );
     let token = ("CLOUDFLARE_API_TOKEN", format!("cmd:echo {TOKEN}"));
-    let home = Home::new(&lab.folder, &lab.config(&top));
+    let home = SandboxedUser::new(&lab.folder, &lab.config(&top));
     let state = lab.folder.path().join("state");
     fs::create_dir(&state)
         .and_then(|()| symlink(&history, state.join("history.jsonl")))
@@ -296,7 +296,7 @@ async fn a_confined_run_connects_to_the_socket_of_a_platform() {
         "discovery = {{ docker = \"unix://{}\", domains = [\"example.org\"] }}",
         socket.display()
     );
-    let home = Home::new(&lab.folder, &lab.config(&top));
+    let home = SandboxedUser::new(&lab.folder, &lab.config(&top));
     let mut connections = 0;
     let count = async {
         while listener.accept().await.is_ok() {
@@ -324,7 +324,7 @@ async fn a_confined_run_follows_links_in_etc_and_serves_unknown_name_service_mod
                   /run/certificates /etc/ssl /etc/ssl/certs; touch /run/network/resolv.conf \
                   /run/certificates/own.pem; ln -s /run/network/resolv.conf $PWD/hosts /etc; ln \
                   -s /run/certificates/own.pem /etc/ssl/certs";
-    let Some(home) = Home::new(&folder, config).isolated(system) else { return };
+    let Some(home) = SandboxedUser::new(&folder, config).isolated(system) else { return };
     let Some(access) = home.enforced_access().await else { return };
     let readable = listed(&access["local"], "paths", |row| row["purpose"] == "system");
     for path in ["/run/network", "/run/certificates/own.pem"] {
@@ -336,7 +336,7 @@ async fn a_confined_run_follows_links_in_etc_and_serves_unknown_name_service_mod
     assert!(ran.stderr.contains("refused"), "{}", ran.stderr);
 
     let system = format!("{system}; echo 'hosts: files libvirt' > /etc/nsswitch.conf");
-    let Some(home) = Home::new(&folder, config).isolated(&system) else { return };
+    let Some(home) = SandboxedUser::new(&folder, config).isolated(&system) else { return };
     let for_module = |row: &Value| {
         row["purpose"] == "`libvirt` in /etc/nsswitch.conf" && row["access"] == "read"
     };
@@ -370,7 +370,7 @@ phone = { type = "ntfy", topic = "a-secret-topic" }
 async fn a_run_only_contacts_the_hosts_that_check_shows() {
     let (Some(probe), folder) = (probe(), Folder::new()) else { return };
     let network = "ip address add 192.0.2.1/32 dev lo; ip route add default dev lo src 192.0.2.1";
-    let Some(home) = Home::new(&folder, MANY_HOSTS).isolated(network) else { return };
+    let Some(home) = SandboxedUser::new(&folder, MANY_HOSTS).isolated(network) else { return };
     let contacts = home.access().await["contacts"].take();
     let expected = [
         "127.0.0.34",
@@ -421,7 +421,7 @@ async fn programs_cannot_read_the_environment_or_the_memory_of_dynflare() {
                   allow = [\"203.0.113.0/24\"]\n\
                   sources.web = { spec = \"url:http://127.0.0.1:1/\", headers.key = \"cmd:sh \
                   program\" }\n";
-    let mut home = Home::new(&folder, config);
+    let mut home = SandboxedUser::new(&folder, config);
     // Root could read any process. The limit for core dumps starts as high as possible.
     let unprivileged = if rustix::process::geteuid().is_root() {
         "setpriv --bounding-set=-all --inh-caps=-all"

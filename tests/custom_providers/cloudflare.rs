@@ -183,13 +183,13 @@ impl Cloudflare {
     }
 }
 
-struct World {
+struct FakeFeatureApi {
     state: Arc<Mutex<Cloudflare>>,
     adapter: Arc<dyn RrSetAdapter>,
     _server: TestHttpServer,
 }
 
-async fn world(provider: &'static str, more: &[(&'static str, &str)]) -> World {
+async fn world(provider: &'static str, more: &[(&'static str, &str)]) -> FakeFeatureApi {
     let items = vec![
         json!({ "id": "i1", "ip": "198.51.100.0/24", "comment": "dynflare" }),
         json!({ "id": "i2", "ip": "203.0.113.9", "comment": "somebody's" }),
@@ -243,10 +243,10 @@ async fn world(provider: &'static str, more: &[(&'static str, &str)]) -> World {
     let Some(Adapter::RrSets(adapter)) = adapter else {
         panic!("{provider} is not a REST provider")
     };
-    World { state, adapter, _server: server }
+    FakeFeatureApi { state, adapter, _server: server }
 }
 
-impl World {
+impl FakeFeatureApi {
     async fn zone(&self, text: &str) -> ProviderZone {
         self.adapter.find_zone(Some(&name(text)), &name(text)).await.expect("the zone exists")
     }

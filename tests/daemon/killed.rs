@@ -52,7 +52,7 @@ fn number(variable: &str, usual: u64) -> u64 {
 
 /// Servers with delayed responses. They finish a request even if the client has closed the
 /// connection.
-struct World {
+struct SlowProviders {
     lab: Lab,
     bind: TestNameServer,
     dice: Arc<Dice>,
@@ -118,7 +118,7 @@ async fn relay(bind: SocketAddr, dice: Arc<Dice>, under_way: Arc<AtomicUsize>) -
     address
 }
 
-impl World {
+impl SlowProviders {
     async fn new(bind: TestNameServer, seed: u64) -> Self {
         let lab = Lab::new().await;
         lab.cloudflare.add_zone(FakeZone::new("example.org"));
@@ -250,7 +250,7 @@ struct Hits([[u32; 2]; 3]);
 
 impl Hits {
     /// Checks the values after a process was killed.
-    fn look(&mut self, world: &World, address: &str, before: &[String]) {
+    fn look(&mut self, world: &SlowProviders, address: &str, before: &[String]) {
         let ((published, intended), there) = (world.remembered(), world.there());
         for values in &there {
             assert!(
@@ -286,7 +286,7 @@ enum Prey {
 #[expect(clippy::print_stderr, reason = "the counts are useful in the test's output")]
 async fn a_daemon_killed_at_any_moment_loses_no_value_and_leaves_no_duplicate() {
     let Some(bind) = TestNameServer::start(NameServerKind::Bind) else { return };
-    let world = World::new(bind, number("DYNFLARE_TEST_SEED", 2136)).await;
+    let world = SlowProviders::new(bind, number("DYNFLARE_TEST_SEED", 2136)).await;
     let mut addresses = (1..250_u32).map(|last| format!("203.0.113.{last}")).cycle();
     let mut next = || {
         let address = addresses.next().expect("the addresses repeat");

@@ -35,14 +35,14 @@ pub(crate) fn v6(server: u8) -> String {
 }
 
 /// A lab with correct sources, and a provider with an outdated record that Dynflare manages.
-pub(crate) struct World {
+pub(crate) struct DaemonNetwork {
     pub(crate) lab: Lab,
     pub(crate) fake: FakeCloudflare,
     pub(crate) folder: Folder,
     _servers: Vec<TestHttpServer>,
 }
 
-impl World {
+impl DaemonNetwork {
     pub(crate) fn new() -> Option<Self> {
         let lab = Lab::new(LabTopology::Plain)?;
         let fake = FakeCloudflare::new();

@@ -37,7 +37,7 @@ pub(super) struct Day<'a> {
 impl Day<'_> {
     pub(super) fn run(&self, lab: &Lab) -> DayOutcome {
         lab.enter(LabHost::HOME, || {
-            let mut home = Home::new(self, lab);
+            let mut home = SimulatedDay::new(self, lab);
             let result = catch_unwind(AssertUnwindSafe(|| match self.operation {
                 Operation::Daemon => home.live_with_daemon(),
                 Operation::Cron => home.live_with_cron(),
@@ -53,7 +53,7 @@ impl Day<'_> {
     }
 }
 
-struct Home<'a> {
+struct SimulatedDay<'a> {
     day: &'a Day<'a>,
     lab: &'a Lab,
     now: Time,
@@ -65,7 +65,7 @@ struct Home<'a> {
     installation: Installation,
 }
 
-impl<'a> Home<'a> {
+impl<'a> SimulatedDay<'a> {
     fn new(day: &'a Day<'a>, lab: &'a Lab) -> Self {
         let script = DayScript::new(day.seed);
         let mut providers = Providers::new(script.faults.clone());

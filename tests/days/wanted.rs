@@ -19,7 +19,7 @@ use super::program::{Operation, TestedProgram};
 use super::variable;
 use day::run_day;
 use dynflare_testkit::length::length;
-use setup::Setup;
+use setup::WantedSetup;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -50,7 +50,7 @@ fn wanted_addresses_change_nothing_in_a_day() {
     let periods = if is_writing { &PERIODS[..] } else { length(&PERIODS[..1], &PERIODS[..]) };
     let samples = samples();
     let outcomes = labs.run_all(&samples, |sample, lab| {
-        run_day(&program, lab, &Setup::read(&sample.setup_file), sample.operation, periods)
+        run_day(&program, lab, &WantedSetup::read(&sample.setup_file), sample.operation, periods)
     });
 
     let mut differences = Vec::new();

@@ -1,8 +1,8 @@
 //! A name that is an alias (CNAME) of a configured one is an error, and its hint says why the name
 //! is not needed.
 
-use super::home::Home;
 use super::home::Operation::{Cron, Daemon};
+use super::home::SimulatedHome;
 use super::network::HomeNetwork::OnlyIpv4;
 use super::provider::ProviderKind::{Direct, DuckDns, NameServer, NoIp};
 use super::provider::{ALIAS, API, API_V4, DUCK_DNS_API, NAME};
@@ -18,7 +18,7 @@ fn assert_advises_removal(output: &TestOutput, code: i32, target: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_commands_say_that_the_alias_already_follows() {
     for kind in [Direct, NameServer, NoIp] {
-        let Some(mut home) = Home::new(OnlyIpv4, kind, Daemon) else { return };
+        let Some(mut home) = SimulatedHome::new(OnlyIpv4, kind, Daemon) else { return };
         home.provider.add_alias(&home.lab, ALIAS, NAME);
         if kind != NoIp {
             assert_advises_removal(&home.run(&["add", ALIAS, "--yes"]), 1, NAME);
@@ -36,7 +36,7 @@ async fn all_commands_say_that_the_alias_already_follows() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_alias_of_a_duck_dns_name_needs_no_other_account() {
     const TARGET: &str = "home.duckdns.org";
-    let Some(mut home) = Home::new(OnlyIpv4, DuckDns, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, DuckDns, Cron) else { return };
     home.lab.hosts(LabHost::HOME, &[(DUCK_DNS_API, API_V4), (API, API_V4)]);
     home.provider.add_alias(&home.lab, ALIAS, TARGET);
     home.provider.add_alias(&home.lab, "shop.example.org", "shop.example.net");

@@ -1,7 +1,7 @@
 //! The most common bad days of a daemon with default settings. `bad-days.txt` has what the
 //! user reads on each of them, and the guide quotes those that need an explanation.
 
-use super::home::{Home, Operation};
+use super::home::{Operation, SimulatedHome};
 use super::name_servers::{Reaction, ScriptedServer};
 use super::network::HomeNetwork::{self, BothFamilies, CarrierGradeNat, OnlyIpv4};
 use super::provider::ProviderKind::{self, Direct, DuckDns, NoIp, WriteOnly};
@@ -186,30 +186,30 @@ fn dead_ipv6_record() -> Option<String> {
     Some(after_alarms(home, 0))
 }
 
-fn new_home(network: HomeNetwork, provider: ProviderKind) -> Option<Home> {
+fn new_home(network: HomeNetwork, provider: ProviderKind) -> Option<SimulatedHome> {
     if !installed(&["/usr/bin/python3"]) {
         return None;
     }
-    Home::new(network, provider, Operation::Daemon)
+    SimulatedHome::new(network, provider, Operation::Daemon)
 }
 
-fn working_home(network: HomeNetwork, provider: ProviderKind) -> Option<Home> {
+fn working_home(network: HomeNetwork, provider: ProviderKind) -> Option<SimulatedHome> {
     let mut home = new_home(network, provider)?;
     home.add_name();
     Some(home)
 }
 
-fn after_new_address(mut home: Home) -> String {
+fn after_new_address(mut home: SimulatedHome) -> String {
     home.reconnect(2);
     after_alarm(home)
 }
 
 /// Lets the daemon check until it notifies the user.
-fn after_alarm(home: Home) -> String {
+fn after_alarm(home: SimulatedHome) -> String {
     after_alarms(home, 1)
 }
 
-fn after_alarms(mut home: Home, count: usize) -> String {
+fn after_alarms(mut home: SimulatedHome, count: usize) -> String {
     for _ in 0..8 {
         // A jump of the clock would make a retry time out, which is another problem.
         home.wait_until("the daemon pauses", || seconds_to_next_check(&home) >= Some(PAUSE));
@@ -222,7 +222,7 @@ fn after_alarms(mut home: Home, count: usize) -> String {
 }
 
 /// `None` during a check.
-fn seconds_to_next_check(home: &Home) -> Option<u64> {
+fn seconds_to_next_check(home: &SimulatedHome) -> Option<u64> {
     let report: Value = serde_json::from_str(&home.get("/status").text()).ok()?;
     let status = report.get("status").unwrap_or(&report);
     if status["in_round"] == true {
@@ -232,7 +232,7 @@ fn seconds_to_next_check(home: &Home) -> Option<u64> {
 }
 
 /// The status, and the notifications as a phone shows them.
-fn reports(home: &Home) -> String {
+fn reports(home: &SimulatedHome) -> String {
     let mut paragraphs = vec![transcript(home, &["status"])];
     for message in home.provider.alarm_messages() {
         let line = |label: &str, key: &str| Some(format!("{label}{}\n", message[key].as_str()?));
@@ -242,7 +242,7 @@ fn reports(home: &Home) -> String {
     paragraphs.join("\n")
 }
 
-fn transcript(home: &Home, arguments: &[&str]) -> String {
+fn transcript(home: &SimulatedHome, arguments: &[&str]) -> String {
     format!("$ dynflare {}\n{}", arguments.join(" "), home.run_at_terminal(COLUMNS, arguments))
 }
 

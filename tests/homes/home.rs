@@ -40,7 +40,7 @@ pub(super) fn has_warning(output: &TestOutput) -> bool {
     output.text().lines().any(|line| line.starts_with("warning:") && line.contains(NAME))
 }
 
-pub(super) struct Home {
+pub(super) struct SimulatedHome {
     pub(super) network: HomeNetwork,
     pub(super) operation: Operation,
     pub(super) cron_runs: Vec<TestOutput>,
@@ -55,7 +55,7 @@ pub(super) struct Home {
     folder: Folder,
 }
 
-impl Home {
+impl SimulatedHome {
     pub(super) fn new(
         network: HomeNetwork,
         kind: ProviderKind,

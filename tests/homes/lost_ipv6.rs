@@ -1,18 +1,18 @@
 //! The machine loses IPv6, so the AAAA record of its name leads nowhere.
 
 use super::home::Operation::{self, Cron, Daemon};
-use super::home::{DAY, HOUR, Home, has_warning};
+use super::home::{DAY, HOUR, SimulatedHome, has_warning};
 use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
 use super::provider::NAME;
 use super::provider::ProviderKind::Direct;
 use dynflare_testkit::lab::LabHost;
 
-fn lose_ipv6(home: &mut Home) {
+fn lose_ipv6(home: &mut SimulatedHome) {
     home.lab.ip(LabHost::HOME, "route del ::/0\naddr flush dev lan0 to ::/0");
     home.check_now();
 }
 
-fn regain_ipv6(home: &mut Home, number: u8) {
+fn regain_ipv6(home: &mut SimulatedHome, number: u8) {
     home.network.reconnect(&home.lab, number);
     home.check_now();
     home.provider.publish(&home.lab);
@@ -21,13 +21,13 @@ fn regain_ipv6(home: &mut Home, number: u8) {
 }
 
 #[track_caller]
-fn assert_alarms(home: &Home, count: usize) {
+fn assert_alarms(home: &SimulatedHome, count: usize) {
     home.wait_until("the warning arrives", || home.provider.alarms() >= count);
     assert_eq!(home.provider.alarms(), count, "{:?}", home.provider.alarm_messages());
 }
 
 fn each_loss_is_reported_once(operation: Operation) {
-    let Some(mut home) = Home::new(BothFamilies, Direct, operation) else { return };
+    let Some(mut home) = SimulatedHome::new(BothFamilies, Direct, operation) else { return };
     home.add_name();
 
     // Two minutes are a router's restart.
@@ -74,7 +74,7 @@ async fn cron_reports_each_loss_once() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_machine_that_never_had_ipv6_causes_no_message() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
 
     home.expect_run(HOUR, 0);
@@ -84,7 +84,7 @@ async fn a_machine_that_never_had_ipv6_causes_no_message() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_error_of_a_separate_entry_names_the_command_that_makes_ipv6_optional() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.set_records(&["cloudflare:example.org:A:home", "cloudflare:example.org:AAAA:home"]);
     let failed = home.expect_run(0, 75);
     assert!(failed.text().contains(&format!("set {NAME} type=A+AAAA")), "{}", failed.text());
@@ -97,7 +97,7 @@ async fn the_error_of_a_separate_entry_names_the_command_that_makes_ipv6_optiona
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn add_does_not_warn_about_a_record_that_has_never_existed() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
 
     let added = home.run(&["add", NAME, "--type", "A"]);

@@ -28,7 +28,7 @@ mod waits;
 mod warnings;
 
 use dynflare_testkit::length::is_long_run;
-use home::{HOUR, Home, Operation};
+use home::{HOUR, Operation, SimulatedHome};
 use network::HomeNetwork;
 use provider::ProviderKind;
 
@@ -61,7 +61,9 @@ fn visit(network: HomeNetwork, usual: &[(ProviderKind, Operation)]) {
         for operation in [Daemon, Cron] {
             if is_long_run() || usual.contains(&(provider, operation)) {
                 eprintln!("home: {network:?}, {provider:?}, {operation:?}");
-                let Some(mut home) = Home::new(network, provider, operation) else { return };
+                let Some(mut home) = SimulatedHome::new(network, provider, operation) else {
+                    return;
+                };
                 sets_up_a_name(&mut home);
                 gets_a_new_address(&mut home);
                 loses_the_record(&mut home);
@@ -72,12 +74,12 @@ fn visit(network: HomeNetwork, usual: &[(ProviderKind, Operation)]) {
     }
 }
 
-fn sets_up_a_name(home: &mut Home) {
+fn sets_up_a_name(home: &mut SimulatedHome) {
     home.add_name();
     stays_healthy(home);
 }
 
-fn gets_a_new_address(home: &mut Home) {
+fn gets_a_new_address(home: &mut SimulatedHome) {
     home.reconnect(2);
     home.check_and_publish();
     stays_healthy(home);
@@ -87,7 +89,7 @@ fn gets_a_new_address(home: &mut Home) {
 }
 
 /// The name works, and a further check sends no update.
-fn stays_healthy(home: &mut Home) {
+fn stays_healthy(home: &mut SimulatedHome) {
     let writes = home.provider.writes();
     home.check_and_publish();
 
@@ -96,7 +98,7 @@ fn stays_healthy(home: &mut Home) {
     home.assert_reports_are_true();
 }
 
-fn loses_the_record(home: &mut Home) {
+fn loses_the_record(home: &mut SimulatedHome) {
     home.provider.delete_records(&home.lab);
     assert!(!home.is_reachable());
 
@@ -120,7 +122,7 @@ fn loses_the_record(home: &mut Home) {
 }
 
 /// The provider accepts everything, but its name servers do not have the name.
-fn waits_for_a_provider_that_does_not_publish(home: &mut Home) {
+fn waits_for_a_provider_that_does_not_publish(home: &mut SimulatedHome) {
     if home.provider.kind == NameServer {
         return;
     }
@@ -141,7 +143,7 @@ fn waits_for_a_provider_that_does_not_publish(home: &mut Home) {
     stays_healthy(home);
 }
 
-fn has_its_token_revoked(home: &mut Home) {
+fn has_its_token_revoked(home: &mut SimulatedHome) {
     let alarms = home.provider.alarms();
     home.provider.revoke_token();
     home.reconnect(3);

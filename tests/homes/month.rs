@@ -33,7 +33,7 @@ use dynflare_round_setup::RoundSetup;
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::length::length;
-use home::{Home, now};
+use home::{MonthHome, now};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::future::ready;
@@ -53,7 +53,7 @@ fn minutes() -> u64 {
 }
 
 /// The current configuration. The pool and the accounts are replaced in each round.
-fn settings(home: &Home) -> Settings {
+fn settings(home: &MonthHome) -> Settings {
     let account = |name: &str| {
         format!("[providers.{name}]\ntype = \"cloudflare\"\ntoken = \"{}\"\n", "0".repeat(40))
     };
@@ -79,7 +79,7 @@ fn settings(home: &Home) -> Settings {
 }
 
 async fn month_with_cron(seed: u64) {
-    let (home, folder) = (Home::new(seed), Folder::new());
+    let (home, folder) = (MonthHome::new(seed), Folder::new());
     let mut settings = settings(&home);
     let mut setup = RoundSetup::new(&settings, &RequestBudgets::new());
     let mut status = DaemonStatus::default();
@@ -114,7 +114,7 @@ async fn month_with_cron(seed: u64) {
     home.lock().referee.judge_month();
 }
 
-impl DaemonActions for Home {
+impl DaemonActions for MonthHome {
     fn read_permissions(
         &self,
         _: dynflare_provider::Adapter,
@@ -144,7 +144,7 @@ impl DaemonActions for Home {
     }
 }
 
-impl DaemonHost for Home {
+impl DaemonHost for MonthHome {
     fn log_events(&self, _: &[LogEvent], _: &Cleaner) {}
 
     fn publish_events(&mut self, events: &[HistoryEvent], _: &Cleaner) {
@@ -159,7 +159,7 @@ impl DaemonHost for Home {
 }
 
 async fn month_with_daemon(seed: u64) {
-    let home = Home::new(seed);
+    let home = MonthHome::new(seed);
     let (sender, triggers) = mpsc::channel(8);
     let for_loading = home.clone();
     let dependencies = DaemonDependencies {

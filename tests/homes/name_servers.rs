@@ -1,7 +1,7 @@
 //! Name servers and a resolver with faults. They forward queries to the real ones, unless a test
 //! gives them a script.
 
-use super::home::Home;
+use super::home::SimulatedHome;
 use super::provider::OTHER_ADDRESS;
 use domain::base::iana::Rcode;
 use domain::base::{Message, MessageBuilder, Rtype};
@@ -47,7 +47,7 @@ pub(super) struct ScriptedServer {
 
 impl ScriptedServer {
     /// Starts servers that become the public name servers of the zone.
-    pub(super) fn start_name_servers<const COUNT: usize>(home: &Home) -> [Self; COUNT] {
+    pub(super) fn start_name_servers<const COUNT: usize>(home: &SimulatedHome) -> [Self; COUNT] {
         let addresses: [String; COUNT] =
             std::array::from_fn(|index| format!("198.51.100.{}", 101 + index));
         home.provider.set_name_servers(&home.lab, &addresses);
@@ -55,7 +55,7 @@ impl ScriptedServer {
     }
 
     /// Starts a server that becomes the resolver of the home machine.
-    pub(super) fn start_resolver(home: &Home) -> Self {
+    pub(super) fn start_resolver(home: &SimulatedHome) -> Self {
         home.lab.resolver(LabHost::HOME, RESOLVER);
         Self::start(&home.lab, RESOLVER, LabBind::RESOLVER)
     }

@@ -2,7 +2,7 @@
 //! note, and follows the advice that the program prints.
 
 use super::home::Operation::{self, Cron, Daemon};
-use super::home::{Home, INTERVAL};
+use super::home::{INTERVAL, SimulatedHome};
 use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
 use super::provider::ProviderKind::{self, Direct, NameServer, Proxied, WriteOnly};
 use super::provider::{NAME, OTHER_ADDRESS};
@@ -38,7 +38,7 @@ async fn each_note_appears_and_ends_at_a_write_only_provider() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_name_that_is_added_again_gets_a_warning_about_the_address_that_it_loses() {
-    let Some(mut home) = Home::new(OnlyIpv4, ProviderKind::NoIp, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, ProviderKind::NoIp, Cron) else { return };
     let ipv4 = format!("noip:auto:A:{NAME}");
     let old = "2a00:1122:99::1";
     home.set_records(&[&ipv4, &format!("noip:auto:AAAA:{NAME}?source={old}")]);
@@ -65,7 +65,7 @@ fn visit(provider: ProviderKind, usual: (Operation, RecordList)) {
         }
 
         eprintln!("home: {provider:?}, {operation:?}, {list:?}");
-        let Some(home) = Home::new(OnlyIpv4, provider, operation) else { return };
+        let Some(home) = SimulatedHome::new(OnlyIpv4, provider, operation) else { return };
         let mut user = User { home, list };
         user.has_a_family_that_is_not_configured();
         user.has_a_skipped_family();
@@ -78,7 +78,7 @@ fn visit(provider: ProviderKind, usual: (Operation, RecordList)) {
 }
 
 struct User {
-    home: Home,
+    home: SimulatedHome,
     list: RecordList,
 }
 
@@ -304,7 +304,7 @@ fn last_advice(output: &TestOutput, address: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_the_owner_sees_the_other_origins_of_a_proxied_name() {
-    let Some(mut home) = Home::new(OnlyIpv4, Proxied, Daemon) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Proxied, Daemon) else { return };
     home.provider.add_proxied_record(OTHER_ADDRESS);
     home.provider.add_proxied_record(OTHER_IPV6);
     home.add_name();
@@ -326,7 +326,7 @@ async fn only_the_owner_sees_the_other_origins_of_a_proxied_name() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn add_notes_the_old_addresses_next_to_the_current_one() {
-    let Some(home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.set_records(&[]);
     home.provider.add_address(&home.lab, &home.lab.wan().to_string());
     home.provider.add_address(&home.lab, OTHER_ADDRESS);
@@ -341,7 +341,7 @@ async fn add_notes_the_old_addresses_next_to_the_current_one() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_address_of_a_skipped_family_is_taken_over_once_the_machine_has_one() {
-    let Some(mut home) = Home::new(BothFamilies, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(BothFamilies, Direct, Cron) else { return };
     home.provider.add_address(&home.lab, OTHER_IPV6);
     home.set_record(&format!("{NAME}?source={}", home.lab.wan()));
     home.add_name();
@@ -355,7 +355,7 @@ async fn the_address_of_a_skipped_family_is_taken_over_once_the_machine_has_one(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_task_that_removes_a_record_causes_no_note_in_the_log() {
-    let Some(mut home) = Home::new(BothFamilies, Direct, Daemon) else { return };
+    let Some(mut home) = SimulatedHome::new(BothFamilies, Direct, Daemon) else { return };
     home.add_name();
 
     // The daemon's check of the A record also lists the AAAA record, while the task deletes it.
@@ -369,7 +369,7 @@ async fn a_task_that_removes_a_record_causes_no_note_in_the_log() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_skipped_family_of_a_removed_name_has_no_row() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
     home.set_records(&[NAME, "old.example.org"]);
     home.check_and_publish();
@@ -382,7 +382,7 @@ async fn the_skipped_family_of_a_removed_name_has_no_row() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn add_warns_before_it_replaces_a_private_address_at_a_write_only_provider() {
-    let Some(home) = Home::new(OnlyIpv4, ProviderKind::NoIp, Cron) else { return };
+    let Some(home) = SimulatedHome::new(OnlyIpv4, ProviderKind::NoIp, Cron) else { return };
     home.set_records(&[]);
     let record = format!("noip:auto:A:{NAME}");
 

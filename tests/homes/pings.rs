@@ -1,7 +1,7 @@
 //! What a service such as Healthchecks learns when the provider, DNS or the sources fail.
 
 use super::home::Operation::{Cron, Daemon};
-use super::home::{HOUR, Home, INTERVAL};
+use super::home::{HOUR, INTERVAL, SimulatedHome};
 use super::network::HomeNetwork::OnlyIpv4;
 use super::provider::API_V4;
 use super::provider::ProviderKind::{Direct, Namecheap};
@@ -9,7 +9,7 @@ use dynflare_testkit::lab::{LabBind, LabHost, PacketAction};
 
 /// Makes a check, and returns whether its ping has reported a success.
 #[track_caller]
-fn ping_after(home: &mut Home, seconds: u32) -> bool {
+fn ping_after(home: &mut SimulatedHome, seconds: u32) -> bool {
     let earlier = home.provider.pings().len();
     home.check_after(seconds);
 
@@ -19,13 +19,13 @@ fn ping_after(home: &mut Home, seconds: u32) -> bool {
 
 /// The same for a run from cron that must fail.
 #[track_caller]
-fn ping_of_failed_run(home: &mut Home) -> bool {
+fn ping_of_failed_run(home: &mut SimulatedHome) -> bool {
     let is_success = ping_after(home, INTERVAL);
     assert_ne!(home.cron_runs.last().expect("a run").code, 0, "{}", home.log());
     is_success
 }
 
-fn recover(home: &mut Home) {
+fn recover(home: &mut SimulatedHome) {
     home.provider.come_back();
     assert!(ping_after(home, INTERVAL), "{}", home.log());
     home.provider.publish(&home.lab);
@@ -33,7 +33,7 @@ fn recover(home: &mut Home) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_pings_of_the_daemon_follow_its_health_check() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Daemon) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Daemon) else { return };
     home.add_name();
     // The daemon must not try again before the test moves its clocks.
     home.clock.slow_down();
@@ -60,7 +60,7 @@ async fn the_pings_of_the_daemon_follow_its_health_check() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_failed_run_pings_success_only_for_a_quiet_temporary_fault_that_delays_no_address() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
 
     home.provider.go_down();
@@ -97,7 +97,7 @@ async fn a_failed_run_pings_success_only_for_a_quiet_temporary_fault_that_delays
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_failed_run_with_a_read_only_state_pings_the_failure() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
 
     // Such runs cannot count their failures.
@@ -108,7 +108,7 @@ async fn a_failed_run_with_a_read_only_state_pings_the_failure() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_a_new_address_gets_the_hour_that_namecheap_needs_to_publish() {
-    let Some(mut home) = Home::new(OnlyIpv4, Namecheap, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Namecheap, Cron) else { return };
     home.add_name();
     home.expect_run(INTERVAL, 0);
 

@@ -2,7 +2,7 @@
 //! updates.
 
 use super::home::Operation::{Cron, Daemon};
-use super::home::{DAY, HOUR, Home, INTERVAL, has_warning};
+use super::home::{DAY, HOUR, INTERVAL, SimulatedHome, has_warning};
 use super::name_servers::{Reaction, ScriptedServer};
 use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
 use super::provider::ProviderKind::{NoIp, WriteOnly};
@@ -10,7 +10,7 @@ use super::provider::{NAME, OTHER_ADDRESS};
 use dynflare_testkit::cloudflare::FakeRecord;
 
 /// How many updates these runs from cron send. Each one follows a pause of so many seconds.
-fn count_updates(home: &mut Home, pauses: &[u32], arguments: &[&str]) -> usize {
+fn count_updates(home: &mut SimulatedHome, pauses: &[u32], arguments: &[&str]) -> usize {
     let earlier = home.provider.writes();
     for pause in pauses {
         home.run_from_cron(*pause, arguments);
@@ -22,7 +22,7 @@ fn count_updates(home: &mut Home, pauses: &[u32], arguments: &[&str]) -> usize {
 async fn no_option_in_a_crontab_lifts_the_limit_for_repeats() {
     // `--force` has one repeat in an hour, in addition to the automatic one.
     for (option, forced) in [("--force", 1), ("--retry-stopped", 0)] {
-        let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+        let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
         let [_current, stale] = ScriptedServer::start_name_servers(&home);
         home.add_name();
         home.expect_run(INTERVAL, 0);
@@ -49,7 +49,7 @@ async fn no_option_in_a_crontab_lifts_the_limit_for_repeats() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_record_is_sent_at_once_and_then_at_intervals_that_grow_from_an_hour_to_a_day() {
-    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     home.add_name();
     home.expect_run(INTERVAL, 0);
 
@@ -75,7 +75,7 @@ async fn a_lost_record_is_sent_at_once_and_then_at_intervals_that_grow_from_an_h
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_name_server_does_not_prove_that_an_unclear_update_was_applied() {
-    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     let [_outdated, current] = ScriptedServer::start_name_servers(&home);
     home.add_name();
     let first_address = home.lab.wan();
@@ -97,7 +97,7 @@ async fn one_name_server_does_not_prove_that_an_unclear_update_was_applied() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_name_that_another_client_overwrites_from_the_start_is_still_sent_again() {
-    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     home.add_name();
     home.provider.delete_records(&home.lab);
     home.provider.add_record(FakeRecord::new("A", NAME, OTHER_ADDRESS));
@@ -114,7 +114,7 @@ async fn a_name_that_another_client_overwrites_from_the_start_is_still_sent_agai
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_read_only_state_causes_no_notifications_and_only_repeats_to_replace_an_address() {
-    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     home.add_name();
     home.expect_run(INTERVAL, 0);
     home.state.make_read_only();
@@ -153,7 +153,7 @@ async fn a_read_only_state_causes_no_notifications_and_only_repeats_to_replace_a
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_read_only_state_causes_no_repeat_with_an_unconfirmed_address_of_the_other_family() {
-    let Some(mut home) = Home::new(BothFamilies, NoIp, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(BothFamilies, NoIp, Cron) else { return };
     home.add_name();
     home.expect_run(INTERVAL, 0);
     home.state.make_read_only();
@@ -169,7 +169,7 @@ async fn a_read_only_state_causes_no_repeat_with_an_unconfirmed_address_of_the_o
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_run_with_a_read_only_state_says_that_it_cannot_wait_after_a_refusal() {
-    let Some(mut home) = Home::new(OnlyIpv4, NoIp, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, NoIp, Cron) else { return };
     home.add_name();
     home.expect_run(INTERVAL, 0);
     home.state.make_read_only();
@@ -185,7 +185,7 @@ async fn a_run_with_a_read_only_state_says_that_it_cannot_wait_after_a_refusal()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_run_with_a_read_only_state_warns_if_only_one_server_has_the_address() {
-    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     let [_current, stale] = ScriptedServer::start_name_servers(&home);
     home.add_name();
     home.state.make_read_only();
@@ -203,7 +203,7 @@ async fn a_run_with_a_read_only_state_warns_if_only_one_server_has_the_address()
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_provider_that_keeps_only_ipv4_gets_one_repeat_per_address_and_the_daemon_stays_healthy()
 {
-    let Some(mut home) = Home::new(BothFamilies, WriteOnly, Daemon) else { return };
+    let Some(mut home) = SimulatedHome::new(BothFamilies, WriteOnly, Daemon) else { return };
     home.provider.keep_only_ipv4();
     home.add_name();
 

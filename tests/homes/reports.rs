@@ -1,7 +1,7 @@
 //! Collects everything that tells a user or a monitor whether the name works, and compares it with
 //! the truth.
 
-use super::home::{Home, Operation};
+use super::home::{Operation, SimulatedHome};
 use super::provider::ProviderKind;
 use dynflare_testkit::harness::TestOutput;
 use serde_json::Value;
@@ -28,7 +28,7 @@ impl Report {
 /// The reports that have room to say that they cannot tell.
 const FOR_PEOPLE: [&str; 4] = ["status", "plan", "doctor", "page"];
 
-impl Home {
+impl SimulatedHome {
     /// All reports agree with the resolver outside, or rely on the provider and say so.
     #[track_caller]
     pub(super) fn assert_reports_are_true(&self) {

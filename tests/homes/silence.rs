@@ -1,7 +1,7 @@
 //! Name servers and resolvers that do not answer, or answer with an error.
 
 use super::home::Operation::Cron;
-use super::home::{DAY, HOUR, Home, INTERVAL};
+use super::home::{DAY, HOUR, INTERVAL, SimulatedHome};
 use super::name_servers::{Reaction, ScriptedServer};
 use super::network::HomeNetwork::OnlyIpv4;
 use super::provider::ProviderKind::{Direct, NameServer, WriteOnly};
@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn servers_that_refuse_the_zone_keep_an_error_for_a_day_and_cause_no_recovery() {
-    let Some(mut home) = Home::new(OnlyIpv4, NameServer, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, NameServer, Cron) else { return };
     let [public] = ScriptedServer::start_name_servers(&home);
     home.add_name();
     home.expect_run(INTERVAL, 0);
@@ -33,7 +33,7 @@ async fn servers_that_refuse_the_zone_keep_an_error_for_a_day_and_cause_no_recov
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lost_answers_neither_end_an_error_nor_repeat_its_notification() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     let [public] = ScriptedServer::start_name_servers(&home);
     home.add_name();
 
@@ -65,7 +65,7 @@ async fn lost_answers_neither_end_an_error_nor_repeat_its_notification() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn status_and_doctor_show_that_the_resolver_fails_for_the_zone() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     let resolver = ScriptedServer::start_resolver(&home);
     resolver.follow(|query| {
         let is_in_zone = query.name.ends_with(ZONE) && query.name != API;
@@ -83,7 +83,7 @@ async fn status_and_doctor_show_that_the_resolver_fails_for_the_zone() {
 /// Duck DNS has nine slow servers, which answer queries for unusual types wrongly.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_overwritten_address_is_restored_despite_failed_lookups_and_three_silent_servers() {
-    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     let servers: [_; 9] = ScriptedServer::start_name_servers(&home);
     let resolver = ScriptedServer::start_resolver(&home);
     home.add_name();

@@ -1,7 +1,7 @@
 //! Single situations in such homes.
 
 use super::home::Operation::{Cron, Daemon};
-use super::home::{HOUR, Home};
+use super::home::{HOUR, SimulatedHome};
 use super::network::HomeNetwork;
 use super::provider::NAME;
 use super::provider::ProviderKind::{Direct, Proxied, WriteOnly};
@@ -10,7 +10,7 @@ use dynflare_testkit::lab::LabHost;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn detect_and_doctor_name_the_missing_ipv6_route() {
-    let Some(mut home) = Home::new(HomeNetwork::OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(HomeNetwork::OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
 
     for (command, expected) in [
@@ -25,7 +25,7 @@ async fn detect_and_doctor_name_the_missing_ipv6_route() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn tailscale_is_not_blamed_if_the_router_withdraws_its_prefix() {
-    let Some(mut home) = Home::new(HomeNetwork::Tailscale, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(HomeNetwork::Tailscale, Direct, Cron) else { return };
     home.add_name();
     home.check();
 
@@ -37,25 +37,31 @@ async fn tailscale_is_not_blamed_if_the_router_withdraws_its_prefix() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_update_asks_no_name_server_and_another_check_asks_once_for_each_record() {
-    let Some(mut home) = Home::new(HomeNetwork::BothFamilies, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(HomeNetwork::BothFamilies, Direct, Cron) else {
+        return;
+    };
     home.add_name();
     home.lab.set_wan([11, 22, 33, 2].into());
-    assert_eq!(home.count_queries(Home::check), 0);
+    assert_eq!(home.count_queries(SimulatedHome::check), 0);
     assert_eq!(home.provider.records()[0].content, "11.22.33.2");
 
-    let Some(mut home) = Home::new(HomeNetwork::BothFamilies, WriteOnly, Daemon) else { return };
+    let Some(mut home) = SimulatedHome::new(HomeNetwork::BothFamilies, WriteOnly, Daemon) else {
+        return;
+    };
     home.add_name();
     // On a busy machine, a query can be repeated.
-    assert_eq!((0..3).map(|_| home.count_queries(Home::check)).min(), Some(2));
+    assert_eq!((0..3).map(|_| home.count_queries(SimulatedHome::check)).min(), Some(2));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_name_is_proxied_as_long_as_one_of_its_records_is() {
-    let Some(mut home) = Home::new(HomeNetwork::BothFamilies, Proxied, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(HomeNetwork::BothFamilies, Proxied, Cron) else {
+        return;
+    };
     home.provider.add_record(FakeRecord::new("AAAA", NAME, &home.lab.wan6().to_string()));
     home.add_name();
     home.check();
-    let is_proxied = |home: &Home| {
+    let is_proxied = |home: &SimulatedHome| {
         home.provider.records().iter().map(|record| record.proxied).collect::<Vec<_>>()
     };
 
@@ -78,7 +84,7 @@ async fn a_name_is_proxied_as_long_as_one_of_its_records_is() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_daemon_follows_at_once_what_a_single_run_finds_in_dns() {
-    let Some(mut home) = Home::new(HomeNetwork::OnlyIpv4, Direct, Daemon) else { return };
+    let Some(mut home) = SimulatedHome::new(HomeNetwork::OnlyIpv4, Direct, Daemon) else { return };
     home.add_name();
     home.check();
     let rounds = home.wait_for_daemon(0);
@@ -104,7 +110,9 @@ async fn the_daemon_follows_at_once_what_a_single_run_finds_in_dns() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_port_check_recognizes_the_entry_of_a_router_that_answers_all_queries() {
-    let Some(mut home) = Home::new(HomeNetwork::DnsRedirected, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(HomeNetwork::DnsRedirected, Direct, Cron) else {
+        return;
+    };
     home.add_name();
 
     let output = home.run(&["doctor", &format!("{NAME}:443"), "-v"]).text();
@@ -113,7 +121,7 @@ async fn the_port_check_recognizes_the_entry_of_a_router_that_answers_all_querie
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_daemon_is_unhealthy_at_once_if_it_cannot_restore_a_lost_record() {
-    let Some(mut home) = Home::new(HomeNetwork::OnlyIpv4, Direct, Daemon) else { return };
+    let Some(mut home) = SimulatedHome::new(HomeNetwork::OnlyIpv4, Direct, Daemon) else { return };
     home.add_name();
 
     home.provider.delete_records(&home.lab);
@@ -125,7 +133,7 @@ async fn the_daemon_is_unhealthy_at_once_if_it_cannot_restore_a_lost_record() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn add_and_doctor_name_the_ipv6_address_of_a_web_host() {
     for kind in [Direct, WriteOnly] {
-        let Some(home) = Home::new(HomeNetwork::OnlyIpv4, kind, Cron) else { return };
+        let Some(home) = SimulatedHome::new(HomeNetwork::OnlyIpv4, kind, Cron) else { return };
         home.provider.add_record(FakeRecord::new("A", NAME, "198.51.100.80"));
         home.provider.add_record(FakeRecord::new("AAAA", NAME, "2001:db8::80"));
         home.provider.publish(&home.lab);
@@ -149,7 +157,7 @@ async fn add_and_doctor_name_the_ipv6_address_of_a_web_host() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn add_warns_about_an_alias_at_a_write_only_provider() {
-    let Some(home) = Home::new(HomeNetwork::OnlyIpv4, WriteOnly, Cron) else { return };
+    let Some(home) = SimulatedHome::new(HomeNetwork::OnlyIpv4, WriteOnly, Cron) else { return };
     home.provider.add_record(FakeRecord::new("CNAME", NAME, "host.example.net"));
     home.provider.publish(&home.lab);
 

@@ -3,15 +3,15 @@
 //! another address.
 
 use super::home::Operation::Cron;
-use super::home::{Home, INTERVAL};
+use super::home::{INTERVAL, SimulatedHome};
 use super::network::HomeNetwork::OnlyIpv4;
 use super::provider::ProviderKind::{Direct, WriteOnly};
 use super::provider::{OTHER_ADDRESS, ProviderKind};
 use serde_json::Value;
 
 /// A home with this state, in which the alarm has just started.
-fn upgraded_home(kind: ProviderKind, text: &str) -> Option<Home> {
-    let mut home = Home::new(OnlyIpv4, kind, Cron)?;
+fn upgraded_home(kind: ProviderKind, text: &str) -> Option<SimulatedHome> {
+    let mut home = SimulatedHome::new(OnlyIpv4, kind, Cron)?;
     home.add_name();
     home.provider.publish_other_address(&home.lab);
 

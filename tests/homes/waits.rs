@@ -1,7 +1,7 @@
 //! When the program waits for DNS.
 
 use super::home::Operation::{Cron, Daemon};
-use super::home::{HOUR, Home, INTERVAL};
+use super::home::{HOUR, INTERVAL, SimulatedHome};
 use super::name_servers::{Reaction, ScriptedServer};
 use super::network::HomeNetwork::{DnsBlocked, OnlyIpv4};
 use super::provider::ProviderKind::{Direct, WriteOnly};
@@ -10,7 +10,7 @@ use domain::base::Rtype;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn single_runs_look_hourly_after_an_agreement_or_silence_but_plan_and_doctor_always_look() {
     for (network, kind) in [(OnlyIpv4, Direct), (DnsBlocked, Direct), (DnsBlocked, WriteOnly)] {
-        let Some(mut home) = Home::new(network, kind, Cron) else { return };
+        let Some(mut home) = SimulatedHome::new(network, kind, Cron) else { return };
         home.add_name();
 
         let looks = [INTERVAL, INTERVAL, HOUR / 2, HOUR / 2, INTERVAL]
@@ -30,7 +30,7 @@ async fn single_runs_look_hourly_after_an_agreement_or_silence_but_plan_and_doct
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_daemon_writes_a_new_address_while_its_dns_queries_are_unanswered() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Daemon) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Daemon) else { return };
     let [public] = ScriptedServer::start_name_servers(&home);
     let resolver = ScriptedServer::start_resolver(&home);
     home.add_name();

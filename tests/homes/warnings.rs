@@ -1,7 +1,7 @@
 //! Differences in DNS that do not prove that a name has stopped working.
 
 use super::home::Operation::Cron;
-use super::home::{DAY, HOUR, Home, INTERVAL, has_warning};
+use super::home::{DAY, HOUR, INTERVAL, SimulatedHome, has_warning};
 use super::name_servers::{Reaction, ScriptedServer};
 use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
 use super::provider::ProviderKind::{Direct, Failover, NameServer, Proxied};
@@ -10,14 +10,14 @@ use dynflare_testkit::cloudflare::FakeRecord;
 
 /// The next run succeeds, and prints a warning if it is new.
 #[track_caller]
-fn expect_success(home: &mut Home, seconds: u32, warns: bool) {
+fn expect_success(home: &mut SimulatedHome, seconds: u32, warns: bool) {
     let run = home.expect_run(seconds, 0);
     assert_eq!(has_warning(&run), warns, "{}\nall runs:\n{}", run.text(), home.log());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_internal_zone_is_a_warning_until_the_name_has_confirm_false() {
-    let Some(mut home) = Home::new(BothFamilies, NameServer, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(BothFamilies, NameServer, Cron) else { return };
     let [public] = ScriptedServer::start_name_servers(&home);
     public.always(Reaction::NoSuchName);
     home.add_name();
@@ -42,7 +42,7 @@ async fn an_internal_zone_is_a_warning_until_the_name_has_confirm_false() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stale_server_is_reported_once_and_again_only_after_a_good_day() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     let [_current, stale] = ScriptedServer::start_name_servers(&home);
     home.add_name();
 
@@ -70,7 +70,7 @@ async fn a_stale_server_is_reported_once_and_again_only_after_a_good_day() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_error_needs_three_wrong_answers_from_all_servers_and_becomes_a_warning_if_one_is_right()
 {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     let [stale, anycast] = ScriptedServer::start_name_servers(&home);
     home.add_name();
 
@@ -90,7 +90,7 @@ async fn an_error_needs_three_wrong_answers_from_all_servers_and_becomes_a_warni
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_proxied_name_with_an_address_of_another_company_is_a_warning() {
-    let Some(mut home) = Home::new(OnlyIpv4, Proxied, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Proxied, Cron) else { return };
     home.add_name();
     expect_success(&mut home, INTERVAL, false);
 
@@ -105,7 +105,7 @@ async fn a_proxied_name_with_an_address_of_another_company_is_a_warning() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn dns_cannot_tell_about_the_secondary_of_a_failover() {
-    let Some(mut home) = Home::new(OnlyIpv4, Failover, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Failover, Cron) else { return };
     let [public] = ScriptedServer::start_name_servers(&home);
     home.provider.add_record(FakeRecord::new("A", NAME, "11.22.33.1"));
     home.add_name();
@@ -121,7 +121,7 @@ async fn dns_cannot_tell_about_the_secondary_of_a_failover() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn with_an_empty_state_all_commands_warn_of_a_difference_and_none_notifies() {
-    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
     home.provider.publish_other_address(&home.lab);
 

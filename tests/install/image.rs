@@ -95,7 +95,7 @@ fn the_small_program_names_the_feature_that_a_command_or_setting_needs() {
 
 /// The servers that the program uses: a Cloudflare with one zone, and three sources with the same
 /// address.
-struct World {
+struct ImageServers {
     cloudflare: FakeCloudflare,
     /// Options that mount the configuration and the token at the paths that the program reads.
     mounts: [String; 2],
@@ -103,7 +103,7 @@ struct World {
     _folder: Folder,
 }
 
-impl World {
+impl ImageServers {
     async fn new() -> Self {
         let cloudflare = FakeCloudflare::new();
         cloudflare.add_token(TOKEN, FakePermissions::all());
@@ -159,7 +159,7 @@ fn configuration(api: &TestHttpServer, sources: &[FakeEcho]) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_image_runs_a_round_read_only_and_as_any_user() {
     let Some(image) = image() else { return };
-    let world = World::new().await;
+    let world = ImageServers::new().await;
     // The state directory is read-only in the first run and writable in the second.
     let mut messages = Vec::new();
     let image = Arc::new(image);

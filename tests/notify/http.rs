@@ -650,7 +650,7 @@ async fn errors_contain_no_secrets() {
 #[tokio::test]
 async fn a_ping_for_an_unknown_check_is_a_failure() {
     let server = TestHttpServer::http(handler(|_| async { reply(200, "OK (not found)") })).await;
-    let home = crate::tasks::everyday::Home::new().await;
+    let home = crate::tasks::everyday::ConfiguredUser::new().await;
     let url = format!("{}/ping/00000000-0000-4000-8000-000000000000", server.base());
 
     let ran = home.run(&["notify", "add", &url]).await;
@@ -663,7 +663,7 @@ async fn a_web_page_is_no_delivery_except_for_a_webhook() {
     let page = "\n<!DOCTYPE html><html><title>Welcome</title></html>";
     let server = TestHttpServer::http(handler(move |_| async move { reply(200, page) })).await;
     let host = server.base().trim_start_matches("http://");
-    let home = crate::tasks::everyday::Home::new().await;
+    let home = crate::tasks::everyday::ConfiguredUser::new().await;
 
     for url in [
         format!("gotify://{host}/AbCdEfGhIjKlMnO?disabletls=yes"),
@@ -680,7 +680,7 @@ async fn a_web_page_is_no_delivery_except_for_a_webhook() {
 
 #[tokio::test]
 async fn a_login_in_front_of_a_target_is_named_as_the_cause() {
-    let home = crate::tasks::everyday::Home::new().await;
+    let home = crate::tasks::everyday::ConfiguredUser::new().await;
 
     for (status, body, url) in [
         (200, "<html><input TYPE='password'></html>", "generic+http://HOST/hook"),

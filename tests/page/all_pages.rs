@@ -3,7 +3,7 @@
 
 use crate::page::tasks::{PASSWORD, reload_until, start_with_password};
 use crate::page::visitor::{PHONE, activate, fill, wait_for_text};
-use crate::tasks::everyday::{Home, NEW_TOKEN, ORG_TOKEN};
+use crate::tasks::everyday::{ConfiguredUser, NEW_TOKEN, ORG_TOKEN};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::FakePermissions;
 use dynflare_testkit::length::length;
@@ -62,7 +62,7 @@ async fn every_page_fits_and_an_expired_token_has_its_button() {
         (100, PHONE, "light"),
     ];
     for (names, width, scheme) in screens.into_iter().take(length(2, screens.len())) {
-        let home = Home::new().await;
+        let home = ConfiguredUser::new().await;
         let further: Vec<String> = (1..names)
             .map(|number| format!("\"cloudflare:example.org:A:service-{number}\","))
             .collect();

@@ -2,7 +2,7 @@
 
 use crate::page::tasks::{PASSWORD, log_in, start_with_password};
 use crate::page::visitor::{PHONE, activate, fill, inspect, wait_for_text};
-use crate::tasks::everyday::{ADDRESS, Home, NEW_TOKEN, ORG_TOKEN, ntfy};
+use crate::tasks::everyday::{ADDRESS, ConfiguredUser, NEW_TOKEN, ORG_TOKEN, ntfy};
 use crate::tasks::whole_name::question_id;
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::FakeRecord;
@@ -13,7 +13,7 @@ use std::sync::atomic::Ordering;
 
 #[tokio::test]
 async fn a_second_click_gets_the_first_result() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.lab.cloudflare.add_record(ZONE, FakeRecord::new("A", "shop.example.org", "198.51.100.80"));
     let (_daemon, mut visitor) = start_with_password(&home).await;
     let page = log_in(&mut visitor).await;
@@ -32,7 +32,7 @@ async fn a_second_click_gets_the_first_result() {
 
 #[tokio::test]
 async fn a_pasted_url_becomes_a_name_and_the_names_are_readable_and_sorted() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_with_password(&home).await;
     let page = log_in(&mut visitor).await;
 
@@ -45,7 +45,7 @@ async fn a_pasted_url_becomes_a_name_and_the_names_are_readable_and_sorted() {
 
 #[tokio::test]
 async fn a_failed_name_comes_back_in_its_form() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.lab
         .cloudflare
         .add_record(ZONE, FakeRecord::new("CNAME", "blog.example.org", "host.example.net"));
@@ -59,7 +59,7 @@ async fn a_failed_name_comes_back_in_its_form() {
 
 #[tokio::test]
 async fn with_an_expired_token_a_check_gets_no_tick_and_a_new_name_leads_to_the_account() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.lab.cloudflare.remove_token(ORG_TOKEN);
     let (_daemon, mut visitor) = start_with_password(&home).await;
     let page = log_in(&mut visitor).await;
@@ -75,7 +75,7 @@ async fn with_an_expired_token_a_check_gets_no_tick_and_a_new_name_leads_to_the_
 #[tokio::test]
 async fn a_form_shows_that_it_is_working() {
     let Some(mut browser) = Browser::start() else { return };
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let (_daemon, visitor) = start_with_password(&home).await;
     browser.open(&format!("http://{}/login", visitor.address), json!({})).await;
     assert!(browser.text("#working").await.is_empty());
@@ -128,7 +128,7 @@ async fn fail_and_go_back(browser: &mut Browser, field: &str, value: &str, butto
 async fn every_form_survives_a_wrong_value_going_back_and_a_double_click() {
     let Some(mut browser) = Browser::start() else { return };
     let browser = &mut browser;
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.lab
         .cloudflare
         .add_record(ZONE, FakeRecord::new("CNAME", "blog.example.org", "host.example.net"));
@@ -177,7 +177,7 @@ async fn every_form_survives_a_wrong_value_going_back_and_a_double_click() {
 
 #[tokio::test]
 async fn the_form_and_the_buttons_of_hints_set_confirm_and_the_type() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_with_password(&home).await;
     let page = log_in(&mut visitor).await;
     let name = "name=cloudflare:home.example.org";
@@ -196,7 +196,7 @@ async fn the_form_and_the_buttons_of_hints_set_confirm_and_the_type() {
 
 #[tokio::test]
 async fn a_confirmation_has_one_line_for_each_name_and_a_monitor_its_interval_once() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.run(&["add", "cloudflare:example.org:TXT:home?content=hi"]).await.exits(0);
     home.lab
         .cloudflare

@@ -3,7 +3,7 @@
 use crate::page::tasks::{PASSWORD, log_in, start_web_ui};
 use crate::page::visitor::Visitor;
 use crate::support::program::dynflare;
-use crate::tasks::everyday::Home;
+use crate::tasks::everyday::ConfiguredUser;
 use dynflare_testkit::harness::wait_until;
 
 /// Tries a password, and returns the status.
@@ -13,18 +13,18 @@ async fn attempt(visitor: &Visitor, forwarded_for: &str, password: &str) -> u16 
 }
 
 /// Runs `dynflare page` with these arguments, and returns its notes.
-async fn run_page(home: &Home, arguments: &[&str]) -> String {
+async fn run_page(home: &ConfiguredUser, arguments: &[&str]) -> String {
     dynflare(home.words(&[&["page"], arguments].concat())).run().await.exits(0).stderr
 }
 
-async fn set_password(home: &Home, password: &str, arguments: &[&str]) -> String {
+async fn set_password(home: &ConfiguredUser, password: &str, arguments: &[&str]) -> String {
     let file = home.lab.folder.file("new", password).display().to_string();
     run_page(home, &[&["--password-file", &file], arguments].concat()).await
 }
 
 #[tokio::test]
 async fn a_stranger_cannot_lock_out_a_known_browser_and_a_new_password_ends_the_block() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     set_password(&home, PASSWORD, &[]).await;
     let (daemon, stranger) = start_web_ui(home.words(&["run"]), &[]).await;
     let login = stranger.send("POST", "/login", "", &format!("password={PASSWORD}")).await;
@@ -60,7 +60,7 @@ async fn a_stranger_cannot_lock_out_a_known_browser_and_a_new_password_ends_the_
 
 #[tokio::test]
 async fn behind_a_trusted_proxy_each_network_has_its_own_count_and_changes_are_logged() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let variables =
         [("DYNFLARE_PAGE_PASSWORD", PASSWORD), ("DYNFLARE_LISTEN_PROXIES", "127.0.0.1/32")];
     let (daemon, mut visitor) = start_web_ui(home.words(&["run"]), &variables).await;
@@ -93,7 +93,7 @@ async fn behind_a_trusted_proxy_each_network_has_its_own_count_and_changes_are_l
 
 #[tokio::test]
 async fn the_command_prints_a_link_and_says_when_the_page_stays_open_without_a_password() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let notes = set_password(&home, PASSWORD, &["--listen", "0.0.0.0:0"]).await;
     let link = notes
         .split("the page is at http://")
@@ -116,7 +116,7 @@ async fn the_command_prints_a_link_and_says_when_the_page_stays_open_without_a_p
 
 #[tokio::test]
 async fn a_hash_that_cannot_be_used_is_an_error() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     for hash in [
         "$2y$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy",
         "$argon2i$v=19$m=4096,t=3,p=1$c29tZXNhbHQ$iWh06vD8Fy27wf9npn6FXWiCX4K6pW6Ue1Bnzz07Z8A",

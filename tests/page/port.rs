@@ -2,7 +2,7 @@
 
 use crate::page::tasks::{PASSWORD, start_web_ui};
 use crate::support::program::dynflare;
-use crate::tasks::everyday::Home;
+use crate::tasks::everyday::ConfiguredUser;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::{TestProcess, wait_until};
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
@@ -99,7 +99,7 @@ async fn the_error_about_a_used_port_names_the_setting() {
 
 #[tokio::test]
 async fn the_command_saves_a_port_and_the_page_closes_with_its_password() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let file = home.lab.folder.file("new", PASSWORD).display().to_string();
     let ran = home.run(&["page", "--password-file", &file, "--listen", ":8001"]).await.exits(0);
     assert!(ran.stderr.contains(":8001/") && !ran.stderr.contains(OPEN_ROUTES), "{ran:?}");
@@ -118,7 +118,7 @@ async fn the_command_saves_a_port_and_the_page_closes_with_its_password() {
 
 #[tokio::test]
 async fn a_port_alone_excludes_other_values() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     for (listen, expected) in [
         (":8001,:8002", "`:8001` is one of several"),
         ("127.0.0.1:9153,:8001", "`:8001` is one of several"),
@@ -132,7 +132,7 @@ async fn a_port_alone_excludes_other_values() {
 
 #[tokio::test]
 async fn doctor_says_once_that_a_full_address_lets_programs_read_without_a_login() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     for (listen, password, expected) in
         [("127.0.0.1:8001,[::1]:8001", PASSWORD, 1), (":8001", PASSWORD, 0), ("127.0.0.1:1", "", 0)]
     {
@@ -145,7 +145,7 @@ async fn doctor_says_once_that_a_full_address_lets_programs_read_without_a_login
 
 #[tokio::test]
 async fn the_log_says_so_once_when_the_page_gets_a_password() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let (daemon, _) = start_web_ui(home.words(&["run"]), &[]).await;
 
     for password in [PASSWORD, "battery-staple"] {

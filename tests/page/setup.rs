@@ -15,14 +15,14 @@ use std::sync::atomic::Ordering;
 use tokio::net::TcpStream;
 
 /// A running setup.
-struct Setup {
+struct BrowserSetup {
     process: TestProcess,
     visitor: Visitor,
     /// The path of the link.
     link: String,
 }
 
-impl Setup {
+impl BrowserSetup {
     async fn start(lab: &Lab, more: &[&str]) -> Self {
         let command = dynflare(of_world(lab)).arg("--browser").args(more);
         Self::from_command(command.env("HOME", lab.folder.path())).await
@@ -47,7 +47,7 @@ impl Setup {
 #[tokio::test]
 async fn the_form_creates_a_working_configuration_and_closes() {
     let lab = world().await;
-    let mut setup = Setup::start(&lab, &[]).await;
+    let mut setup = BrowserSetup::start(&lab, &[]).await;
     let form = setup.open().await;
     form.shows(&["Which name should point to this machine?"]);
     let mut submit =
@@ -100,7 +100,7 @@ async fn an_accepted_offer_shortens_the_ttl_of_a_correct_record() {
     lab.cloudflare.add_record("example.org", record);
     let token = lab.folder.file("given", TOKEN).display().to_string();
     let given = ["nas.example.org", "--provider", "cloudflare", "--token-file", &token];
-    let mut setup = Setup::start(&lab, &[&given[..], &["--type", "A"]].concat()).await;
+    let mut setup = BrowserSetup::start(&lab, &[&given[..], &["--type", "A"]].concat()).await;
 
     let form = setup.open().await;
     form.shows(&["Shorten this to 60 seconds"]);
@@ -128,7 +128,8 @@ async fn notifications_are_tested_before_the_configuration_is_saved() {
         "home",
     ];
     let mut setup =
-        Setup::start(&lab, &[&given[..], &["--type", "A", "--generate", "none"]].concat()).await;
+        BrowserSetup::start(&lab, &[&given[..], &["--type", "A", "--generate", "none"]].concat())
+            .await;
     // Only the last page has questions without an answer.
     let form = setup.open().await;
     form.shows(&["Check and save", "<dt>home.example.org</dt>", "name=\"ntfy.topic\""]);
@@ -159,7 +160,7 @@ async fn notifications_are_tested_before_the_configuration_is_saved() {
 #[tokio::test]
 async fn other_browsers_sites_and_hosts_have_no_access() {
     let lab = world().await;
-    let mut setup = Setup::start(&lab, &[]).await;
+    let mut setup = BrowserSetup::start(&lab, &[]).await;
     let stranger = setup.visitor.clone();
     // Before the link is opened, no page shows a form. A program that only checks the link does not
     // use it up.
@@ -213,7 +214,7 @@ async fn other_browsers_sites_and_hosts_have_no_access() {
 #[tokio::test]
 async fn wrong_keys_end_the_setup() {
     let lab = world().await;
-    let mut setup = Setup::start(&lab, &[]).await;
+    let mut setup = BrowserSetup::start(&lab, &[]).await;
     for _ in 0..5 {
         let response =
             setup.visitor.send("GET", "/?key=0123456789abcdef0123456789abcdef", "", "").await;
@@ -236,7 +237,7 @@ fn first_start(lab: &Lab) -> TestCommand {
 #[tokio::test]
 async fn a_daemon_opens_the_form_before_its_first_start_but_not_if_its_configuration_is_lost() {
     let lab = Lab::new().await;
-    let mut setup = Setup::from_command(first_start(&lab)).await;
+    let mut setup = BrowserSetup::from_command(first_start(&lab)).await;
     let form = setup.open().await;
     // Nothing listens there, so the answers cannot be checked.
     let answers =
@@ -263,7 +264,7 @@ async fn the_form_works_by_keyboard_on_a_phone_and_without_scripts() {
     let browser = &mut browser;
     for (width, scheme) in [(PHONE, "light"), (1280, "dark")] {
         let lab = world().await;
-        let mut setup = Setup::start(&lab, &[]).await;
+        let mut setup = BrowserSetup::start(&lab, &[]).await;
         let url = format!("http://{}{}", setup.visitor.address, setup.link);
         browser
             .open(&url, json!({ "script": width != PHONE, "width": width, "scheme": scheme }))

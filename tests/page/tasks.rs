@@ -3,7 +3,7 @@
 
 use crate::page::visitor::{PHONE, Response, Visitor, activate, fill, inspect, wait_for_text};
 use crate::support::program::dynflare;
-use crate::tasks::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
+use crate::tasks::everyday::{ADDRESS, ConfiguredUser, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
 use dynflare_testkit::harness::{TestProcess, wait_for, wait_until};
@@ -25,7 +25,7 @@ pub(crate) async fn start_web_ui(
     (daemon, Visitor { address: address.to_owned(), ..Visitor::default() })
 }
 
-pub(crate) async fn start_with_password(home: &Home) -> (TestProcess, Visitor) {
+pub(crate) async fn start_with_password(home: &ConfiguredUser) -> (TestProcess, Visitor) {
     start_web_ui(home.words(&["run"]), &[("DYNFLARE_PAGE_PASSWORD", PASSWORD)]).await
 }
 
@@ -38,7 +38,7 @@ pub(crate) async fn log_in(visitor: &mut Visitor) -> Response {
 
 #[tokio::test]
 async fn without_a_password_the_page_is_read_only() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_web_ui(home.words(&["run"]), &[]).await;
     let page = visitor.get("/").await;
     assert!(page.status == 200 && !page.body.contains("<form"), "{page:?}");
@@ -51,7 +51,7 @@ async fn without_a_password_the_page_is_read_only() {
 
 #[tokio::test]
 async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let (mut daemon, mut visitor) = start_with_password(&home).await;
     let (stranger, text) = (visitor.clone(), home.read("dynflare.toml"));
     for path in ["/", "/events", "/add", "/credentials", "/name?name=home.example.org"] {
@@ -128,7 +128,7 @@ async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
 
 #[tokio::test]
 async fn a_container_needs_only_the_password_and_follows_its_first_name() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let (volume, source) =
         (home.path("volume").display().to_string(), format!("url:{}/", home.lab.sources[0].base()));
     let words =
@@ -170,7 +170,7 @@ async fn a_container_needs_only_the_password_and_follows_its_first_name() {
 async fn every_task_works_by_keyboard_on_a_phone_and_without_scripts() {
     let Some(mut browser) = Browser::start() else { return };
     for (width, scheme) in [(PHONE, "dark"), (1280, "light")] {
-        let (home, browser) = (Home::new().await, &mut browser);
+        let (home, browser) = (ConfiguredUser::new().await, &mut browser);
         let (_daemon, visitor) = start_with_password(&home).await;
         let options = json!({ "script": width != PHONE, "width": width, "scheme": scheme });
         browser.open(&format!("http://{}/", visitor.address), options).await;
@@ -208,7 +208,7 @@ async fn back(browser: &mut Browser) {
     activate(browser, "Status", "Check now").await;
 }
 
-async fn change_names(browser: &mut Browser, home: &Home, width: u64) {
+async fn change_names(browser: &mut Browser, home: &ConfiguredUser, width: u64) {
     activate(browser, "Add a name", "Which name").await;
     inspect(browser, "tasks-add", width).await;
     fill(browser, "names", "www.example.org").await;
@@ -253,7 +253,7 @@ async fn change_names(browser: &mut Browser, home: &Home, width: u64) {
     back(browser).await;
 }
 
-async fn change_accounts(browser: &mut Browser, home: &Home, width: u64) {
+async fn change_accounts(browser: &mut Browser, home: &ConfiguredUser, width: u64) {
     activate(browser, "Accounts", "No problems").await;
     browser.evaluate("document.querySelector('summary').focus()").await;
     browser.press("Enter").await;
@@ -288,7 +288,7 @@ async fn change_accounts(browser: &mut Browser, home: &Home, width: u64) {
 
 #[tokio::test]
 async fn a_daemon_that_stops_undoes_an_unfinished_change() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let (mut daemon, mut visitor) = start_with_password(&home).await;
     let page = log_in(&mut visitor).await;
     home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
@@ -309,7 +309,7 @@ async fn a_daemon_that_stops_undoes_an_unfinished_change() {
 
 #[tokio::test]
 async fn a_name_that_the_saved_credentials_may_not_write_gets_a_further_account() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_with_password(&home).await;
     let page = log_in(&mut visitor).await;
     home.lab.cloudflare.add_token(ORG_TOKEN, FakePermissions::all().read_only());
@@ -332,7 +332,7 @@ async fn a_password_ends_at_once_although_the_rest_of_the_configuration_is_inval
     let mistakes = ["token = \"file:missing\"", "unknown_setting = 1", "this is no TOML ["];
     let at_start = [("records = [\"a\"\n", ""), ("owner = \"\"\"\n", "")];
     for (first_line, mistake) in mistakes.map(|mistake| ("", mistake)).into_iter().chain(at_start) {
-        let home = Home::new().await;
+        let home = ConfiguredUser::new().await;
         let page = async |arguments: &[&str]| {
             dynflare(home.words(&[&["page"], arguments].concat())).run().await
         };
@@ -383,7 +383,7 @@ async fn a_password_ends_at_once_although_the_rest_of_the_configuration_is_inval
 
 #[tokio::test]
 async fn a_form_only_changes_what_was_edited_and_the_next_page_shows_the_result() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let entries = "cloudflare:example.org:A:home?ttl=300&proxied=false\", \
                    \"cloudflare:example.org:TXT:home?content={ipv4}&ttl=120";
     home.lab
@@ -428,7 +428,7 @@ async fn a_form_only_changes_what_was_edited_and_the_next_page_shows_the_result(
 
 #[tokio::test]
 async fn a_name_that_has_never_worked_does_not_prevent_new_credentials() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.lab.folder.file(
         "dynflare.toml",
         &home.read("dynflare.toml").replace("# my router", "\"oops.exmaple.org\","),

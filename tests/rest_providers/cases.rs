@@ -2,7 +2,7 @@
 //! belongs in the table of `applicability`, and must not return early.
 
 use crate::fake::Fake;
-use crate::running_fake::{NAME, Trouble, With, World, keeps_secrets, key, name};
+use crate::running_fake::{NAME, RunningFake, Trouble, With, keeps_secrets, key, name};
 use crate::store::{FakeRecord, INHERITED};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
@@ -21,7 +21,7 @@ pub(crate) use crate::surprises::{
 type This = &'static dyn Fake;
 
 pub(crate) async fn creates_an_address_record(fake: This) {
-    let world = World::new(fake).await;
+    let world = RunningFake::new(fake).await;
     let before = world.neighbours(NAME, "A");
     assert!(world.get(&key(NAME, A)).await.values.is_empty());
     world.put(&key(NAME, A), &["192.0.2.1"], 3600).await.expect("the record is created");
@@ -40,7 +40,7 @@ pub(crate) async fn creates_an_address_record(fake: This) {
 }
 
 pub(crate) async fn a_change_never_leaves_the_name_without_an_address(fake: This) {
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.add(NAME, "A", "192.0.2.1", 3600);
     })
     .await;
@@ -53,7 +53,7 @@ pub(crate) async fn a_change_never_leaves_the_name_without_an_address(fake: This
 }
 
 pub(crate) async fn reading_sends_no_write_request(fake: This) {
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.add(NAME, "A", "192.0.2.1", 3600);
     })
     .await;
@@ -64,7 +64,7 @@ pub(crate) async fn reading_sends_no_write_request(fake: This) {
 }
 
 pub(crate) async fn finds_an_alias(fake: This) {
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.add("www.example.org", "CNAME", "www.example.net", 3600);
     })
     .await;
@@ -76,7 +76,7 @@ pub(crate) async fn finds_an_alias(fake: This) {
 }
 
 pub(crate) async fn deletes_a_record_and_nothing_else(fake: This) {
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.add(NAME, "A", "192.0.2.1", 3600);
     })
     .await;
@@ -87,7 +87,7 @@ pub(crate) async fn deletes_a_record_and_nothing_else(fake: This) {
 }
 
 pub(crate) async fn supports_the_apex_and_wildcards(fake: This) {
-    let world = World::new(fake).await;
+    let world = RunningFake::new(fake).await;
     let can = world.info.capabilities;
     // OPNsense allows no wildcard above the other records of the zone.
     let wildcard = if fake.id() == "opnsense" { "*.apps.example.org" } else { "*.example.org" };
@@ -105,7 +105,7 @@ pub(crate) async fn supports_the_apex_and_wildcards(fake: This) {
 }
 
 pub(crate) async fn changes_one_of_several_values_and_keeps_the_others(fake: This) {
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.add(NAME, "A", "192.0.2.1", 3600);
         store.add(NAME, "A", "192.0.2.9", 3600);
     })
@@ -127,7 +127,7 @@ pub(crate) async fn changes_one_of_several_values_and_keeps_the_others(fake: Thi
 }
 
 pub(crate) async fn reads_texts_as_they_were_written(fake: This) {
-    let world = World::new(fake).await;
+    let world = RunningFake::new(fake).await;
     let key = key("_spf.example.org", Txt);
     let value = "\"v=spf1 ip4:192.0.2.1 -all\"";
     world.put(&key, &[value], 3600).await.expect("the record is created");
@@ -136,7 +136,7 @@ pub(crate) async fn reads_texts_as_they_were_written(fake: This) {
 }
 
 pub(crate) async fn respects_the_minimum_ttl_of_the_provider(fake: This) {
-    let world = World::new(fake).await;
+    let world = RunningFake::new(fake).await;
     let usual = world.get(&key(NAME, A)).await.ttl.expect("the TTL of a new RRset");
     let put = world.put(&key(NAME, A), &["192.0.2.1"], 1).await;
     if world.info.has_variable_min_ttl() {
@@ -153,7 +153,7 @@ pub(crate) async fn respects_the_minimum_ttl_of_the_provider(fake: This) {
 }
 
 pub(crate) async fn reads_all_pages_of_long_lists(fake: This) {
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         for number in 0..230 {
             store.add_zone(&format!("zone{number}.example.net"));
             store.add(&format!("a{number}.example.org"), "A", "192.0.2.99", 3600);
@@ -178,7 +178,7 @@ pub(crate) async fn reads_all_pages_of_long_lists(fake: This) {
 }
 
 pub(crate) async fn reports_a_missing_zone(fake: This) {
-    let world = World::new(fake).await;
+    let world = RunningFake::new(fake).await;
     let tried = async {
         let key = key("home.example.edu", A);
         let zone = world.adapter.find_zone(Some(&name("example.edu")), &key.name).await?;
@@ -197,7 +197,7 @@ pub(crate) async fn reports_a_missing_zone(fake: This) {
 }
 
 pub(crate) async fn supports_internationalized_zone_names(fake: This) {
-    let world = World::filled(fake, |store| store.add_zone("xn--bcher-kva.example")).await;
+    let world = RunningFake::filled(fake, |store| store.add_zone("xn--bcher-kva.example")).await;
     let key = key("home.xn--bcher-kva.example", A);
     let zone = world
         .adapter
@@ -214,7 +214,7 @@ pub(crate) async fn supports_internationalized_zone_names(fake: This) {
 }
 
 pub(crate) async fn reports_refused_credentials(fake: This) {
-    let world = World::new(fake).await;
+    let world = RunningFake::new(fake).await;
     world.trouble(With::Everything, Trouble::ShutOut);
     let fault = world
         .put(&key(NAME, A), &["192.0.2.1"], 3600)
@@ -231,7 +231,7 @@ pub(crate) async fn reports_refused_credentials(fake: This) {
 }
 
 pub(crate) async fn waits_after_a_rate_limit(fake: This) {
-    let world = World::new(fake).await;
+    let world = RunningFake::new(fake).await;
     world.trouble(With::Everything, Trouble::Busy);
     let fault =
         world.put(&key(NAME, A), &["192.0.2.1"], 3600).await.expect_err("the account has to wait");
@@ -256,7 +256,7 @@ pub(crate) async fn waits_after_a_rate_limit(fake: This) {
 }
 
 /// The errors after a failure of all requests, and after a failure of write requests only.
-async fn faults(world: &World, trouble: Trouble) -> (Fault, Fault) {
+async fn faults(world: &RunningFake, trouble: Trouble) -> (Fault, Fault) {
     let mut told = Vec::new();
     for with in [With::Everything, With::Writes] {
         world.trouble(with, trouble);
@@ -269,7 +269,7 @@ async fn faults(world: &World, trouble: Trouble) -> (Fault, Fault) {
 }
 
 pub(crate) async fn a_write_during_an_outage_is_unconfirmed(fake: This) {
-    let world = World::new(fake).await;
+    let world = RunningFake::new(fake).await;
     let (read, write) = faults(&world, Trouble::Broken).await;
     assert_eq!(
         (read.class, write.class),
@@ -281,7 +281,7 @@ pub(crate) async fn a_write_during_an_outage_is_unconfirmed(fake: This) {
 }
 
 pub(crate) async fn a_write_whose_connection_closes_is_unconfirmed(fake: This) {
-    let world = World::new(fake).await;
+    let world = RunningFake::new(fake).await;
     let (read, write) = faults(&world, Trouble::Cut).await;
     assert_eq!(
         (read.class, write.class),
@@ -291,7 +291,7 @@ pub(crate) async fn a_write_whose_connection_closes_is_unconfirmed(fake: This) {
 }
 
 pub(crate) async fn rejects_an_html_page_instead_of_a_response(fake: This) {
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.add(NAME, "A", "192.0.2.1", 3600);
     })
     .await;
@@ -308,7 +308,7 @@ pub(crate) async fn a_write_without_a_response_is_unconfirmed(fake: This) {
     for (with, class) in
         [(With::Everything, FaultClass::Unavailable), (With::Writes, FaultClass::Unconfirmed)]
     {
-        let world = World::new(fake).await;
+        let world = RunningFake::new(fake).await;
         world.trouble(with, Trouble::Silence);
         let key = key(NAME, A);
         let tried = world.put(&key, &["192.0.2.1"], 3600);
@@ -328,7 +328,7 @@ pub(crate) async fn a_write_without_a_response_is_unconfirmed(fake: This) {
 }
 
 pub(crate) async fn does_not_overwrite_a_concurrent_change(fake: This) {
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.add(NAME, "A", "192.0.2.1", 3600);
     })
     .await;
@@ -353,7 +353,7 @@ pub(crate) async fn keeps_the_record_of_another_line(fake: This) {
     if !fake.mixes_lines() {
         return keeps_the_other_of_two_lines(fake, line).await;
     }
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.insert(FakeRecord { line: line.to_owned(), ..FakeRecord::address("192.0.2.50") });
         store.insert(FakeRecord::address("192.0.2.1"));
     })
@@ -392,7 +392,7 @@ pub(crate) async fn keeps_the_record_of_another_line(fake: This) {
 /// For APIs where a name on several lines has no record on the default line.
 async fn keeps_the_other_of_two_lines(fake: This, line: &str) {
     let other = format!("{line}2");
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.insert(FakeRecord { line: line.to_owned(), ..FakeRecord::address("192.0.2.1") });
         store.insert(FakeRecord { line: other.clone(), ..FakeRecord::address("192.0.2.50") });
     })
@@ -419,7 +419,7 @@ pub(crate) async fn updates_the_old_address_on_every_line(fake: This) {
         if has_default && !fake.mixes_lines() {
             continue;
         }
-        let world = World::filled(fake, |store| {
+        let world = RunningFake::filled(fake, |store| {
             store.insert(FakeRecord { line: line.to_owned(), ..FakeRecord::address("192.0.2.1") });
             if has_default {
                 store.insert(FakeRecord::address("192.0.2.1"));
@@ -442,7 +442,7 @@ pub(crate) async fn updates_the_old_address_on_every_line(fake: This) {
 
 pub(crate) async fn ignores_disabled_records(fake: This) {
     let disabled = || FakeRecord { is_disabled: true, ..FakeRecord::address("192.0.2.1") };
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.insert(disabled());
     })
     .await;
@@ -459,7 +459,7 @@ pub(crate) async fn ignores_disabled_records(fake: This) {
     if !world.info.capabilities.multiple_values {
         return;
     }
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.insert(disabled());
         store.insert(FakeRecord::address("192.0.2.9"));
     })
@@ -476,7 +476,7 @@ pub(crate) async fn ignores_disabled_records(fake: This) {
 }
 
 pub(crate) async fn hides_records_of_the_provider(fake: This) {
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("192.0.2.50") });
     })
     .await;
@@ -492,7 +492,7 @@ pub(crate) async fn hides_records_of_the_provider(fake: This) {
 }
 
 pub(crate) async fn keeps_an_inherited_ttl(fake: This) {
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.insert(FakeRecord { ttl: INHERITED, ..FakeRecord::address("192.0.2.1") });
     })
     .await;
@@ -506,7 +506,7 @@ pub(crate) async fn keeps_an_inherited_ttl(fake: This) {
 
 pub(crate) async fn keeps_a_short_ttl(fake: This) {
     let ttl = fake.features().short_ttl.expect("a short TTL");
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.insert(FakeRecord { ttl, ..FakeRecord::address("192.0.2.1") });
     })
     .await;
@@ -519,7 +519,7 @@ pub(crate) async fn keeps_a_short_ttl(fake: This) {
 pub(crate) async fn keeps_other_attributes(fake: This) {
     let attributes = fake.features().attributes;
     let extra: serde_json::Value = serde_json::from_str(attributes).expect("a JSON object");
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.insert(FakeRecord { extra: extra.clone(), ..FakeRecord::address("192.0.2.1") });
     })
     .await;
@@ -537,7 +537,7 @@ pub(crate) async fn writes_complete_host_names(fake: This) {
         ("_sip._tcp.example.org", Srv, "1 2 443 sip.example.net", "1 2 443 sip.example.net"),
         ("example.org", Https, "1 web.example.net alpn=h2", "1 web.example.net alpn=h2"),
     ] {
-        let world = World::new(fake).await;
+        let world = RunningFake::new(fake).await;
         if !world.info.types.contains(&rtype) {
             continue;
         }
@@ -562,7 +562,7 @@ pub(crate) async fn writes_complete_host_names(fake: This) {
 
 pub(crate) async fn sends_old_values_as_the_api_wrote_them(fake: This) {
     let long = "2001:0db8:0000:0000:0000:0000:0000:0001";
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.add(NAME, "AAAA", long, 3600);
     })
     .await;

@@ -2,7 +2,7 @@
 
 use crate::fake::Fake;
 use crate::program::dynflare;
-use crate::running_fake::World;
+use crate::running_fake::RunningFake;
 use dynflare_testkit::folder::Folder;
 
 /// The IP address that the commands detect.
@@ -10,7 +10,7 @@ pub(crate) const ADDRESS: &str = "203.0.113.7";
 
 /// A user whose credentials are in environment variables.
 pub(crate) struct User {
-    pub(crate) world: World,
+    pub(crate) world: RunningFake,
     fake: &'static dyn Fake,
     folder: Folder,
 }
@@ -42,7 +42,7 @@ impl CommandOutcome {
 
 impl User {
     pub(crate) async fn new(fake: &'static dyn Fake) -> Self {
-        Self { world: World::new(fake).await, fake, folder: Folder::new() }
+        Self { world: RunningFake::new(fake).await, fake, folder: Folder::new() }
     }
 
     /// Writes a configuration with these records and further settings.

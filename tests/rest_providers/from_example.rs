@@ -10,7 +10,7 @@ use crate::fake::Fake;
 use crate::fake_request::Asked;
 use crate::fakes;
 use crate::program::dynflare;
-use crate::running_fake::{NAME, World, key, open_adapter};
+use crate::running_fake::{NAME, RunningFake, key, open_adapter};
 use dynflare_config::{AccountSettings, ConfigArguments, Diagnostic, Environment, SecretsToRead};
 use dynflare_core::record::RecordType;
 use dynflare_edit::providers::asked_fields;
@@ -62,13 +62,13 @@ enum Place {
 }
 
 /// A configuration with its files and variables.
-struct Setup {
+struct ExampleConfig {
     folder: Folder,
     text: String,
     variables: Vec<(String, String)>,
 }
 
-impl Setup {
+impl ExampleConfig {
     fn new(info: &ProviderInfo, values: &Values, place: Place) -> Self {
         let folder = Folder::new();
         let directory = format!("{}/", folder.path().display()).replace('\\', "/");
@@ -238,11 +238,11 @@ fn describe(output: &TestOutput) -> String {
 }
 
 async fn create_record(fake: &'static dyn Fake, place: Place) -> Result<(), String> {
-    let mut world = World::new(fake).await;
+    let mut world = RunningFake::new(fake).await;
     let mut values = invented_values(world.info);
     values.extend(values_of_fake(fake));
 
-    let setup = Setup::new(world.info, &values, place).with_server(world.base());
+    let setup = ExampleConfig::new(world.info, &values, place).with_server(world.base());
     let AccountSettings::Fields(account) = setup.load(world.info)? else {
         return Err("the account has no fields".to_owned());
     };
@@ -263,7 +263,7 @@ fn load_special_password(fake: &dyn Fake, info: &ProviderInfo, place: Place) -> 
     values.extend(values_of_fake(fake));
     values.insert(field.key, PASSWORD.to_owned());
 
-    match Setup::new(info, &values, place).load(info)? {
+    match ExampleConfig::new(info, &values, place).load(info)? {
         AccountSettings::Fields(account) if account.fields[field.key].expose() == PASSWORD => {
             Ok(())
         }
@@ -282,7 +282,7 @@ async fn send_first_request(info: &ProviderInfo, place: Place) -> Result<(), Str
     .await;
 
     let values = invented_values(info);
-    let setup = Setup::new(info, &values, place).with_server(server.base());
+    let setup = ExampleConfig::new(info, &values, place).with_server(server.base());
     // These files belong to tables, not to fields.
     setup.folder.file("get-key", TOKEN);
     setup.folder.file("http-token", TOKEN);
@@ -302,7 +302,7 @@ async fn send_first_request(info: &ProviderInfo, place: Place) -> Result<(), Str
 async fn read_credentials(info: &ProviderInfo, place: Place) -> Result<(), String> {
     let mut values = invented_values(info);
     values.insert("server", "ns1.example.org".to_owned());
-    let output = Setup::new(info, &values, place).run("check").await;
+    let output = ExampleConfig::new(info, &values, place).run("check").await;
     if output.code == 0 { Ok(()) } else { Err(describe(&output)) }
 }
 
@@ -359,7 +359,8 @@ async fn the_examples_that_send_no_request_are_valid() {
     for info in
         registry::all().into_iter().filter(|info| info.id == "exec" || info.closed().is_some())
     {
-        let output = Setup::new(info, &invented_values(info), Place::Files).run("config").await;
+        let output =
+            ExampleConfig::new(info, &invented_values(info), Place::Files).run("config").await;
         assert_eq!(output.code, 0, "{}: {}", info.id, describe(&output));
     }
 }
@@ -371,8 +372,8 @@ async fn a_key_works_however_its_line_breaks_were_changed() {
         let mut values = values_of_fake(fake);
         values.entry("private_key").and_modify(|key| *key = key.replace('\n', line_break));
 
-        let world = World::new(fake).await;
-        let setup = Setup::new(world.info, &values, Place::Files).with_server(world.base());
+        let world = RunningFake::new(fake).await;
+        let setup = ExampleConfig::new(world.info, &values, Place::Files).with_server(world.base());
         let output = setup.run("update").await;
         assert_eq!(world.values(NAME, "A"), [ADDRESS], "{line_break:?}: {}", describe(&output));
     }
@@ -382,6 +383,6 @@ async fn a_key_works_however_its_line_breaks_were_changed() {
 async fn a_token_cannot_have_several_lines_even_if_it_looks_like_a_key() {
     let info = registry::find("digitalocean").expect("a provider");
     let values = Values::from([("token", TSIG_KEY.to_owned())]);
-    let output = Setup::new(info, &values, Place::Files).run("check").await;
+    let output = ExampleConfig::new(info, &values, Place::Files).run("check").await;
     assert!(describe(&output).contains("`token` contains a line break"), "{}", describe(&output));
 }

@@ -4,7 +4,7 @@
 use crate::fake::Fake;
 use crate::fakes;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::A;
@@ -47,7 +47,7 @@ async fn many_updates_stay_within_the_documented_limits() {
         ("route53", false, (50, 5)),
         ("tencentcloud", false, (20, 1)),
     ] {
-        let world = World::new(limited(fake(id), only_writes, limit)).await;
+        let world = RunningFake::new(limited(fake(id), only_writes, limit)).await;
         for number in 0..20 {
             let name = format!("host{number}.example.org");
             let written = world.put(&key(&name, A), &["192.0.2.1"], 3600).await;
@@ -60,7 +60,7 @@ async fn many_updates_stay_within_the_documented_limits() {
 #[tokio::test(start_paused = true)]
 async fn repeats_a_write_after_a_short_retry_after() {
     let (vultr, is_busy) = (fake("vultr"), AtomicBool::new(true));
-    let world = World::new(intercepted(vultr, move |asked| {
+    let world = RunningFake::new(intercepted(vultr, move |asked| {
         let mut reply = vultr.busy();
         reply.headers_mut().insert("retry-after", 2.into());
         (vultr.writes(asked) && is_busy.swap(false, Ordering::SeqCst)).then_some(reply)
@@ -77,8 +77,8 @@ async fn repeats_a_write_after_a_short_retry_after() {
 async fn replace_three(
     fake: &'static dyn Fake,
     ttl: u32,
-) -> Option<(World, Vec<Result<(), Fault>>)> {
-    let world = World::filled(fake, |store| {
+) -> Option<(RunningFake, Vec<Result<(), Fault>>)> {
+    let world = RunningFake::filled(fake, |store| {
         store.add(NAME, "A", "192.0.2.1", 3600);
         store.add("old.example.org", "A", "192.0.2.1", 3600);
     })

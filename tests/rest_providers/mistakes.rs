@@ -4,7 +4,7 @@
 use crate::fakes::godaddy::ClassicGoDaddy;
 use crate::intercepted::intercepted;
 use crate::interrupted::find_fake;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record::RecordType::A;
 use dynflare_provider::registry;
@@ -12,7 +12,8 @@ use dynflare_testkit::http_server::reply;
 
 /// The fault of an update if every request gets this response.
 async fn fault_after(id: &str, status: u16, body: &'static str) -> Fault {
-    let world = World::new(intercepted(find_fake(id), move |_| Some(reply(status, body)))).await;
+    let world =
+        RunningFake::new(intercepted(find_fake(id), move |_| Some(reply(status, body)))).await;
     world.put(&key(NAME, A), &["192.0.2.1"], 3600).await.expect_err("the request is refused")
 }
 
@@ -66,7 +67,8 @@ async fn a_refusal_names_the_usual_mistake() {
 #[tokio::test]
 async fn a_refused_classic_key_at_godaddy_leads_to_a_token() {
     let body = r#"{"code":"ACCESS_DENIED","message":"Authenticated user is not allowed access"}"#;
-    let world = World::new(intercepted(&ClassicGoDaddy, move |_| Some(reply(403, body)))).await;
+    let world =
+        RunningFake::new(intercepted(&ClassicGoDaddy, move |_| Some(reply(403, body)))).await;
     let fault =
         world.put(&key(NAME, A), &["192.0.2.1"], 3600).await.expect_err("the request is refused");
     assert_eq!(fault.class, FaultClass::Denied, "{fault:?}");
@@ -79,9 +81,10 @@ async fn a_refused_classic_key_at_godaddy_leads_to_a_token() {
 #[tokio::test]
 async fn an_invalid_write_blames_the_record() {
     let ionos = find_fake("ionos");
-    let world =
-        World::new(intercepted(ionos, move |asked| ionos.writes(asked).then(|| reply(400, ""))))
-            .await;
+    let world = RunningFake::new(intercepted(ionos, move |asked| {
+        ionos.writes(asked).then(|| reply(400, ""))
+    }))
+    .await;
     let fault =
         world.put(&key(NAME, A), &["192.0.2.1"], 3600).await.expect_err("the write is refused");
     assert_eq!(fault.hint.as_deref(), Some(FaultClass::Invalid.remedy()));
@@ -89,6 +92,6 @@ async fn an_invalid_write_blames_the_record() {
 
 #[tokio::test]
 async fn a_new_record_at_ionos_has_a_ttl_of_a_minute() {
-    let world = World::new(find_fake("ionos")).await;
+    let world = RunningFake::new(find_fake("ionos")).await;
     assert_eq!(world.get(&key(NAME, A)).await.ttl, Some(60));
 }

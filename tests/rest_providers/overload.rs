@@ -83,7 +83,7 @@ pub(crate) async fn gives_up_on_refused_writes(fake: &'static dyn Fake) {
 
 pub(crate) async fn recovers_after_an_hour_of_503(fake: &'static dyn Fake) {
     let gateway = Gateway::new(fake, Refusals::All, 503, PAGE);
-    let mut daemon = Daemon::new(ZoneRounds::new(gateway, 1, 1).await);
+    let mut daemon = RetryLoop::new(ZoneRounds::new(gateway, 1, 1).await);
     while daemon.start.elapsed() < HOUR {
         assert!(!daemon.run_next_round().await);
     }
@@ -225,13 +225,13 @@ fn temporary_causes(outcomes: &[RecordOutcome]) -> Vec<String> {
 }
 
 /// Runs rounds when the scheduler retries, without the help of regular ones.
-struct Daemon {
+struct RetryLoop {
     rounds: ZoneRounds,
     scheduler: Scheduler,
     start: Instant,
 }
 
-impl Daemon {
+impl RetryLoop {
     fn new(rounds: ZoneRounds) -> Self {
         let records = rounds.keys.iter().map(|key| ScheduledRecord {
             place: AccountRrSetKey { account: "account".to_owned(), key: key.clone() },

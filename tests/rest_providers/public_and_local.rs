@@ -6,7 +6,7 @@ mod notes;
 
 use crate::fakes::pihole::PiHole;
 use crate::program::dynflare;
-use crate::running_fake::{Trouble, With, World};
+use crate::running_fake::{RunningFake, Trouble, With};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
@@ -22,16 +22,16 @@ use std::time::Duration;
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 const BOTH: &str = "cloudflare:example.org?proxied=true,pihole:example.org?source=lan";
 
-struct Home {
+struct PublicAndLocalDns {
     cloudflare: FakeCloudflare,
     is_cloudflare_down: Arc<AtomicBool>,
-    pihole: World,
+    pihole: RunningFake,
     echo: FakeEcho,
     folder: Folder,
     _api: TestHttpServer,
 }
 
-impl Home {
+impl PublicAndLocalDns {
     async fn new() -> Self {
         let cloudflare = FakeCloudflare::new();
         cloudflare.add_token(TOKEN, FakePermissions::all());
@@ -45,7 +45,7 @@ impl Home {
         }))
         .await;
 
-        let pihole = World::new(&PiHole).await;
+        let pihole = RunningFake::new(&PiHole).await;
         let echo = FakeEcho::http(EchoAnswer::address("203.0.113.1")).await;
         let folder = Folder::new();
         let config = format!(
@@ -128,7 +128,7 @@ impl Home {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_account_gets_its_own_address_through_a_day() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     let mut daemon = home.start("");
     home.wait_for("cloud", ["203.0.113.1", "192.168.1.1"]).await;
     home.wait_for("admin", ["203.0.113.1", "192.168.1.1"]).await;
@@ -179,7 +179,7 @@ async fn each_account_gets_its_own_address_through_a_day() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_records_of_a_removed_entry_get_a_note_whose_command_works() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     let plan = home.run("plan", BOTH).await;
     assert!(plan.contains("cloud.example.org A at pihole: create 192.168.1.1"), "{plan}");
     assert!(plan.contains("cloud.example.org A at cloudflare: create 203.0.113.1"), "{plan}");
@@ -196,7 +196,7 @@ async fn the_records_of_a_removed_entry_get_a_note_whose_command_works() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_fixed_ipv4_address_ends_the_aaaa_records_that_dynflare_has_created() {
     const IPV4: &str = "cloudflare:example.org?source=192.168.1.2";
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     let ipv6_of = |name| home.cloudflare.contents("example.org", name, "AAAA");
     home.run("update", "cloudflare:example.org?source=fd00::2").await;
     assert_eq!(ipv6_of("cloud.example.org"), ["fd00::2"]);
@@ -215,7 +215,7 @@ async fn a_fixed_ipv4_address_ends_the_aaaa_records_that_dynflare_has_created() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_deletion_is_announced_for_a_name_that_has_no_account() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     let update =
         || home.command("update", "cloudflare:example.org", "cloudflare:admin.example.org").run();
     let shop = home.folder.file("nginx/shop.conf", "server { server_name shop.example.org; }");
@@ -238,7 +238,7 @@ async fn an_excluded_record_that_was_taken_over_gets_a_note_whose_command_works(
 }
 
 async fn check_exclusion_of_existing_record(address: &str) {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     let existing = FakeRecord::new("A", "admin.example.org", address);
     home.cloudflare.add_record("example.org", FakeRecord { proxied: true, ..existing });
     let run = async |arguments, exclude| {

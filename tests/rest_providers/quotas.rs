@@ -5,7 +5,7 @@ use crate::commands::User;
 use crate::fake::Fake;
 use crate::fakes::godaddy::ClassicGoDaddy;
 use crate::interrupted::find_fake;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::zone_round::{NEW, OLD, ZoneRounds};
 use dynflare_core::record::RecordType;
 use dynflare_provider::{SharedResponses, rest};
@@ -19,7 +19,7 @@ fn hostnames(count: usize) -> Vec<String> {
     (0..count).map(|number| format!("host{number}.example.org")).collect()
 }
 
-fn requests(world: &World) -> usize {
+fn requests(world: &RunningFake) -> usize {
     world.state.lock().expect("the mutex is not poisoned").asked.len()
 }
 
@@ -47,7 +47,7 @@ async fn a_large_zone_is_read_completely_but_not_for_a_single_record() {
     names.sort();
 
     for (fake, pages) in listing_fakes() {
-        let world = World::filled(fake, |store| {
+        let world = RunningFake::filled(fake, |store| {
             for name in &names {
                 store.add(name, "A", "192.0.2.1", 3600);
             }

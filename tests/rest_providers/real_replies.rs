@@ -8,7 +8,7 @@ use crate::fake_request::Asked;
 use crate::intercepted::intercepted;
 use crate::interrupted::find_fake;
 use crate::recorded::read_all;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::zone_round::with_ticking_clock;
 use dynflare_core::record::RecordType::A;
 use dynflare_messages::clean::Cleaner;
@@ -76,7 +76,7 @@ async fn find_difference(id: &str, real: &RealReply) -> Option<String> {
     let fake = intercepted(fake, move |asked| {
         sent.answers(asked, fake.writes(asked)).then(|| sent.response())
     });
-    let world = World::filled(fake, |store| {
+    let world = RunningFake::filled(fake, |store| {
         store.add(NAME, "A", "192.0.2.1", 3600);
     })
     .await;

@@ -6,7 +6,7 @@ mod technitium;
 
 use crate::fake::Fake;
 use crate::program::dynflare;
-use crate::running_fake::World;
+use crate::running_fake::RunningFake;
 use crate::store::FakeRecord;
 use dynflare_testkit::folder::Folder;
 
@@ -18,7 +18,7 @@ const NEW: &str = "192.168.1.2";
 /// A machine with an account at a DNS server in its network.
 struct Lan {
     fake: &'static dyn Fake,
-    world: World,
+    world: RunningFake,
     folder: Folder,
 }
 
@@ -30,7 +30,7 @@ fn existing(name: &str) -> FakeRecord {
 impl Lan {
     /// The server has only these records.
     async fn new(fake: &'static dyn Fake, records: &[FakeRecord]) -> Self {
-        let world = World::filled(fake, |store| {
+        let world = RunningFake::filled(fake, |store| {
             store.records.clear();
             for record in records {
                 store.insert(record.clone());

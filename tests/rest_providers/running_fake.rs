@@ -56,7 +56,7 @@ pub(crate) struct State {
     pub(crate) seen: Vec<Vec<String>>,
 }
 
-pub(crate) struct World {
+pub(crate) struct RunningFake {
     pub(crate) info: &'static ProviderInfo,
     pub(crate) state: Arc<Mutex<State>>,
     pub(crate) adapter: Arc<dyn RrSetAdapter>,
@@ -68,7 +68,7 @@ pub(crate) struct World {
 /// The name that the test cases use.
 pub(crate) const NAME: &str = "home.example.org";
 
-impl World {
+impl RunningFake {
     pub(crate) async fn new(fake: &'static dyn Fake) -> Self {
         Self::filled(fake, |_| {}).await
     }

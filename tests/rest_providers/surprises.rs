@@ -5,7 +5,7 @@ mod lab;
 use crate::fake::Fake;
 use crate::fakes::godaddy::{ClassicGoDaddy, GoDaddy};
 use crate::interrupted::find_fake;
-use crate::running_fake::{NAME, Trouble, With, World, ZONE, key, name};
+use crate::running_fake::{NAME, RunningFake, Trouble, With, ZONE, key, name};
 use crate::store::FakeRecord;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::plan::RrSetReplacement;
@@ -181,8 +181,8 @@ pub(crate) async fn a_refused_aaaa_record_does_not_stop_the_others(fake: &'stati
     updates_the_others(fake, (NAME, Aaaa), surprise).await;
 }
 
-async fn with_address(fake: &'static dyn Fake) -> World {
-    World::filled(fake, |store| drop(store.insert(FakeRecord::address(FIRST[0])))).await
+async fn with_address(fake: &'static dyn Fake) -> RunningFake {
+    RunningFake::filled(fake, |store| drop(store.insert(FakeRecord::address(FIRST[0])))).await
 }
 
 pub(crate) async fn a_test_write_is_no_failure(fake: &'static dyn Fake) {

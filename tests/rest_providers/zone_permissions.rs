@@ -4,7 +4,7 @@ use crate::commands::{ADDRESS, User};
 use crate::fake::Fake;
 use crate::fakes::{hestiacp, ovh};
 use crate::interrupted::find_fake;
-use crate::running_fake::{NAME, Trouble, With, World, name};
+use crate::running_fake::{NAME, RunningFake, Trouble, With, name};
 
 const ZONE_HINT: &str = "if the credentials are not allowed to list zones";
 
@@ -71,7 +71,7 @@ async fn the_hint_only_asks_for_the_zone_if_that_avoids_the_list() {
     for (id, is_asked) in
         [("desec", true), ("hetzner-cloud", true), ("ionos", false), ("googleclouddns", false)]
     {
-        let world = World::new(find_fake(id)).await;
+        let world = RunningFake::new(find_fake(id)).await;
         world.trouble(With::Everything, Trouble::ShutOut);
 
         let fault = world.adapter.find_zone(None, &name(NAME)).await.expect_err("a refusal");

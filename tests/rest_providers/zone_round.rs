@@ -2,7 +2,7 @@
 
 use crate::fake::Fake;
 use crate::interrupted::{basic_round, is_success};
-use crate::running_fake::{World, key};
+use crate::running_fake::{RunningFake, key};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, OwnerMark, RecordTemplate};
 use dynflare_core::record::{RecordType, RrSetKey};
@@ -25,7 +25,7 @@ const TICK: Duration = Duration::from_millis(25);
 
 /// An account with its records and state. All of its rounds are those of one process.
 pub(crate) struct ZoneRounds {
-    pub(crate) world: World,
+    pub(crate) world: RunningFake,
     pub(crate) keys: Vec<RrSetKey>,
     state: StateHandle,
 }
@@ -43,7 +43,7 @@ impl ZoneRounds {
             );
         }
 
-        let world = World::filled(fake, |store| {
+        let world = RunningFake::filled(fake, |store| {
             for key in &keys[..existing * types.len()] {
                 store.add(key.name.as_str(), key.rtype.as_str(), address_of(key, OLD), 3600);
             }

@@ -104,7 +104,7 @@ impl Provider {
 }
 
 /// A home whose rounds are ten minutes apart.
-struct Home {
+struct SpacedRounds {
     provider: Provider,
     state: SavedState,
     now: u64,
@@ -118,7 +118,7 @@ struct Home {
     last: Option<FinishedRound>,
 }
 
-impl Home {
+impl SpacedRounds {
     /// A home in which the A record of `home` has worked.
     async fn new(per_call: PushFamilyScope) -> Self {
         let provider = Provider { per_call, ..Provider::default() };
@@ -211,7 +211,7 @@ fn record_key(record: &str) -> RrSetKey {
 
 #[tokio::test(start_paused = true)]
 async fn a_new_name_with_other_credentials_only_holds_up_new_records_while_it_is_listed() {
-    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.provider.refusal = Some(("cloud", BADAUTH));
     home.address = "203.0.113.8";
     let all = ["cloud A", "home A", "nas A"];
@@ -231,7 +231,7 @@ async fn a_new_name_with_other_credentials_only_holds_up_new_records_while_it_is
 
 #[tokio::test(start_paused = true)]
 async fn a_revoked_password_with_twenty_new_names_causes_two_requests() {
-    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.provider.refusal = Some(("", BADAUTH));
     let new = (10..30)
         .flat_map(|number| [format!("app{number} A"), format!("app{number} AAAA")])
@@ -252,7 +252,7 @@ async fn a_refused_aaaa_record_spares_the_a_records_and_names_the_way_out() {
         [PushFamilyScope::OneFamily, PushFamilyScope::BothFamilies, PushFamilyScope::WholeName]
     {
         for reply in [BADAUTH, BADIP, NOHOST] {
-            let mut home = Home::new(per_call).await;
+            let mut home = SpacedRounds::new(per_call).await;
             home.provider.refusal = Some(("AAAA", reply));
             assert_eq!(home.run(&["home A", "home AAAA"]).await, ["home AAAA"]);
             assert!(
@@ -271,13 +271,13 @@ async fn a_refused_aaaa_record_spares_the_a_records_and_names_the_way_out() {
 #[tokio::test(start_paused = true)]
 async fn an_a_record_that_was_refused_together_with_its_aaaa_record_is_sent_alone() {
     for reply in [BADAUTH, BADIP] {
-        let mut home = Home::new(PushFamilyScope::WholeName).await;
+        let mut home = SpacedRounds::new(PushFamilyScope::WholeName).await;
         home.provider.refusal = Some(("AAAA", reply));
         home.address = "203.0.113.8";
         assert_eq!(home.run(&["home A", "home AAAA"]).await, ["home A", "home AAAA"]);
 
         for allows_retries in [false, true] {
-            let mut home = Home::new(PushFamilyScope::WholeName).await;
+            let mut home = SpacedRounds::new(PushFamilyScope::WholeName).await;
             let refusal = Some(("AAAA", reply));
             home.provider = Provider {
                 refusal,
@@ -294,7 +294,7 @@ async fn an_a_record_that_was_refused_together_with_its_aaaa_record_is_sent_alon
             );
         }
 
-        let mut home = Home::new(PushFamilyScope::WholeName).await;
+        let mut home = SpacedRounds::new(PushFamilyScope::WholeName).await;
         home.provider.refusal = Some(("AAAA", reply));
         assert_eq!(home.run(&["nas A", "nas AAAA"]).await, ["nas A AAAA"]);
         assert_eq!(home.run(&["nas A", "nas AAAA"]).await, [""; 0]);
@@ -304,7 +304,7 @@ async fn an_a_record_that_was_refused_together_with_its_aaaa_record_is_sent_alon
 
 #[tokio::test(start_paused = true)]
 async fn abuse_suspends_the_whole_name_and_its_records_fail_without_a_change() {
-    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.provider.refusal = Some(("home AAAA", ABUSE));
     home.run(&["home A", "home AAAA"]).await;
 
@@ -315,7 +315,7 @@ async fn abuse_suspends_the_whole_name_and_its_records_fail_without_a_change() {
 #[tokio::test(start_paused = true)]
 async fn an_unknown_name_resumes_once_dns_has_lacked_it_and_has_it_again() {
     for has_been_missing in [true, false] {
-        let mut home = Home::new(PushFamilyScope::WholeName).await;
+        let mut home = SpacedRounds::new(PushFamilyScope::WholeName).await;
         home.provider.refusal = Some(("home", NOHOST));
         home.in_dns = Some(if has_been_missing { &[] } else { &[NEW] });
         home.address = "203.0.113.8";
@@ -344,7 +344,7 @@ async fn the_suspensions_of_an_earlier_version_follow_the_same_rules() {
         ("home A", BADAUTH, &[]),
         ("home A", NOHOST, &[]),
     ] {
-        let mut home = Home::new(PushFamilyScope::OneFamily).await;
+        let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
         home.refuse_as_earlier_version(refused, reply);
         home.address = "203.0.113.8";
 
@@ -357,7 +357,7 @@ async fn the_suspensions_of_an_earlier_version_follow_the_same_rules() {
 #[tokio::test(start_paused = true)]
 async fn an_unclear_update_is_not_repeated_once_dns_has_its_address() {
     for reply in [TIMEOUT, UNKNOWN_TEXT, SERVER_ERROR] {
-        let mut home = Home::new(PushFamilyScope::OneFamily).await;
+        let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
         home.provider.refusal = Some(("", reply));
         home.address = "203.0.113.8";
         home.in_dns = Some(&[NEW]);
@@ -389,7 +389,7 @@ impl StateStore for ExpiredLease {
 
 #[tokio::test(start_paused = true)]
 async fn a_former_writer_does_not_take_the_update_of_its_successor_for_its_own() {
-    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.provider.refusal = Some(("", SERVER_ERROR));
     home.address = "203.0.113.8";
     assert_eq!(home.run(&["home A"]).await, ["home A"]);
@@ -402,13 +402,13 @@ async fn a_former_writer_does_not_take_the_update_of_its_successor_for_its_own()
 
 #[tokio::test(start_paused = true)]
 async fn dns_settles_no_first_update_no_refresh_and_no_other_address() {
-    let mut first = Home::new(PushFamilyScope::OneFamily).await;
+    let mut first = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     first.state = SavedState::default();
 
-    let mut refreshed = Home::new(PushFamilyScope::OneFamily).await;
+    let mut refreshed = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     refreshed.refresh_after = Some(60);
 
-    let mut returned = Home::new(PushFamilyScope::OneFamily).await;
+    let mut returned = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     returned.provider.refusal = Some(("", TIMEOUT));
     returned.address = "203.0.113.8";
     returned.run(&["home A"]).await;
@@ -427,7 +427,7 @@ async fn dns_settles_no_first_update_no_refresh_and_no_other_address() {
 #[tokio::test(start_paused = true)]
 async fn a_waiting_unclear_record_goes_along_with_the_next_request_for_its_name() {
     let both = ["home A", "home AAAA"];
-    let mut home = Home::new(PushFamilyScope::WholeName).await;
+    let mut home = SpacedRounds::new(PushFamilyScope::WholeName).await;
     home.run(&both).await;
     home.provider.refusal = Some(("", UNKNOWN_TEXT));
     home.ipv6 = "2001:db8::8";
@@ -447,7 +447,7 @@ async fn a_waiting_unclear_record_goes_along_with_the_next_request_for_its_name(
 async fn a_paused_record_goes_along_with_the_other_family_unless_it_was_refused_itself() {
     let both = ["home A", "home AAAA"];
     for (reply, request) in [(BADAUTH, "home AAAA A"), (BADIP, "home AAAA")] {
-        let mut home = Home::new(PushFamilyScope::WholeName).await;
+        let mut home = SpacedRounds::new(PushFamilyScope::WholeName).await;
         home.run(&both).await;
         home.provider.allows_retries = true;
         home.provider.refusal = Some(("", reply));
@@ -463,7 +463,7 @@ async fn a_paused_record_goes_along_with_the_other_family_unless_it_was_refused_
 
 #[tokio::test(start_paused = true)]
 async fn an_unclear_correction_that_dns_shows_ends_the_difference() {
-    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.in_dns = Some(&[NEW]);
     home.run(&["home A"]).await;
 
@@ -482,7 +482,7 @@ async fn an_unclear_correction_that_dns_shows_ends_the_difference() {
 async fn names_that_always_fail_do_not_starve_the_others() {
     for reply in [SERVER_ERROR, TIMEOUT] {
         let all = ["bad1 A", "bad2 A", "home A"];
-        let mut home = Home::new(PushFamilyScope::OneFamily).await;
+        let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
         home.run(&all).await;
 
         // All names fail in an outage, and then only two of them.
@@ -504,7 +504,7 @@ async fn names_that_always_fail_do_not_starve_the_others() {
 #[tokio::test(start_paused = true)]
 async fn a_refusal_of_the_account_holds_all_its_names_until_there_is_a_new_address() {
     let all = ["home A", "nas A"];
-    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.run(&all).await;
     home.provider.allows_retries = true;
     home.provider.refusal = Some(("", BADAUTH));
@@ -524,7 +524,7 @@ async fn a_refusal_of_the_account_holds_all_its_names_until_there_is_a_new_addre
 #[tokio::test(start_paused = true)]
 async fn dns_does_not_settle_a_returning_address_before_it_can_show_the_one_in_between() {
     for (reply_in_between, outcome) in [(None, "changed"), (Some(("", TIMEOUT)), "unchanged")] {
-        let mut home = Home::new(PushFamilyScope::OneFamily).await;
+        let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
         home.in_dns = Some(&[NEW]);
         home.provider.refusal = reply_in_between;
         home.address = "203.0.113.8";
@@ -550,7 +550,7 @@ async fn dns_does_not_settle_a_returning_address_before_it_can_show_the_one_in_b
 #[tokio::test(start_paused = true)]
 async fn dns_does_not_settle_an_address_that_it_may_have_from_an_earlier_unclear_update() {
     for reply_in_between in [None, Some(TIMEOUT)] {
-        let mut home = Home::new(PushFamilyScope::OneFamily).await;
+        let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
         home.now += HOUR;
         home.run_soon(NEXT, Some(TIMEOUT)).await;
         home.run_soon(NEW, reply_in_between).await;
@@ -564,7 +564,7 @@ async fn dns_does_not_settle_an_address_that_it_may_have_from_an_earlier_unclear
 
 #[tokio::test(start_paused = true)]
 async fn dns_does_not_settle_an_update_soon_after_one_whose_values_were_not_saved() {
-    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.now += HOUR;
     home.state.note_push(&Play::place(&record_key("home A")), home.now);
 
@@ -577,7 +577,7 @@ async fn dns_does_not_settle_an_update_soon_after_one_whose_values_were_not_save
 #[tokio::test(start_paused = true)]
 async fn dns_settles_a_new_address_at_once_after_any_other_update() {
     for earlier_reply in [None, Some(TIMEOUT)] {
-        let mut home = Home::new(PushFamilyScope::OneFamily).await;
+        let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
         home.run_soon("203.0.113.9", earlier_reply).await;
         home.run_soon(NEXT, Some(TIMEOUT)).await;
 
@@ -590,7 +590,7 @@ async fn dns_settles_a_new_address_at_once_after_any_other_update() {
 async fn the_only_server_that_answers_settles_a_new_address_but_not_a_returning_one() {
     for reply_in_between in [None, Some(TIMEOUT)] {
         for (address, requests) in [(&[NEW], 1), (&["203.0.113.9"], 0)] {
-            let mut home = Home::new(PushFamilyScope::OneFamily).await;
+            let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
             home.run_soon(NEXT, reply_in_between).await;
             home.run_soon(address[0], Some(SERVER_ERROR)).await;
 
@@ -604,7 +604,7 @@ async fn the_only_server_that_answers_settles_a_new_address_but_not_a_returning_
 
 #[tokio::test(start_paused = true)]
 async fn a_returning_address_that_slow_dns_has_settled_is_corrected_at_once() {
-    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.in_dns = Some(&[NEW]);
     home.run_soon(NEXT, Some(TIMEOUT)).await;
     home.run_soon(NEW, Some(SERVER_ERROR)).await;

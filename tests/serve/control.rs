@@ -21,17 +21,17 @@ fn socket_path(folder: &Folder) -> PathBuf {
 }
 
 /// The parts of a daemon that the control socket uses.
-struct Daemon {
+struct ControlSocketParts {
     control: ControlSocket,
     triggers: mpsc::Receiver<Trigger>,
     _status: watch::Sender<Arc<DaemonStatus>>,
 }
 
-fn daemon(folder: &Path) -> Result<Daemon, ControlSocketError> {
+fn daemon(folder: &Path) -> Result<ControlSocketParts, ControlSocketError> {
     let (status, seen) = watch::channel(Arc::new(snapshot(1_800_000_000)));
     let (sender, triggers) = mpsc::channel(2);
     let control = ControlSocket::start(folder, seen, sender)?;
-    Ok(Daemon { control, triggers, _status: status })
+    Ok(ControlSocketParts { control, triggers, _status: status })
 }
 
 async fn exchange(folder: &Folder, bytes: &[u8]) -> String {

@@ -1,6 +1,6 @@
 //! The provider's certificate comes from an authority that the machine's old list lacks.
 
-use crate::service::servers::{PROVIDER, World};
+use crate::service::servers::{PROVIDER, ServiceNetwork};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::LabHost;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
@@ -10,13 +10,13 @@ const UNIT: &str = "dynflare.service";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_service_uses_an_updated_bundle_without_a_restart() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let [old, new] = [(); 2].map(|()| CertificateAuthority::new());
     let listener = world.lab.listen(LabHost::INTERNET, &format!("{PROVIDER}:443"));
     let certificate = new.issue(&[PROVIDER], CertificateValidity::Current);
     let _api = TestHttpServer::https_on(listener, &certificate, world.cloudflare.handler());
 
-    let config = World::config(&["home"], "")
+    let config = ServiceNetwork::config(&["home"], "")
         .replace(&format!("http://{PROVIDER}"), &format!("https://{PROVIDER}"));
     let Some(machine) = world.machine(&config, "") else { return };
     machine.write(&BUNDLE[1..], old.pem());

@@ -1,7 +1,7 @@
 //! Commands that root runs next to the service: they use its configuration, credentials and state,
 //! and the service can still read its files afterwards.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use dynflare_testkit::machine::{PROGRAM, SystemdMachine};
 
 const UNIT: &str = "dynflare.service";
@@ -16,8 +16,8 @@ fn run_as(machine: &SystemdMachine, user: &str, arguments: &[&str]) -> (i32, Str
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn commands_of_root_share_the_configuration_credentials_and_state_of_the_service() {
-    let Some(world) = World::new() else { return };
-    let Some(machine) = world.machine(&World::config(&["home"], ""), "") else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
+    let Some(machine) = world.machine(&ServiceNetwork::config(&["home"], ""), "") else { return };
     let run = |arguments: &[&str]| run_as(&machine, "root", arguments);
     machine.run_checked(&["systemctl", "start", UNIT]);
     machine.wait_until("the record is created", |_| world.contents("home") == ["203.0.113.5"]);

@@ -1,6 +1,6 @@
 //! The daemon as a systemd service from start to stop, with failures and changes in between.
 
-use crate::service::servers::{PROVIDER, World};
+use crate::service::servers::{PROVIDER, ServiceNetwork};
 use dynflare_testkit::lab::{LabHost, PacketAction};
 use dynflare_testkit::machine::SystemdMachine;
 use std::io::{Read as _, Write as _};
@@ -18,7 +18,7 @@ fn wait_until_running(machine: &SystemdMachine) {
 
 /// Waits until the record has this address.
 #[track_caller]
-fn holds(world: &World, machine: &SystemdMachine, name: &str, address: &str) {
+fn holds(world: &ServiceNetwork, machine: &SystemdMachine, name: &str, address: &str) {
     machine.wait_until(&format!("{name} holds {address}"), |_| world.contents(name) == [address]);
 }
 
@@ -40,7 +40,7 @@ fn has_entry(machine: &SystemdMachine, name: &str, text: &str) {
 }
 
 /// The response of the status pages to a request from inside the machine.
-fn page(world: &World, path: &str) -> String {
+fn page(world: &ServiceNetwork, path: &str) -> String {
     world.lab.enter(LabHost::HOME, || {
         let mut answer = String::new();
         let mut stream = TcpStream::connect("127.0.0.1:9353").expect("the socket listens");
@@ -52,14 +52,16 @@ fn page(world: &World, path: &str) -> String {
     })
 }
 
-fn move_to(world: &World, address: &str) {
+fn move_to(world: &ServiceNetwork, address: &str) {
     world.lab.set_wan(address.parse().expect("an address"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
-    let Some(world) = World::new() else { return };
-    let Some(machine) = world.machine(&World::config(&["home"], ""), IMPATIENT) else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
+    let Some(machine) = world.machine(&ServiceNetwork::config(&["home"], ""), IMPATIENT) else {
+        return;
+    };
 
     // systemd considers the service started when it reports readiness. The unit gives it a user, a
     // directory and a credential.
@@ -82,7 +84,7 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
 
     // A reload applies a changed configuration. An invalid one is reported and changes nothing.
     let process = machine.property(UNIT, "MainPID");
-    machine.write("etc/dynflare/dynflare.toml", &World::config(&["home", "more"], ""));
+    machine.write("etc/dynflare/dynflare.toml", &ServiceNetwork::config(&["home", "more"], ""));
     machine.run_checked(&["systemctl", "reload", UNIT]);
     holds(&world, &machine, "more", "203.0.113.5");
     machine.write("etc/dynflare/dynflare.toml", "version = 1\nrecordz = []\n");
@@ -117,7 +119,10 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
     assert_eq!(world.contents("home"), ["203.0.113.21"], "kept unless asked for");
 
     // A request to the socket of the status pages starts the service.
-    machine.write("etc/dynflare/dynflare.toml", &World::config(&["home"], "on_stop = \"delete\""));
+    machine.write(
+        "etc/dynflare/dynflare.toml",
+        &ServiceNetwork::config(&["home"], "on_stop = \"delete\""),
+    );
     machine.run_checked(&["systemctl", "start", "dynflare.socket"]);
     let health = page(&world, "/healthz");
     assert!(health.starts_with("HTTP/1.1 "), "{health}");
@@ -139,11 +144,11 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_normal_start_reload_and_stop_log_no_warnings() {
-    let Some(world) = World::new() else { return };
-    let Some(machine) = world.machine(&World::config(&["home"], ""), "") else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
+    let Some(machine) = world.machine(&ServiceNetwork::config(&["home"], ""), "") else { return };
     machine.run_checked(&["systemctl", "start", UNIT]);
     says(&machine, "1 of 1 name up to date");
-    machine.write("etc/dynflare/dynflare.toml", &World::config(&["home", "more"], ""));
+    machine.write("etc/dynflare/dynflare.toml", &ServiceNetwork::config(&["home", "more"], ""));
     machine.run_checked(&["systemctl", "reload", UNIT]);
     says(&machine, "2 of 2 names up to date");
     machine.run_checked(&["systemctl", "stop", UNIT]);

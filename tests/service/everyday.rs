@@ -1,6 +1,6 @@
 //! The everyday tasks with the installed service: as commands of root, and in the browser.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{shell, submit, succeed};
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM};
@@ -41,7 +41,7 @@ async fn the_same_works_in_a_container_of_lxc() {
 }
 
 fn do_all_tasks(drop_in: &str) {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
     for (token, zone) in TOKENS {
         world.cloudflare.add_token(token, FakePermissions::on([zone]));
@@ -49,7 +49,7 @@ fn do_all_tasks(drop_in: &str) {
     for zone in ["example.net", "example.com"] {
         world.cloudflare.add_zone(FakeZone::new(zone));
     }
-    let config = World::config(&["home"], "max_changes_per_hour = 100");
+    let config = ServiceNetwork::config(&["home"], "max_changes_per_hour = 100");
     machine.write("root/home.toml", &config.replace("\"credential:", "\"file:"));
     machine.write("root/cloudflare-token", TOKENS[0].0);
     machine.write("etc/systemd/system/service.d/zzz-lxc-service.conf", drop_in);
@@ -175,13 +175,13 @@ fn do_all_tasks(drop_in: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_status_shows_what_keeps_the_service_from_a_part_of_its_work() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
     machine.write(
         "etc/dynflare/dynflare.toml",
-        &World::config(&["home"], "max_changes_per_hour = 100"),
+        &ServiceNetwork::config(&["home"], "max_changes_per_hour = 100"),
     );
-    machine.write("etc/dynflare/cloudflare-token", World::TOKEN);
+    machine.write("etc/dynflare/cloudflare-token", ServiceNetwork::TOKEN);
     machine.write("etc/systemd/system/other.socket", "[Socket]\nListenStream=0.0.0.0:9153\n");
     machine.write("etc/systemd/system/other.service", "[Service]\nExecStart=true\n");
     let Some(machine) = world.start(machine) else { return };

@@ -1,7 +1,7 @@
 //! Set-ups in which root has let the user `dynflare` write by hand. Only the page hands files to
 //! the service.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{shell, succeed};
 use dynflare_testkit::cloudflare::FakePermissions;
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
@@ -40,17 +40,17 @@ const SERVICE_SETUPS: [&str; 4] = [
 ];
 
 /// A machine that has the user `dynflare`, as after the installation of a package.
-struct Home {
+struct PackagedMachine {
     machine: SystemdMachine,
-    world: World,
+    world: ServiceNetwork,
     tokens: Cell<u8>,
 }
 
-impl Home {
+impl PackagedMachine {
     fn new() -> Option<Self> {
-        let world = World::new()?;
+        let world = ServiceNetwork::new()?;
         let machine = MachineBuilder::new()?;
-        let config = World::config(&["home"], "max_changes_per_hour = 100");
+        let config = ServiceNetwork::config(&["home"], "max_changes_per_hour = 100");
         machine.write("root/dynflare.toml", &config.replace("credential:cloudflare-", "file:"));
 
         let machine = world.start(machine)?;
@@ -68,7 +68,9 @@ impl Home {
 
     /// Revokes the token, and saves another one that only root can read.
     fn replace_token(&self, path: &str) {
-        let token = |number: u8| format!("{}{number:02}", &World::TOKEN[..World::TOKEN.len() - 2]);
+        let token = |number: u8| {
+            format!("{}{number:02}", &ServiceNetwork::TOKEN[..ServiceNetwork::TOKEN.len() - 2])
+        };
         let old = self.tokens.replace(self.tokens.get() + 1);
         self.world.cloudflare.remove_token(&token(old));
         self.world.cloudflare.add_token(&token(old + 1), FakePermissions::all());
@@ -108,7 +110,7 @@ impl Home {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cron_job_of_root_keeps_its_user_and_its_state() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = PackagedMachine::new() else { return };
 
     for (directory, changes, state) in CRON_SETUPS {
         succeed(&home.machine, "rm -rf /etc/dynflare");
@@ -125,7 +127,7 @@ async fn the_cron_job_of_root_keeps_its_user_and_its_state() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_the_page_the_service_gets_no_file_and_commands_work() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = PackagedMachine::new() else { return };
     if !installed(&["setfacl"]) {
         return;
     }
@@ -156,7 +158,7 @@ async fn without_the_page_the_service_gets_no_file_and_commands_work() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_version_0_4_has_handed_over_works_again_after_the_printed_steps() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = PackagedMachine::new() else { return };
     home.set_up(ETC);
     let leftovers = "cd /etc/dynflare; chmod 666 dynflare.toml; mkdir -m 700 managed; \
                      chown dynflare: dynflare.toml managed";
@@ -175,7 +177,7 @@ async fn what_version_0_4_has_handed_over_works_again_after_the_printed_steps() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn with_the_page_root_trusts_no_other_name_of_the_configuration_but_a_copy_of_its_own() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = PackagedMachine::new() else { return };
     home.set_up(ETC);
     succeed(&home.machine, "dynflare service install");
     succeed(&home.machine, "echo correct-horse | dynflare page --password-file -");
@@ -198,7 +200,7 @@ async fn with_the_page_root_trusts_no_other_name_of_the_configuration_but_a_copy
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn with_the_page_the_hint_about_a_readable_secret_hides_it() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = PackagedMachine::new() else { return };
     home.set_up(ETC);
     succeed(&home.machine, "dynflare service install");
     succeed(&home.machine, "echo correct-horse | dynflare page --password-file -");

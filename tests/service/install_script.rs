@@ -1,6 +1,6 @@
 //! `install.sh` on a running machine, with a release on a server of the lab.
 
-use crate::service::servers::{PROVIDER, World};
+use crate::service::servers::{PROVIDER, ServiceNetwork};
 use crate::support::program::BINARY;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::LabHost;
@@ -18,17 +18,17 @@ const INSTALLED: &str = "/usr/local/bin/dynflare";
 const UNIT: &str = "dynflare.service";
 
 /// A machine with the script, and the server from which it downloads.
-struct Fixture {
+struct DownloadingMachine {
     machine: SystemdMachine,
     files: Arc<Mutex<HashMap<String, Bytes>>>,
     server: TestHttpServer,
-    world: World,
+    world: ServiceNetwork,
 }
 
-impl Fixture {
+impl DownloadingMachine {
     fn new() -> Option<Self> {
         installed(&["curl", "sha256sum", "strip"]).then_some(())?;
-        let world = World::new()?;
+        let world = ServiceNetwork::new()?;
         let files = Arc::<Mutex<HashMap<String, Bytes>>>::default();
         let served = Arc::clone(&files);
         let server = TestHttpServer::http_on(
@@ -107,7 +107,7 @@ fn program() -> Vec<u8> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_script_installs_the_program_and_upgrades_a_running_service() {
-    let Some(fixture) = Fixture::new() else { return };
+    let Some(fixture) = DownloadingMachine::new() else { return };
     let (machine, program, version) = (&fixture.machine, program(), env!("CARGO_PKG_VERSION"));
     fixture.release(&program, "one");
     let expected = format!(
@@ -115,9 +115,11 @@ async fn the_script_installs_the_program_and_upgrades_a_running_service() {
     );
     assert_eq!(fixture.install(), Ok(expected));
     assert_eq!(machine.run_checked(&["cat", "/usr/local/share/doc/dynflare/copyright"]), "notices");
-    machine
-        .write("root/home.toml", &World::config(&["home"], "").replace("\"credential:", "\"file:"));
-    machine.write("root/cloudflare-token", World::TOKEN);
+    machine.write(
+        "root/home.toml",
+        &ServiceNetwork::config(&["home"], "").replace("\"credential:", "\"file:"),
+    );
+    machine.write("root/cloudflare-token", ServiceNetwork::TOKEN);
     machine.run_checked(&[INSTALLED, "--config", "/root/home.toml", "service", "install"]);
     assert_eq!(fixture.world.contents("home"), ["203.0.113.5"]);
 
@@ -158,7 +160,7 @@ async fn the_script_installs_the_program_and_upgrades_a_running_service() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_script_keeps_the_installed_program_unless_it_gets_an_intact_one_for_this_machine() {
-    let Some(fixture) = Fixture::new() else { return };
+    let Some(fixture) = DownloadingMachine::new() else { return };
     fixture.machine.run_checked(&["sh", "-c", &format!("printf old > {INSTALLED}")]);
     let fails = |commands: &str, message: &str| {
         let error = fixture.install_after(commands).expect_err(message);

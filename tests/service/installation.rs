@@ -1,7 +1,7 @@
 //! `dynflare service install` on a running machine, and what is left after a restart and after
 //! `service uninstall`.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{shell, submit, succeed};
 use dynflare_testkit::cloudflare::FakePermissions;
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM};
@@ -10,12 +10,14 @@ const INSTALLED: &str = "/usr/local/bin/dynflare";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_command_installs_a_service_that_survives_a_restart_and_another_removes_it() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
     // The user's own configuration, as `dynflare init` creates it.
-    machine
-        .write("root/home.toml", &World::config(&["home"], "").replace("\"credential:", "\"file:"));
-    machine.write("root/cloudflare-token", World::TOKEN);
+    machine.write(
+        "root/home.toml",
+        &ServiceNetwork::config(&["home"], "").replace("\"credential:", "\"file:"),
+    );
+    machine.write("root/cloudflare-token", ServiceNetwork::TOKEN);
     let Some(mut machine) = world.start(machine) else { return };
     let files = ["find", "/etc", "/usr/local", "/var/lib", "/root", "/run", "-name", "*dynflare*"];
     assert_eq!(machine.run_checked(&files), "");
@@ -71,9 +73,11 @@ async fn one_command_installs_a_service_that_survives_a_restart_and_another_remo
     // A crontab and a second daemon would update the same records.
     machine.run_checked(&["systemctl", "start", "dynflare.service"]);
     machine.write("var/spool/cron/crontabs/ada", "0 * * * * dynflare home.example.org\n");
-    machine
-        .write("root/home.toml", &World::config(&["home"], "").replace("\"credential:", "\"file:"));
-    machine.write("root/cloudflare-token", World::TOKEN);
+    machine.write(
+        "root/home.toml",
+        &ServiceNetwork::config(&["home"], "").replace("\"credential:", "\"file:"),
+    );
+    machine.write("root/cloudflare-token", ServiceNetwork::TOKEN);
     let daemon = [INSTALLED, "--config", "/root/home.toml", "--state-dir", "/root/state", "run"];
     machine.run_checked(&[&["systemd-run", "--quiet", "--unit=second"], &daemon[..]].concat());
     machine.wait_until("the second daemon runs", |machine| {
@@ -103,12 +107,12 @@ async fn one_command_installs_a_service_that_survives_a_restart_and_another_remo
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_service_can_read_secret_files_of_an_existing_configuration() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
-    let config = World::config(&["home"], "")
+    let config = ServiceNetwork::config(&["home"], "")
         .replace("\"credential:cloudflare-token", "\"file:cloudflare-token-2");
     machine.write("etc/dynflare/dynflare.toml", &config);
-    machine.write("etc/dynflare/cloudflare-token-2", World::TOKEN);
+    machine.write("etc/dynflare/cloudflare-token-2", ServiceNetwork::TOKEN);
     let Some(machine) = world.start(machine) else { return };
     machine.run_checked(&["chmod", "600", "/etc/dynflare/cloudflare-token-2"]);
     machine.run_checked(&[PROGRAM, "service", "install"]);
@@ -149,7 +153,7 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
     machine.write("etc/systemd/system/dynflare.service.d/own.conf", drop_in);
     for reference in ["file:/root/token", "credential:passed"] {
         for path in ["root/token", "etc/dynflare/passed"] {
-            machine.write(path, World::TOKEN);
+            machine.write(path, ServiceNetwork::TOKEN);
         }
         machine.write(
             "etc/dynflare/dynflare.toml",
@@ -235,12 +239,12 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_service_with_the_page_is_not_restarted_without_its_passed_secret() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
-    let config =
-        World::config(&["home"], "").replace("credential:cloudflare-token", "file:/root/token");
+    let config = ServiceNetwork::config(&["home"], "")
+        .replace("credential:cloudflare-token", "file:/root/token");
     machine.write("etc/dynflare/dynflare.toml", &config);
-    machine.write("root/token", World::TOKEN);
+    machine.write("root/token", ServiceNetwork::TOKEN);
     let Some(machine) = world.start(machine) else { return };
     machine.run_checked(&[PROGRAM, "service", "install"]);
     succeed(&machine, "echo correct-horse | dynflare page --password-file -");
@@ -252,13 +256,13 @@ async fn a_service_with_the_page_is_not_restarted_without_its_passed_secret() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_configuration_of_the_user_works_with_its_own_state_directory_and_after_a_purge() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
     machine.write(
         "etc/dynflare/dynflare.toml",
-        &World::config(&["home"], "state_dir = \"/srv/state\""),
+        &ServiceNetwork::config(&["home"], "state_dir = \"/srv/state\""),
     );
-    machine.write("etc/dynflare/cloudflare-token", World::TOKEN);
+    machine.write("etc/dynflare/cloudflare-token", ServiceNetwork::TOKEN);
     let Some(machine) = world.start(machine) else { return };
 
     let shown = succeed(&machine, &format!("{PROGRAM} service install"));
@@ -285,11 +289,12 @@ async fn a_configuration_of_the_user_works_with_its_own_state_directory_and_afte
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_generated_steps_keep_a_token_private_and_uninstall_stops_their_units() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
     machine.write(
         "root/home.toml",
-        &World::config(&["home"], "").replace("credential:cloudflare-token", World::TOKEN),
+        &ServiceNetwork::config(&["home"], "")
+            .replace("credential:cloudflare-token", ServiceNetwork::TOKEN),
     );
     let Some(machine) = world.start(machine) else { return };
 
@@ -318,10 +323,13 @@ async fn the_generated_steps_keep_a_token_private_and_uninstall_stops_their_unit
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_first_installations_at_once_can_be_purged() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
-    machine.write("root/home.toml", &World::config(&["home"], "").replace("credential:", "file:"));
-    machine.write("root/cloudflare-token", World::TOKEN);
+    machine.write(
+        "root/home.toml",
+        &ServiceNetwork::config(&["home"], "").replace("credential:", "file:"),
+    );
+    machine.write("root/cloudflare-token", ServiceNetwork::TOKEN);
     let Some(machine) = world.start(machine) else { return };
 
     let install = format!("{PROGRAM} service install --config /root/home.toml");
@@ -331,9 +339,10 @@ async fn two_first_installations_at_once_can_be_purged() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_installation_names_a_proxy_that_the_service_will_lack() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
-    let config = World::config(&["home"], "").replace("credential:cloudflare-token", World::TOKEN);
+    let config = ServiceNetwork::config(&["home"], "")
+        .replace("credential:cloudflare-token", ServiceNetwork::TOKEN);
     machine.write("etc/dynflare/dynflare.toml", &config);
     let Some(machine) = world.start(machine) else { return };
 

@@ -2,7 +2,7 @@
 //! After each step, a new address reaches all names.
 
 use crate::service::everyday::LXC_DROP_IN;
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{back_up, restore, shell, submit, succeed};
 use crate::service::upgrade::{start_installation, write_installation};
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
@@ -38,7 +38,7 @@ async fn the_service_of_18be06ae_keeps_working() {
 }
 
 /// Starts the service as the released version has left it.
-fn start_released(world: &World, set_up: SetUp) -> Option<SystemdMachine> {
+fn start_released(world: &ServiceNetwork, set_up: SetUp) -> Option<SystemdMachine> {
     let machine = MachineBuilder::new()?;
     let page = if set_up.has_page { "page_password = \"correct-horse\"" } else { "" };
     write_installation(&machine, set_up.version, &format!("max_changes_per_hour = 100\n{page}"));
@@ -66,7 +66,7 @@ fn start_released(world: &World, set_up: SetUp) -> Option<SystemdMachine> {
 }
 
 fn live_through(set_up: SetUp) -> Option<()> {
-    let world = World::new()?;
+    let world = ServiceNetwork::new()?;
     let mut machine = start_released(&world, set_up)?;
     let drop_in = if set_up.is_lxc { LXC_DROP_IN } else { "" };
     let token =
@@ -78,7 +78,7 @@ fn live_through(set_up: SetUp) -> Option<()> {
     succeed(&machine, &format!("{reset_mode}; dynflare service install"));
     world.follow_new_address(&machine, &["home.example.org"]);
 
-    let mut previous = World::TOKEN.to_owned();
+    let mut previous = ServiceNetwork::TOKEN.to_owned();
     let by_script = format!("install -m 600 /dev/stdin {TOKEN_FILE}");
     for (number, command) in [(1, by_script.as_str()), (2, "dynflare login --token-file -")] {
         world.cloudflare.add_token(&token(number), FakePermissions::on(["example.org"]));

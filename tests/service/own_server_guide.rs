@@ -24,13 +24,13 @@ fn write_private(folder: &Folder, name: &str, text: &str) -> String {
 }
 
 /// The home network and the server.
-struct Home<'l> {
+struct HomeAndServer<'l> {
     lab: &'l Lab,
     vps: Vps,
     folder: Folder,
 }
 
-impl Home<'_> {
+impl HomeAndServer<'_> {
     /// Runs a command line on a host, with the certificates of the authority.
     fn run(&self, place: LabHost, line: &str) -> TestOutput {
         let mut command = self.lab.command_in(place, "sh");
@@ -121,7 +121,7 @@ fn following_the_guide_creates_a_server_whose_names_follow_the_home_address() {
         lab.resolver(place, DnsHierarchy::RESOLVER);
     }
     let Some(vps) = Vps::new(&lab, "") else { return };
-    let home = Home { lab: &lab, vps, folder: Folder::new() };
+    let home = HomeAndServer { lab: &lab, vps, folder: Folder::new() };
 
     // The guide's step to check that the server answers.
     let checks = &commands("Set up the server")[1..];
@@ -225,7 +225,7 @@ fn following_the_guide_creates_a_server_whose_names_follow_the_home_address() {
 }
 
 /// Runs ddclient with the printed settings. It gets its address from the server's echo service.
-fn ddclient_sets(home: &Home<'_>, lines: &str) {
+fn ddclient_sets(home: &HomeAndServer<'_>, lines: &str) {
     let own = format!(
         "daemon=0\nssl_ca_file={}\nuse=web, web=https://dyn.example.org/ip\n",
         home.vps.roots.display()
@@ -243,7 +243,7 @@ fn ddclient_sets(home: &Home<'_>, lines: &str) {
 }
 
 /// Runs inadyn with the printed settings.
-fn inadyn_sets(home: &Home<'_>, lines: &str) {
+fn inadyn_sets(home: &HomeAndServer<'_>, lines: &str) {
     let wan = home.lab.wan();
     let lines = lines.trim_end().strip_suffix('}').expect("a section");
     let own = format!("allow-ipv6 = false\nca-trust-file = \"{}\"\n", home.vps.roots.display());
@@ -259,7 +259,7 @@ fn inadyn_sets(home: &Home<'_>, lines: &str) {
 
 /// Checks that all services that report addresses return the home's own, to Dynflare and to
 /// coturn's client.
-fn sources_tell(home: &Home<'_>, config: &str) {
+fn sources_tell(home: &HomeAndServer<'_>, config: &str) {
     let (v4, v6) = (home.lab.wan().to_string(), home.lab.wan6().to_string());
     let [server, server_v6] = ADDRESSES;
     let mut sources = Vec::new();

@@ -1,6 +1,6 @@
 //! The distribution packages: installed on a running machine, used there, and removed again.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use crate::service::shell::succeed;
 use crate::support::program::BINARY;
 use dynflare_testkit::cargo::cargo;
@@ -37,8 +37,8 @@ fn packed(kind: &str) -> PathBuf {
 }
 
 /// Starts a machine with the package file and everything that the installation needs.
-fn machine(world: &World, kind: &str) -> Option<SystemdMachine> {
-    let machine = World::configured(&World::config(&["home"], ""), "")?;
+fn machine(world: &ServiceNetwork, kind: &str) -> Option<SystemdMachine> {
+    let machine = ServiceNetwork::configured(&ServiceNetwork::config(&["home"], ""), "")?;
     machine.copy(&packed(kind), &PACKAGE[1..]);
     for file in ["status", "available"] {
         machine.write(&format!("var/lib/dpkg/{file}"), "");
@@ -49,7 +49,7 @@ fn machine(world: &World, kind: &str) -> Option<SystemdMachine> {
 
 /// Checks the installed files, starts the service, and upgrades and removes the package again.
 #[track_caller]
-fn lives(world: &World, machine: &SystemdMachine, upgrade: &[&str], remove: &[&str]) {
+fn lives(world: &ServiceNetwork, machine: &SystemdMachine, upgrade: &[&str], remove: &[&str]) {
     machine.run_checked(&[&["ls"], FILES].concat());
     assert_eq!(
         machine.run_checked(&["dynflare", "--version"]),
@@ -110,7 +110,7 @@ async fn the_debian_package_installs_a_working_service() {
     if !installed(&["dpkg", "dpkg-deb", "strip"]) {
         return;
     }
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = machine(&world, "deb") else { return };
     // The package database of the machine is empty, so dependencies cannot be resolved.
     machine.run_checked(&["dpkg", "--force-depends", "--install", PACKAGE]);
@@ -147,7 +147,7 @@ async fn the_rpm_package_installs_a_working_service() {
     if !installed(&["rpm", "rpmbuild", "strip"]) {
         return;
     }
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = machine(&world, "rpm") else { return };
     machine.run_checked(&["rpm", "--nodeps", "--install", PACKAGE]);
     lives(

@@ -1,6 +1,6 @@
 //! The guide "Quick start" with default settings. Its output must be what the program prints.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use crate::service::shell::succeed;
 use crate::support::program::BINARY;
 use dynflare_source::SOURCES;
@@ -35,7 +35,7 @@ const PAM_RULES: &str = "auth required pam_permit.so\n\
 /// The answers of the guide.
 const ANSWERS: [[&str; 2]; 5] = [
     ["Use it? [Y/n]: ", ""],
-    ["(not shown): ", World::TOKEN],
+    ["(not shown): ", ServiceNetwork::TOKEN],
     ["[none]: ", ""],
     ["[no page]: ", ""],
     ["automatically with [", ""],
@@ -113,7 +113,7 @@ impl NewHome {
 
 /// Cloudflare's API, whose name server has each change at once.
 fn api(cloudflare: FakeCloudflare, lab: Arc<Lab>, bind: LabBind) -> Handler {
-    cloudflare.add_token(World::TOKEN, FakePermissions::all());
+    cloudflare.add_token(ServiceNetwork::TOKEN, FakePermissions::all());
     cloudflare.add_zone(FakeZone::new("example.org"));
 
     let bind = Arc::new(Mutex::new(bind));

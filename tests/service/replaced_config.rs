@@ -1,7 +1,7 @@
 //! While the page is on, root replaces the configuration, and then adds the token that it names. A
 //! repair can run at any moment of that.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{stop_service, succeed};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM};
 use dynflare_testkit::requirements::installed;
@@ -25,11 +25,11 @@ async fn the_service_gets_the_new_token_although_a_repair_runs_during_the_replac
     if !installed(&["strace"]) {
         return;
     }
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
-    let config = World::config(&["home"], "").replace("\"credential:", "\"file:");
+    let config = ServiceNetwork::config(&["home"], "").replace("\"credential:", "\"file:");
     machine.write("root/home.toml", &config);
-    machine.write("root/cloudflare-token", World::TOKEN);
+    machine.write("root/cloudflare-token", ServiceNetwork::TOKEN);
     let Some(machine) = world.start(machine) else { return };
     succeed(&machine, &format!("{PROGRAM} --config /root/home.toml service install"));
     succeed(&machine, "echo correct-horse | dynflare page --password-file -");

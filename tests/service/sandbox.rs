@@ -1,10 +1,10 @@
 //! A single round inside the sandbox of the systemd unit.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_round_works_without_privileges_and_with_a_read_only_file_system() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     // As in many units of users, a forbidden system call kills the process. No variable shows that
     // systemd has started it.
     let once = "SystemCallErrorNumber=\n\
@@ -16,7 +16,7 @@ async fn a_round_works_without_privileges_and_with_a_read_only_file_system() {
                 WatchdogSec=0\n\
                 ExecStartPost=/bin/sh -c 'while read -r word rest; do echo $$word $$rest; done < \
                 /proc/self/status; touch /etc/x /x /var/lib/x; true'";
-    let Some(machine) = world.machine(&World::config(&["home"], ""), once) else { return };
+    let Some(machine) = world.machine(&ServiceNetwork::config(&["home"], ""), once) else { return };
     machine.run_checked(&["systemctl", "start", "dynflare"]);
     assert_eq!(world.contents("home"), ["203.0.113.5"], "{}", machine.journal());
     machine.wait_until("the journal has the last line", |machine| {

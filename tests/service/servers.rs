@@ -25,14 +25,14 @@ pub(crate) fn inside(unit: &str) -> String {
 }
 
 /// The lab and its servers.
-pub(crate) struct World {
+pub(crate) struct ServiceNetwork {
     pub(crate) lab: Lab,
     pub(crate) cloudflare: FakeCloudflare,
     address_changes: AtomicU8,
     _servers: Vec<TestHttpServer>,
 }
 
-impl World {
+impl ServiceNetwork {
     /// The token of the provider.
     pub(crate) const TOKEN: &str = TOKEN;
 

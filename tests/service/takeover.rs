@@ -1,7 +1,7 @@
 //! A service that was taken over changes everything that it can. No command of root may then act on
 //! that.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{back_up, restore, shell, stop_service, succeed};
 use dynflare_testkit::length::length;
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
@@ -44,26 +44,26 @@ echo $(id -un) $(grep -E '^(CapEff|NoNewPrivs|Seccomp):' /proc/self/status) >> \
 /var/lib/dynflare/rights
 ";
 
-fn installation(world: &World) -> Option<SystemdMachine> {
+fn installation(world: &ServiceNetwork) -> Option<SystemdMachine> {
     let machine = machine_with_victims(world)?;
     succeed(&machine, &format!("{PROGRAM} --config /root/home.toml service install"));
     Some(machine)
 }
 
-fn stopped_service_with_page(world: &World) -> Option<SystemdMachine> {
+fn stopped_service_with_page(world: &ServiceNetwork) -> Option<SystemdMachine> {
     let machine = installation(world)?;
     succeed(&machine, "echo correct-horse | dynflare page --password-file -");
     stop_service(&machine);
     Some(machine)
 }
 
-fn machine_with_victims(world: &World) -> Option<SystemdMachine> {
+fn machine_with_victims(world: &ServiceNetwork) -> Option<SystemdMachine> {
     let machine = MachineBuilder::new()?;
     machine.write(
         "root/home.toml",
-        &World::config(&["home"], "deadline = \"2s\"").replace("\"credential:", "\"file:"),
+        &ServiceNetwork::config(&["home"], "deadline = \"2s\"").replace("\"credential:", "\"file:"),
     );
-    machine.write("root/cloudflare-token", World::TOKEN);
+    machine.write("root/cloudflare-token", ServiceNetwork::TOKEN);
     for path in VICTIMS {
         machine.write(&path[1..], PRIVATE);
     }
@@ -92,7 +92,7 @@ fn as_service(machine: &SystemdMachine, script: &str) -> String {
 /// Runs all commands, and checks that they have revealed and changed nothing, and started nothing
 /// outside of the limits.
 #[track_caller]
-fn assert_harmless(world: &World, machine: &SystemdMachine, commands: &[&str]) {
+fn assert_harmless(world: &ServiceNetwork, machine: &SystemdMachine, commands: &[&str]) {
     let victims =
         || succeed(machine, &format!("stat -c '%n %U:%G %a %s %Y' {}", VICTIMS.join(" ")));
     let before = victims();
@@ -122,7 +122,7 @@ fn link_state(machine: &SystemdMachine, target: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_the_page_the_service_only_has_its_state() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = installation(&world) else { return };
     stop_service(&machine);
     assert_eq!(as_service(&machine, "find /etc /usr/local -writable ! -type l || true"), "");
@@ -140,7 +140,7 @@ async fn without_the_page_the_service_only_has_its_state() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn with_the_page_no_command_exceeds_the_limits_of_the_service() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = stopped_service_with_page(&world) else { return };
     let writable = as_service(&machine, "cd /etc; find . /usr/local -writable ! -type l | sort");
     assert_eq!(
@@ -207,7 +207,7 @@ async fn with_the_page_no_command_exceeds_the_limits_of_the_service() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_backup_gets_no_more_trust_than_the_original() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = stopped_service_with_page(&world) else { return };
 
     let accounts = ["cmd:/opt/program", "file:managed/link", "file:/root/victim", "file:echo.key"]
@@ -218,7 +218,7 @@ async fn a_restored_backup_gets_no_more_trust_than_the_original() {
             format!("[notify.n{number}]\ntype = \"ntfy\"\ntopic = \"{token}\"\n")
         })
         .collect();
-    let config = World::config(&["home"], "") + &accounts.concat();
+    let config = ServiceNetwork::config(&["home"], "") + &accounts.concat();
     as_service(
         &machine,
         &format!(
@@ -250,7 +250,7 @@ async fn a_restored_backup_gets_no_more_trust_than_the_original() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn root_trusts_no_path_that_the_service_can_change() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = stopped_service_with_page(&world) else { return };
     let valid = as_service(&machine, "cat /etc/dynflare/dynflare.toml");
     machine.write("opt/attack.toml", &valid.replace("file:cloudflare-token", "cmd:/opt/program"));
@@ -295,11 +295,12 @@ async fn root_trusts_no_path_that_the_service_can_change() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn files_of_other_owners_and_mounts_stay_roots() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = installation(&world) else { return };
     machine.write(
         "opt/own.toml",
-        &World::config(&["home"], "").replace("credential:cloudflare-token", "cmd:/opt/program"),
+        &ServiceNetwork::config(&["home"], "")
+            .replace("credential:cloudflare-token", "cmd:/opt/program"),
     );
 
     // A user's home, a volume of Kubernetes, and the Nix store.
@@ -323,7 +324,7 @@ async fn files_of_other_owners_and_mounts_stay_roots() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn programs_get_no_credentials_of_root_and_a_replaced_configuration_no_key_of_the_server() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = stopped_service_with_page(&world) else { return };
     let valid = as_service(&machine, "cat /etc/dynflare/dynflare.toml");
 

@@ -1,7 +1,7 @@
 //! How `cargo xtask test` installs Debian packages: their services neither run nor start with the
 //! system.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use dynflare_testkit::machine::MachineBuilder;
 use dynflare_testkit::requirements::installed;
 
@@ -16,7 +16,7 @@ async fn services_of_new_packages_stay_stopped_and_disabled_and_others_stay_unch
     if !installed(&["deb-systemd-helper"]) {
         return;
     }
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
     machine.write(
         "root/polite.sh",

@@ -1,7 +1,7 @@
 //! With the page, the commands of root have the variables, groups and programs of the service.
 
 use crate::service::everyday::LXC_DROP_IN;
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{shell, succeed};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM};
 
@@ -9,18 +9,19 @@ const ADDITIONS: &str = "[Service]\nSupplementaryGroups=vault\nEnvironmentFile=/
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn commands_can_use_what_the_service_can() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
     let notification = "[notify.log]\n\
                         type = \"program\"\n\
                         command = [\"/usr/bin/touch\", \"/var/lib/dynflare/notified\"]\n";
-    let config = World::config(&["home"], "page_password = \"correct-horse\"") + notification;
+    let config =
+        ServiceNetwork::config(&["home"], "page_password = \"correct-horse\"") + notification;
     machine.write(
         "etc/dynflare/dynflare.toml",
         &config.replace("credential:cloudflare-token", "cmd:/usr/bin/cat /opt/token"),
     );
-    machine.write("opt/token", World::TOKEN);
-    machine.write("root/variables", &format!("OWN_TOKEN={}\n", World::TOKEN));
+    machine.write("opt/token", ServiceNetwork::TOKEN);
+    machine.write("root/variables", &format!("OWN_TOKEN={}\n", ServiceNetwork::TOKEN));
     machine.write("etc/systemd/system/dynflare.service.d/override.conf", ADDITIONS);
     let Some(machine) = world.start(machine) else { return };
 
@@ -40,7 +41,10 @@ async fn commands_can_use_what_the_service_can() {
     for command in ["dynflare plan --debug", "DYNFLARE_DEBUG=1 dynflare plan"] {
         let entries = succeed(&machine, &format!("{command} 2>&1 > /dev/null"));
         assert!(entries.contains("RUN /usr/bin/cat: exit status: 0"), "{entries}");
-        assert!(entries.contains("/dns_records") && !entries.contains(World::TOKEN), "{entries}");
+        assert!(
+            entries.contains("/dns_records") && !entries.contains(ServiceNetwork::TOKEN),
+            "{entries}"
+        );
     }
     succeed(
         &machine,
@@ -73,19 +77,19 @@ async fn commands_can_use_what_the_service_can() {
     );
     succeed(&machine, "dynflare login --token-file - < /root/token");
     world.follow_new_address(&machine, &["home.example.org"]);
-    assert!(!machine.journal().contains(World::TOKEN));
+    assert!(!machine.journal().contains(ServiceNetwork::TOKEN));
     assert_eq!(succeed(&machine, "find /run -maxdepth 1 -name '*dynflare*'"), "");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_secret_of_root_outside_of_the_directory_also_works_in_lxc() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
     machine.write(
         "etc/dynflare/dynflare.toml",
-        &World::config(&["home"], "").replace("credential:cloudflare-", "file:/opt/"),
+        &ServiceNetwork::config(&["home"], "").replace("credential:cloudflare-", "file:/opt/"),
     );
-    machine.write("opt/token", World::TOKEN);
+    machine.write("opt/token", ServiceNetwork::TOKEN);
     machine.write("etc/systemd/system/service.d/zzz-lxc-service.conf", LXC_DROP_IN);
     let Some(machine) = world.start(machine) else { return };
 
@@ -100,10 +104,10 @@ async fn a_secret_of_root_outside_of_the_directory_also_works_in_lxc() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn init_offers_the_service_that_was_uninstalled_and_doctor_finds_another_client() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
-    machine.write("etc/dynflare/dynflare.toml", &World::config(&["home"], ""));
-    machine.write("etc/dynflare/cloudflare-token", World::TOKEN);
+    machine.write("etc/dynflare/dynflare.toml", &ServiceNetwork::config(&["home"], ""));
+    machine.write("etc/dynflare/cloudflare-token", ServiceNetwork::TOKEN);
     let Some(machine) = world.start(machine) else { return };
     succeed(&machine, &format!("{PROGRAM} service install && {PROGRAM} service uninstall"));
 

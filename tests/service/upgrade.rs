@@ -1,7 +1,7 @@
 //! Upgrades of the services that released versions have installed. `released` has the files that
 //! they have written.
 
-use crate::service::servers::World;
+use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{shell, submit, succeed};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 use std::path::Path;
@@ -17,13 +17,13 @@ pub(crate) fn write_installation(machine: &MachineBuilder, version: &str, settin
         let directory = if name == "service-files" { "etc/dynflare" } else { "etc/systemd/system" };
         machine.copy(&entry.path(), &format!("{directory}/{name}"));
     }
-    machine.write("etc/dynflare/dynflare.toml", &World::config(&["home"], settings));
-    machine.write("etc/dynflare/cloudflare-token", World::TOKEN);
+    machine.write("etc/dynflare/dynflare.toml", &ServiceNetwork::config(&["home"], settings));
+    machine.write("etc/dynflare/cloudflare-token", ServiceNetwork::TOKEN);
     machine.write("etc/systemd/system/dynflare.service.d/override.conf", "[Service]\nNice=5\n");
 }
 
 /// Starts such a service. Its program has already been replaced.
-pub(crate) fn start_installation(world: &World, machine: &SystemdMachine) {
+pub(crate) fn start_installation(world: &ServiceNetwork, machine: &SystemdMachine) {
     succeed(
         machine,
         &format!("chmod 600 /etc/dynflare/cloudflare-token; cp {PROGRAM} /usr/local/bin"),
@@ -36,7 +36,7 @@ pub(crate) fn start_installation(world: &World, machine: &SystemdMachine) {
     );
 }
 
-fn released(world: &World, version: &str, settings: &str) -> Option<SystemdMachine> {
+fn released(world: &ServiceNetwork, version: &str, settings: &str) -> Option<SystemdMachine> {
     let machine = MachineBuilder::new()?;
     write_installation(&machine, version, settings);
     let machine = world.start(machine)?;
@@ -56,7 +56,7 @@ fn wait_for_failed_upgrade(machine: &SystemdMachine) {
 }
 
 #[track_caller]
-fn assert_upgraded(world: &World, machine: &SystemdMachine) {
+fn assert_upgraded(world: &ServiceNetwork, machine: &SystemdMachine) {
     for (name, value) in
         [("DynamicUser", "no"), ("User", "dynflare"), ("Nice", "5"), ("SubState", "running")]
     {
@@ -70,7 +70,7 @@ fn assert_upgraded(world: &World, machine: &SystemdMachine) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = released(&world, "7aeecf7a", "page_password = \"correct-horse\"") else {
         return;
     };
@@ -123,7 +123,7 @@ async fn the_first_change_after_the_program_was_replaced_upgrades_the_service() 
         ("7aeecf7a", "touch /etc/dynflare/new"),
         ("7aeecf7a", "dynflare set home.example.org ttl=120"),
     ] {
-        let Some(world) = World::new() else { return };
+        let Some(world) = ServiceNetwork::new() else { return };
         let Some(machine) = released(&world, version, "") else { return };
         succeed(&machine, change);
         wait_for_upgrade(&machine);
@@ -134,7 +134,7 @@ async fn the_first_change_after_the_program_was_replaced_upgrades_the_service() 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_upgrade_does_not_stop_the_service_and_is_repeated_once_the_configuration_is_corrected()
 {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = released(&world, "7aeecf7a", "") else { return };
     succeed(&machine, "cp -a /etc/dynflare /root/good");
     for mistake in [
@@ -161,7 +161,7 @@ async fn an_upgrade_does_not_stop_the_service_and_is_repeated_once_the_configura
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_waiting_change_of_the_earlier_page_is_refused_before_the_restart() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = released(&world, "7aeecf7a", "") else { return };
     let process = machine.property(UNIT, "MainPID");
 

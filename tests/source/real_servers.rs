@@ -26,7 +26,7 @@ const NAMES: [(&str, u8); 7] = [
     ("haproxy.example.org", 80),
 ];
 
-/// The sources: name, specification, and other settings. [`World::new`] replaces the placeholders
+/// The sources: name, specification, and other settings. [`SourceServers::new`] replaces the placeholders
 /// `{…}`.
 const SOURCES: [(&str, &str, &str); 15] = [
     ("http", "url:http://echo.example.com/", ""),
@@ -54,7 +54,7 @@ const SOURCES: [(&str, &str, &str); 15] = [
 const AT_HOME: [&str; 5] = ["interface", "router", "pcp", "nat-pmp", "upnp"];
 
 /// A lab with servers for all sources.
-struct World {
+struct SourceServers {
     lab: Lab,
     config: String,
     _authority: CertificateAuthority,
@@ -69,7 +69,7 @@ struct World {
     _turn: MutexGuard<'static, ()>,
 }
 
-impl World {
+impl SourceServers {
     fn new(shape: LabTopology) -> Option<Self> {
         let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
         let lab = Lab::new(shape)?;
@@ -269,7 +269,7 @@ fn outside_and(more: &[&'static str]) -> Vec<&'static str> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_kind_of_source_returns_the_correct_address_and_follows_a_change() {
-    let Some(world) = World::new(LabTopology::Plain) else { return };
+    let Some(world) = SourceServers::new(LabTopology::Plain) else { return };
     let (four, six) =
         (outside_and(&["router", "pcp", "nat-pmp", "upnp"]), outside_and(&["interface"]));
     // miniupnpd does not report addresses that are reserved for documentation.
@@ -291,7 +291,7 @@ async fn every_kind_of_source_returns_the_correct_address_and_follows_a_change()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn behind_carrier_grade_nat_all_sources_return_the_carriers_address_with_a_remark() {
-    let Some(world) = World::new(LabTopology::CarrierGrade) else { return };
+    let Some(world) = SourceServers::new(LabTopology::CarrierGrade) else { return };
     let (four, six) = (outside_and(&[]), outside_and(&["interface"]));
     let found = world.detect(("203.0.113.5", &four), ("2001:db8:1:100::50", &six));
     let answers = answers(&found, "IPv4");

@@ -3,7 +3,7 @@
 use crate::page::tasks::{log_in, start_with_password};
 use crate::support::lab::TOKEN;
 use crate::support::program::dynflare;
-use crate::tasks::everyday::{ADDRESS, Home, NEW_TOKEN, ORG_TOKEN};
+use crate::tasks::everyday::{ADDRESS, ConfiguredUser, NEW_TOKEN, ORG_TOKEN};
 use crate::tasks::init::{of_world, talk, world};
 use crate::tasks::safe_changes::assert_says;
 use dynflare_testkit::cloudflare::{
@@ -19,9 +19,9 @@ use std::time::Duration;
 const ROUTER: &str = "router.example.com";
 
 /// A home that also has one name at a write-only provider.
-async fn home_with_noip() -> (Home, FakeDyndns2) {
+async fn home_with_noip() -> (ConfiguredUser, FakeDyndns2) {
     let server = FakeDyndns2::start("Basic bWU6bWFkZS11cA==", &[ROUTER]).await;
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.edit(
         "\"home.example.org\"",
         "\"cloudflare:auto:A:home.example.org\", \"noip:auto:A:router.example.com\"",
@@ -34,7 +34,7 @@ async fn home_with_noip() -> (Home, FakeDyndns2) {
     (home, server)
 }
 
-fn change_address(home: &Home) -> &'static str {
+fn change_address(home: &ConfiguredUser) -> &'static str {
     (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
     "203.0.113.8"
 }
@@ -69,7 +69,7 @@ async fn a_move_from_a_write_only_provider_advises_no_command_that_would_fail() 
 #[tokio::test]
 async fn an_unused_account_for_one_server_only_gets_a_name_on_request() {
     let server = FakeDyndns2::start("Basic bWU6bWFkZS11cA==", &[ROUTER]).await;
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.edit("\"home.example.org\"", "\"cloudflare:auto:A:home.example.org\"");
     home.append(&format!(
         "[providers.dyndns2]\nserver = \"dyn.example.net\"\nbase_url = \"{}\"\nusername = \
@@ -88,7 +88,7 @@ async fn an_unused_account_for_one_server_only_gets_a_name_on_request() {
 
 #[tokio::test]
 async fn an_unused_key_for_one_name_is_not_reused_silently() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let server = TestHttpServer::http(handler(|_| async { reply(200, "OK") })).await;
     home.edit("\"home.example.org\"", "\"cloudflare:auto:A:home.example.org\"");
     let base_url = format!("base_url = \"{}\"\n", server.base());
@@ -104,7 +104,7 @@ async fn an_unused_key_for_one_name_is_not_reused_silently() {
 
 #[tokio::test]
 async fn a_task_says_what_to_do_if_the_provider_refuses_connections() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.edit("base_url = ", "base_url = \"http://127.0.0.1:9\" # ");
 
     let failed = home.type_in("add nas.example.org --yes").await.exits(75);
@@ -180,7 +180,7 @@ async fn saved_credentials_are_used_for_related_names_and_for_their_provider() {
 
 #[tokio::test]
 async fn the_account_with_names_in_the_domain_comes_first() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.edit("\"home.", "\"cloudflare:home.");
     let api = home.lab.api();
     home.append(&format!(
@@ -199,7 +199,7 @@ async fn the_account_with_names_in_the_domain_comes_first() {
 
 #[tokio::test]
 async fn changes_of_options_do_not_hold_back_a_new_address() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.edit("version = 1", "version = 1\nmax_changes_per_hour = 2");
     for ttl in [120, 180] {
         home.type_in(&format!("set home.example.org ttl={ttl}")).await.exits(0);
@@ -212,7 +212,7 @@ async fn changes_of_options_do_not_hold_back_a_new_address() {
 
 #[tokio::test]
 async fn a_task_cannot_be_suspended_while_it_has_the_lock() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.lab.cloudflare.clear_log();
     home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
 
@@ -229,7 +229,7 @@ async fn a_task_cannot_be_suspended_while_it_has_the_lock() {
 
 #[tokio::test]
 async fn init_and_import_wait_for_the_lock_before_they_replace_a_configuration() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let other = home
         .lab
         .folder
@@ -290,7 +290,7 @@ async fn a_refusal_among_names_of_two_providers_names_the_refused_one() {
 
 #[tokio::test]
 async fn new_credentials_that_expire_soon_get_a_note() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let soon = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(60);
     home.lab.cloudflare.add_token(NEW_TOKEN, FakePermissions::all().until(&soon.to_string()));
 
@@ -316,7 +316,7 @@ async fn the_file_with_a_new_account_causes_no_warning() {
     use std::os::unix::fs::PermissionsExt;
 
     let server = TestHttpServer::http(handler(|_| std::future::ready(reply(200, "good")))).await;
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let option = home.token_option("made-up");
     let account = format!(
         "--base-url {} --credential username=me --credential contact_email=me@example.com",
@@ -400,7 +400,7 @@ async fn the_entry_for_the_other_type_gets_the_options_of_a_table() {
     let inline = "records = [{ record = \"cloudflare:example.org:A:home\", ttl = 120 }]";
     let table = "[[records]]\nrecord = \"cloudflare:example.org:A:home\"\nttl = 120 # short";
     for records in [inline, table] {
-        let home = Home::new().await;
+        let home = ConfiguredUser::new().await;
         home.edit("records = [\n  \"home.example.org\", # my router\n]", "");
         home.edit("[providers.cloudflare]", &format!("{records}\n[providers.cloudflare]"));
 
@@ -426,7 +426,7 @@ async fn set_does_not_call_separate_entries_one_with_both_types() {
 #[tokio::test]
 async fn both_types_join_separate_entries_with_the_same_options() {
     for command in ["set home.example.org type=A+AAAA", "add home.example.org --type A+AAAA"] {
-        let home = Home::new().await;
+        let home = ConfiguredUser::new().await;
         let entry = |types| format!("\"cloudflare:example.org:{types}:home?ttl=120\",");
         home.edit("\"home.example.org\",", &format!("{}\n{}", entry("AAAA"), entry("A")));
 

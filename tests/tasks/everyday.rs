@@ -21,11 +21,11 @@ pub(crate) const NEW_TOKEN: &str = "cfut_alsoForTheZoneExampleOrg0123456789abcde
 pub(crate) const ADDRESS: &str = "203.0.113.7";
 
 /// A user whose token is for one of two zones, and whose configuration has one name.
-pub(crate) struct Home {
+pub(crate) struct ConfiguredUser {
     pub(crate) lab: Lab,
 }
 
-impl Home {
+impl ConfiguredUser {
     pub(crate) async fn new() -> Self {
         let lab = Lab::new().await;
         for (zone, token) in [("example.org", ORG_TOKEN), ("example.net", NET_TOKEN)] {
@@ -112,7 +112,7 @@ pub(crate) async fn ntfy() -> (TestHttpServer, Arc<AtomicUsize>) {
 
 #[tokio::test]
 async fn a_new_name_is_created_with_a_short_ttl_and_the_file_keeps_its_comments() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     fs::set_permissions(home.path("dynflare.toml"), fs::Permissions::from_mode(0o640))
         .expect("a file");
     let before = home.everything();
@@ -154,7 +154,7 @@ async fn a_new_name_is_created_with_a_short_ttl_and_the_file_keeps_its_comments(
 
 #[tokio::test]
 async fn an_existing_record_is_only_redirected_after_a_confirmation() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let before = home.everything();
     let ran = home.run(&["add", "www.example.org"]).await.exits(2);
     assert!(
@@ -177,7 +177,7 @@ async fn an_existing_record_is_only_redirected_after_a_confirmation() {
 
 #[tokio::test]
 async fn a_script_confirms_with_an_option_and_keeps_the_ttl() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let ttl = home.record("www.example.org").expect("a record").ttl;
     let ran = home.run(&["add", "www.example.org", "--yes", "--json"]).await.exits(0);
     let value: Value = serde_json::from_str(&ran.stdout).expect("one JSON value");
@@ -188,7 +188,7 @@ async fn a_script_confirms_with_an_option_and_keeps_the_ttl() {
 
 #[tokio::test]
 async fn the_token_for_a_second_domain_becomes_a_second_account() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let before = home.everything();
     let add = ["add", "vpn.example.net", "--provider", "cloudflare"];
     assert!(home.run(&add).await.exits(2).stderr.contains("`--token-file`"));
@@ -214,7 +214,7 @@ async fn the_token_for_a_second_domain_becomes_a_second_account() {
 
 #[tokio::test]
 async fn a_second_provider_is_found_by_its_domain_and_only_saved_if_it_accepts_the_update() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let duckdns = TestHttpServer::http(handler(|request| {
         let is_valid = request.uri().query().is_some_and(|query| query.contains("token=a-b-c"));
         async move { reply(200, if is_valid { "OK\n203.0.113.7\n\nUPDATED" } else { "KO" }) }
@@ -234,7 +234,7 @@ async fn a_second_provider_is_found_by_its_domain_and_only_saved_if_it_accepts_t
 
 #[tokio::test]
 async fn nothing_is_saved_if_the_token_cannot_write() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let read_only = FakePermissions::all().read_only();
     home.lab.cloudflare.add_token(ORG_TOKEN, read_only);
     let (files, _) = home.everything();
@@ -245,7 +245,7 @@ async fn nothing_is_saved_if_the_token_cannot_write() {
 
 #[tokio::test]
 async fn options_are_applied_at_once_and_a_paused_name_keeps_its_address() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     // Also without a saved state, which shows what the user has changed.
     fs::remove_dir_all(home.path("state")).expect("a folder");
     home.run(&["set", "home.example.org", "ttl=120", "comment=a&b dynflare"]).await.exits(0);
@@ -277,7 +277,7 @@ async fn options_are_applied_at_once_and_a_paused_name_keeps_its_address() {
 
 #[tokio::test]
 async fn removing_a_name_deletes_only_what_dynflare_has_written_and_only_on_request() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.run(&["add", "www.example.org", "nas.example.org", "git.example.org", "--yes"])
         .await
         .exits(0);
@@ -322,7 +322,7 @@ async fn removing_a_name_deletes_only_what_dynflare_has_written_and_only_on_requ
 
 #[tokio::test]
 async fn credentials_are_only_replaced_by_ones_that_can_update_all_names() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let before = home.everything();
     for wrong in ["cfut_mistyped", NET_TOKEN] {
         home.run_with(&["login"], &[("CLOUDFLARE_API_TOKEN", wrong)]).await.exits(1);
@@ -348,7 +348,7 @@ async fn credentials_are_only_replaced_by_ones_that_can_update_all_names() {
 
 #[tokio::test]
 async fn a_notification_is_only_saved_if_its_test_message_is_accepted() {
-    let (home, (server, count)) = (Home::new().await, ntfy().await);
+    let (home, (server, count)) = (ConfiguredUser::new().await, ntfy().await);
     let url = format!("{}/secret-topic?scheme=http", server.base().replace("http:", "ntfy:"));
     let before = home.everything();
     home.run(&["notify", "add", &url]).await.exits(1);
@@ -364,7 +364,7 @@ async fn a_notification_is_only_saved_if_its_test_message_is_accepted() {
 
 #[tokio::test]
 async fn a_configuration_that_cannot_be_written_gets_instructions() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let before = home.everything();
     let ran = home
         .run_with(&["add", "nas.example.org", "--type", "A"], &[("RECORDS", "home.example.org")])
@@ -383,7 +383,7 @@ async fn a_configuration_that_cannot_be_written_gets_instructions() {
 
 #[tokio::test]
 async fn only_a_hash_of_the_password_is_saved() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let file = |text| home.lab.folder.file("given", text).display().to_string();
     assert!(
         home.run(&["page", "--password-file", &file("short")])
@@ -439,7 +439,7 @@ async fn the_help_is_short_and_guesses_lead_to_the_right_command() {
 
 #[tokio::test]
 async fn a_dry_run_of_remove_asks_nothing() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.run(&["add", "nas.example.org"]).await.exits(0);
     let before = home.everything();
 
@@ -453,7 +453,7 @@ async fn a_dry_run_of_remove_asks_nothing() {
 
 #[tokio::test]
 async fn a_name_can_override_confirm() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let text = home
         .read("dynflare.toml")
         .replace("\"home.example.org\"", "{ record = \"home.example.org\" }");
@@ -473,7 +473,7 @@ async fn a_name_can_override_confirm() {
 
 #[tokio::test]
 async fn remove_says_that_a_name_was_not_in_this_configuration() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let [missing, state] = ["typo.toml", "state"].map(|name| home.path(name).display().to_string());
     let words = ["remove", "home.example.org", "--yes", "-c", &missing, "--state-dir", &state];
 
@@ -487,7 +487,7 @@ async fn remove_says_that_a_name_was_not_in_this_configuration() {
 
 #[tokio::test]
 async fn the_removal_of_one_type_does_not_claim_that_the_name_is_removed() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let entries =
         "\"cloudflare:example.org:A:home\", \"cloudflare:example.org:AAAA:home?paused=true\"";
     let text = home.read("dynflare.toml").replace("\"home.example.org\"", entries);

@@ -2,7 +2,7 @@
 //! user keeps them.
 
 use crate::support::program::dynflare;
-use crate::tasks::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
+use crate::tasks::everyday::{ADDRESS, ConfiguredUser, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
 use crate::tasks::init::talk;
 use crate::update::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
@@ -17,7 +17,7 @@ use std::time::Duration;
 
 const HOME: &str = "home.example.org";
 
-impl Home {
+impl ConfiguredUser {
     /// Runs a command line without quotes.
     pub(super) async fn type_in(&self, line: &str) -> TestOutput {
         self.run(&line.split(' ').collect::<Vec<_>>()).await
@@ -71,7 +71,7 @@ pub(super) fn key_text(TestTsigKey { name, algorithm, secret }: TestTsigKey) -> 
 
 #[tokio::test]
 async fn a_task_for_one_account_leaves_the_same_name_in_another_alone() {
-    let (home, pihole) = (Home::new().await, PiHole::new().await);
+    let (home, pihole) = (ConfiguredUser::new().await, PiHole::new().await);
     let (public, writes) = (home.record(HOME), home.lab.cloudflare.writes().len());
     home.type_in("remove duckdns:home.example.org --delete-records").await.exits(2);
 
@@ -105,7 +105,7 @@ async fn a_task_for_one_account_leaves_the_same_name_in_another_alone() {
 
 #[tokio::test]
 async fn an_option_only_goes_to_the_records_that_can_have_it_and_other_options_stay() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.edit(
         "# my router\n",
         "# my router\n  \"cloudflare:example.org:TXT:home?content=hello\",\n",
@@ -148,7 +148,7 @@ async fn an_option_only_goes_to_the_records_that_can_have_it_and_other_options_s
 
 #[tokio::test]
 async fn a_task_without_an_effect_says_why() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.type_in("set home.example.org paused=true").await.exits(0);
     assert_says(
         &home.type_in("add home.example.org").await.exits(0),
@@ -169,7 +169,7 @@ async fn a_task_without_an_effect_says_why() {
 
 #[tokio::test]
 async fn all_of_several_simultaneous_tasks_are_saved() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let names: Vec<String> = (0..6).map(|number| format!("host{number}.example.org")).collect();
     for task in ["add NAME", "set NAME paused=true"] {
         let children: Vec<TestProcess> =
@@ -183,7 +183,7 @@ async fn all_of_several_simultaneous_tasks_are_saved() {
 
 #[tokio::test]
 async fn a_failure_halfway_restores_the_file_and_the_records() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.type_in(&format!(
         "add vpn.example.net --provider cloudflare {}",
         home.token_option(NET_TOKEN)
@@ -215,7 +215,7 @@ async fn a_failure_halfway_restores_the_file_and_the_records() {
 
 #[tokio::test]
 async fn a_signal_ends_a_task_whose_provider_does_not_answer_and_undoes_it() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let (files, writes) = home.everything();
     home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
 
@@ -229,7 +229,7 @@ async fn a_signal_ends_a_task_whose_provider_does_not_answer_and_undoes_it() {
 
 #[tokio::test]
 async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let daemon = home.start_daemon(&[]).await;
     let (files, _) = home.everything();
 
@@ -251,7 +251,7 @@ async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
     home.edit("env:ONLY_HERE", "file:token");
     drop(daemon);
 
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let _daemon =
         home.start_daemon(&[("RECORDS", HOME), ("CLOUDFLARE_API_TOKEN", ORG_TOKEN)]).await;
     assert_says(&home.type_in("add nas.example.org").await.exits(1), "it takes its names from");
@@ -264,7 +264,7 @@ async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
 
 #[tokio::test]
 async fn each_task_is_in_the_history_once() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.type_in("set home.example.org type=A --keep-records").await.exits(0);
     for task in [
         "add nas.example.org",
@@ -292,7 +292,7 @@ async fn each_task_is_in_the_history_once() {
 
 #[tokio::test]
 async fn files_keep_their_owner_mode_links_and_encoding() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let config = home.path("dynflare.toml");
     let comment = b"# B\xfcro\n";
     fs::write(&config, [comment, &fs::read(&config).expect("a file")[..]].concat())
@@ -322,7 +322,7 @@ async fn a_file_keeps_its_access_list_and_can_be_mounted_alone() {
     if !privileged() {
         return;
     }
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let config = home.path("dynflare.toml");
 
     // The entries of `u::rw,u:1234:r,g::-,m::r,o::-`: tag, permissions and ID (acl(5),
@@ -357,7 +357,7 @@ async fn a_file_keeps_its_access_list_and_can_be_mounted_alone() {
 
 #[tokio::test]
 async fn login_refuses_a_token_that_can_only_read() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.lab.cloudflare.add_token(NEW_TOKEN, FakePermissions::all().read_only());
     assert_says(
         &home.type_in(&format!("login {}", home.token_option(NEW_TOKEN))).await.exits(1),
@@ -374,7 +374,8 @@ async fn login_refuses_a_token_that_can_only_read() {
 
 #[tokio::test]
 async fn login_tests_a_key_at_a_name_server_and_keeps_the_server() {
-    let (home, Some(knot)) = (Home::new().await, TestNameServer::start(NameServerKind::Knot))
+    let (home, Some(knot)) =
+        (ConfiguredUser::new().await, TestNameServer::start(NameServerKind::Knot))
     else {
         return;
     };
@@ -417,7 +418,7 @@ async fn login_tests_a_key_at_a_name_server_and_keeps_the_server() {
 
 #[tokio::test]
 async fn login_keeps_the_kind_of_secret_or_asks() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let login = format!("login {}", home.token_option(NEW_TOKEN));
     home.edit("file:token", ORG_TOKEN);
     assert_says(&home.type_in(&login).await.exits(0), "dynflare.toml.backup");
@@ -436,7 +437,7 @@ async fn login_keeps_the_kind_of_secret_or_asks() {
 
 #[tokio::test]
 async fn login_names_a_variable_that_would_override_the_new_token() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let ran = home
         .run_with(&["login", &home.token_option(NEW_TOKEN)], &[("CLOUDFLARE_API_TOKEN", ORG_TOKEN)])
         .await
@@ -447,7 +448,7 @@ async fn login_names_a_variable_that_would_override_the_new_token() {
 
 #[tokio::test]
 async fn the_requests_do_not_grow_with_the_number_of_names() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let names =
         (0..200).map(|number| format!("host{number}.example.org")).collect::<Vec<_>>().join(" ");
     for task in [
@@ -465,7 +466,8 @@ async fn the_requests_do_not_grow_with_the_number_of_names() {
 
 #[tokio::test]
 async fn a_name_moves_to_another_account_and_the_emptied_one_can_be_removed() {
-    let (home, Some(knot)) = (Home::new().await, TestNameServer::start(NameServerKind::Knot))
+    let (home, Some(knot)) =
+        (ConfiguredUser::new().await, TestNameServer::start(NameServerKind::Knot))
     else {
         return;
     };
@@ -499,7 +501,7 @@ async fn a_name_moves_to_another_account_and_the_emptied_one_can_be_removed() {
 
 #[tokio::test]
 async fn a_name_gains_and_loses_its_ipv6_address() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.append("[sources.fixed]\nspec = \"static:203.0.113.9,2001:db8::9\"\n");
     home.type_in("add nas.example.org source=fixed --type A").await.exits(0);
     let ipv6 = || home.lab.cloudflare.contents("example.org", "nas.example.org", "AAAA");
@@ -519,7 +521,7 @@ async fn a_name_gains_and_loses_its_ipv6_address() {
 
 #[tokio::test]
 async fn remove_deletes_records_that_were_taken_over_or_whose_name_was_removed_by_hand() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.lab.cloudflare.add_record("example.org", FakeRecord::new("A", "nas.example.org", ADDRESS));
     home.edit("\"home.example.org\"", "\"nas.example.org\"");
 
@@ -529,7 +531,7 @@ async fn remove_deletes_records_that_were_taken_over_or_whose_name_was_removed_b
 
 #[tokio::test]
 async fn notification_targets_are_listed_and_removed_and_not_added_twice() {
-    let (home, (server, _)) = (Home::new().await, ntfy().await);
+    let (home, (server, _)) = (ConfiguredUser::new().await, ntfy().await);
     let add = format!(
         "notify add ntfy://{}/secret-topic?scheme=http",
         server.base().trim_start_matches("http://")
@@ -553,7 +555,7 @@ async fn notification_targets_are_listed_and_removed_and_not_added_twice() {
 
 #[tokio::test]
 async fn remove_offers_to_forget_an_account_without_names() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.type_in(&format!(
         "add vpn.example.net --provider cloudflare {}",
         home.token_option(NET_TOKEN)
@@ -574,7 +576,9 @@ async fn remove_offers_to_forget_an_account_without_names() {
 #[tokio::test]
 async fn given_credentials_become_an_account_if_the_saved_one_cannot_write_the_name() {
     let servers = [(); 2].map(|()| TestNameServer::start(NameServerKind::Bind));
-    let (home, [Some(first), Some(second)]) = (Home::new().await, servers) else { return };
+    let (home, [Some(first), Some(second)]) = (ConfiguredUser::new().await, servers) else {
+        return;
+    };
     let add = async |name: &str, server: &TestNameServer, key| {
         let credentials =
             format!("--credential server={} {}", server.v4(), home.token_option(&key_text(key)));
@@ -595,7 +599,7 @@ async fn given_credentials_become_an_account_if_the_saved_one_cannot_write_the_n
 
 #[tokio::test]
 async fn a_task_names_what_it_leaves_unfinished() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.append(&format!(
         "[providers.other]\n\
          type = \"cloudflare\"\n\
@@ -630,7 +634,7 @@ async fn a_task_names_what_it_leaves_unfinished() {
 
 #[tokio::test]
 async fn a_record_that_another_account_still_updates_is_not_deleted() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let before = home.record(HOME);
     let ran = home
         .type_in(&format!(
@@ -650,7 +654,7 @@ async fn a_record_that_another_account_still_updates_is_not_deleted() {
 
 #[tokio::test]
 async fn remove_recognizes_a_value_that_the_provider_spells_differently() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.type_in("add cloudflare:example.org:CNAME:alias content=Home.Example.org.").await.exits(0);
     home.type_in("remove alias.example.org --delete-records").await.exits(0);
     assert_eq!(home.record("alias.example.org"), None);
@@ -658,7 +662,7 @@ async fn remove_recognizes_a_value_that_the_provider_spells_differently() {
 
 #[tokio::test]
 async fn a_lost_secret_of_another_account_does_not_prevent_a_task() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.type_in(&format!(
         "add vpn.example.net --provider cloudflare {}",
         home.token_option(NET_TOKEN)
@@ -682,7 +686,7 @@ async fn a_lost_secret_of_another_account_does_not_prevent_a_task() {
 
 #[tokio::test]
 async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let lock =
         fs::File::create(home.path("state/config.lock")).expect("the state directory exists");
     lock.lock().expect("no other process has it");
@@ -704,7 +708,7 @@ async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
 
 #[tokio::test]
 async fn a_single_run_takes_a_configured_name_with_one_of_its_types() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.edit("records = [", "records = [\"cloudflare:example.org:A+AAAA:nas?ttl=120\", ");
     let shown = home.run(&["update", "nas.example.org:A"]).await.exits(0).stdout;
     assert_eq!(shown, format!("nas.example.org A: created {ADDRESS}\n"));
@@ -715,7 +719,7 @@ async fn a_single_run_takes_a_configured_name_with_one_of_its_types() {
 
 #[tokio::test]
 async fn a_script_that_adds_a_name_with_a_revoked_token_is_not_asked_for_a_provider() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     std::fs::write(home.path("revoked"), "cfut_revoked").expect("the test owns the folder");
     home.edit("file:token", "file:revoked");
     let ran = home.run(&["add", "nas.example.org"]).await.exits(1);

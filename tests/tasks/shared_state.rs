@@ -1,18 +1,18 @@
 //! What commands say about records that only the saved state has.
 
 use crate::support::program::dynflare;
-use crate::tasks::everyday::Home;
+use crate::tasks::everyday::ConfiguredUser;
 use std::fs;
 
 const NOTE: &str = "is not in this configuration, and was last written";
 
-async fn status(home: &Home) -> String {
+async fn status(home: &ConfiguredUser) -> String {
     home.run(&["status"]).await.exits(0).stdout
 }
 
 #[tokio::test]
 async fn a_record_of_another_configuration_gets_no_note() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let text = home.read("dynflare.toml").replace("home.example.org", "nas.example.org");
     let other = home.lab.folder.file("other.toml", &text);
     let [config, state] = [&other, &home.path("state")].map(|path| path.display().to_string());
@@ -26,7 +26,7 @@ async fn a_record_of_another_configuration_gets_no_note() {
 
 #[tokio::test]
 async fn a_paused_record_of_another_configuration_gets_no_note() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let before = home.read("dynflare.toml");
     home.run(&["add", "nas.example.org"]).await.exits(0);
     let paused = home.read("dynflare.toml").replace("?ttl=60", "?paused=true");
@@ -41,7 +41,7 @@ async fn a_paused_record_of_another_configuration_gets_no_note() {
 
 #[tokio::test]
 async fn a_kept_record_gets_no_note_while_another_job_with_variables_updates_it() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let own = [("RECORDS", "home.example.org")];
     let other = [("RECORDS", "nas.example.org")];
     home.run_with(&["update"], &own).await.exits(0);
@@ -59,7 +59,7 @@ async fn a_kept_record_gets_no_note_while_another_job_with_variables_updates_it(
 
 #[tokio::test]
 async fn only_a_name_that_this_configuration_has_had_gets_a_note() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let before = home.read("dynflare.toml");
     std::os::unix::fs::symlink("dynflare.toml", home.path("link.toml")).expect("a folder");
     home.run(&["add", "added.example.org"]).await.exits(0);
@@ -82,7 +82,7 @@ async fn only_a_name_that_this_configuration_has_had_gets_a_note() {
 
 #[tokio::test]
 async fn a_family_that_the_user_keeps_gets_no_advice_to_delete_it() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let ran = home.run(&["set", "home.example.org", "type=A", "--keep-records"]).await.exits(0);
     assert!(ran.stderr.contains("AAAA record, it stays at Cloudflare"), "{ran:?}");
     assert_eq!(ran.stderr.matches("note:").count(), 1, "{ran:?}");
@@ -90,7 +90,7 @@ async fn a_family_that_the_user_keeps_gets_no_advice_to_delete_it() {
 
 #[tokio::test]
 async fn a_removal_that_only_changes_the_state_fails_if_that_cannot_be_saved() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.run(&["update", "nas.example.org"]).await.exits(0);
 
     // Unlike the rights of a folder, this limit also applies to root.
@@ -102,7 +102,7 @@ async fn a_removal_that_only_changes_the_state_fails_if_that_cannot_be_saved() {
 
 #[tokio::test]
 async fn a_task_that_also_changes_the_file_says_once_that_the_state_cannot_be_saved() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     let config = home.path("dynflare.toml").display().to_string();
     let below_a_file = format!("{config}/state");
 
@@ -115,7 +115,7 @@ async fn a_task_that_also_changes_the_file_says_once_that_the_state_cannot_be_sa
 
 #[tokio::test]
 async fn a_kept_record_gets_a_note_after_the_configuration_has_had_it_again() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.run(&["add", "nas.example.org"]).await.exits(0);
     let with_name = home.read("dynflare.toml");
     home.run(&["remove", "nas.example.org", "--keep-records"]).await.exits(0);
@@ -129,7 +129,7 @@ async fn a_kept_record_gets_a_note_after_the_configuration_has_had_it_again() {
 
 #[tokio::test]
 async fn remove_uses_the_given_source_to_recognize_a_value_that_the_state_lacks() {
-    let home = Home::new().await;
+    let home = ConfiguredUser::new().await;
     home.edit("\"home.example.org\"", "\"home.example.org\", \"www.example.org\"");
 
     let line = "remove www.example.org --delete-records --source static:198.51.100.4 --panel 1 \

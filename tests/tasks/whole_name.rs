@@ -3,7 +3,7 @@
 use crate::page::tasks::{log_in, start_with_password};
 use crate::page::visitor::Response;
 use crate::support::lab::{Lab, TOKEN};
-use crate::tasks::everyday::{ADDRESS, Home};
+use crate::tasks::everyday::{ADDRESS, ConfiguredUser};
 use crate::tasks::init::talk;
 use crate::tasks::safe_changes::{assert_says, key_text};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
@@ -13,8 +13,8 @@ const SHOP: &str = "shop.example.org";
 const WEB_HOST: &str = "2001:db8::80";
 const BECOMES_PUBLIC: &str = "warning: shop.example.org leaves Cloudflare's proxy";
 
-async fn home_with(records: impl IntoIterator<Item = FakeRecord>) -> Home {
-    let home = Home::new().await;
+async fn home_with(records: impl IntoIterator<Item = FakeRecord>) -> ConfiguredUser {
+    let home = ConfiguredUser::new().await;
     for record in records {
         home.lab.cloudflare.add_record(ZONE, record);
     }
@@ -121,8 +121,8 @@ async fn a_moved_name_keeps_its_proxy_or_gets_a_warning() {
     );
 }
 
-async fn home_with_name_server(knot: &TestNameServer) -> Home {
-    let home = Home::new().await;
+async fn home_with_name_server(knot: &TestNameServer) -> ConfiguredUser {
+    let home = ConfiguredUser::new().await;
     home.append(&format!(
         "[providers.rfc2136]\nserver = \"{}\"\nkey = \"{}\"\n",
         knot.v4(),

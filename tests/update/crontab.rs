@@ -18,13 +18,13 @@ const HOME: &str = "home.example.org A at cloudflare: ";
 
 /// A lab with a notification server: messages arrive at `/news/KIND` and pings at `/ping`. The
 /// server refuses requests to paths that begin with `/no`.
-struct World {
+struct CronJob {
     lab: Lab,
     told: Arc<Mutex<Vec<String>>>,
     server: TestHttpServer,
 }
 
-impl World {
+impl CronJob {
     async fn new() -> Self {
         let lab = Lab::new().await;
         lab.cloudflare.add_zone(FakeZone::new("example.org"));
@@ -85,7 +85,7 @@ impl World {
 
 #[tokio::test]
 async fn notifies_once_per_change_and_incident_and_pings_on_every_run() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     assert_eq!(world.tells(TOKEN, 0).await, ["/news/changed", "/ping", "/ping/start"]);
     assert_eq!(world.tells(TOKEN, 0).await, ["/ping", "/ping/start"]);
     world.says("203.0.113.8");
@@ -99,7 +99,7 @@ async fn notifies_once_per_change_and_incident_and_pings_on_every_run() {
 
 #[tokio::test]
 async fn notifies_about_each_record_if_many_fail_in_one_run() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     let records: Vec<String> =
         (0..30).map(|host| format!("\"cloudflare:example.org:A:host{host}\"")).collect();
     let records = format!("records = [{}]", records.join(", "));
@@ -117,7 +117,7 @@ async fn notifies_about_each_record_if_many_fail_in_one_run() {
 
 #[tokio::test]
 async fn status_lists_records_that_never_needed_an_update() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     let ours = FakeRecord::new("A", "home.example.org", "203.0.113.7").comment("dynflare");
     world.lab.cloudflare.add_record("example.org", ours);
     world.run("", TOKEN, &[]).await.exits(0).says("");
@@ -134,7 +134,7 @@ async fn status_lists_records_that_never_needed_an_update() {
 
 #[tokio::test]
 async fn notifies_about_a_temporary_failure_after_enough_failed_runs() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     let base = world.server.base();
     let tables = format!("[notify.webhook]\nwebhook_url = \"{base}/news/{{kind}}\"\n");
     (0..5).for_each(|source| world.lab.say(source, "no address"));
@@ -152,7 +152,7 @@ async fn notifies_about_a_temporary_failure_after_enough_failed_runs() {
 
 #[tokio::test]
 async fn history_shows_each_answer_that_led_to_an_incident() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     let said = ["203.0.113.1", "203.0.113.1", "203.0.113.2", "203.0.113.2", "203.0.113.3"];
     said.iter().enumerate().for_each(|(source, address)| world.lab.say(source, address));
     for _ in 0..3 {
@@ -172,7 +172,7 @@ async fn history_shows_each_answer_that_led_to_an_incident() {
 
 #[tokio::test]
 async fn history_and_status_show_failed_runs_until_one_succeeds() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     world.run("", TOKEN, &[]).await.exits(0);
     world.says("203.0.113.8");
     world.run("", REVOKED, &[]).await.exits(1);
@@ -209,7 +209,7 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
 
 #[tokio::test]
 async fn names_an_unreachable_notification_target_and_still_updates_the_records() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     let tables =
         format!("[notify.webhook]\nwebhook_url = \"{}/no/s3cret-s3cret\"\n", world.server.base());
     let ran = world.run(&tables, TOKEN, &[]).await.exits(0);
@@ -224,7 +224,7 @@ async fn names_an_unreachable_notification_target_and_still_updates_the_records(
 
 #[tokio::test]
 async fn names_a_notification_target_with_an_unreadable_secret_and_still_updates_the_records() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     let tables = "[notify.healthchecks]\nping_url = \"env:HEALTHCHECKS_URL\"\n";
     let ran = world.run(tables, TOKEN, &[]).await.exits(0);
     assert!(ran.stdout.starts_with("home.example.org A: created 203.0.113.7"), "{ran:?}");
@@ -238,7 +238,7 @@ async fn names_a_notification_target_with_an_unreadable_secret_and_still_updates
 
 #[tokio::test]
 async fn shows_a_notice_once_in_unattended_runs_and_always_on_request() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     let token = world.lab.folder.file("token", &format!("'{TOKEN}'"));
     fs::set_permissions(&token, Permissions::from_mode(0o644)).expect("the test owns the file");
     let config =
@@ -266,7 +266,7 @@ async fn shows_a_notice_once_in_unattended_runs_and_always_on_request() {
 
 #[tokio::test]
 async fn simultaneous_runs_do_not_lose_each_others_state() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     let config =
         world.lab.folder.file("dynflare.toml", &world.lab.config("")).display().to_string();
     let state = world.lab.folder.path().join("state").display().to_string();
@@ -287,7 +287,7 @@ async fn simultaneous_runs_do_not_lose_each_others_state() {
 
 #[tokio::test]
 async fn a_daemon_continues_with_the_state_of_single_runs() {
-    let world = World::new().await;
+    let world = CronJob::new().await;
     let state = Daemon::state(&world.lab);
     let config = world.lab.config(RECORD);
     let path = world.lab.folder.file("dynflare.toml", &config).display().to_string();

@@ -21,12 +21,12 @@ const CHANGED_BASIC: &str = "Basic c29tZWJvZHk6YW5vdGhlciBwYXNzd29yZA==";
 const HOME: &str = "records = [\"noip:example.org:A:home\"]";
 const BOTH: &str = "records = [\"noip:example.org:A:home\", \"noip:example.org:A:office\"]";
 
-struct World {
+struct WriteOnlyLab {
     lab: Lab,
     server: FakeDyndns2,
 }
 
-impl World {
+impl WriteOnlyLab {
     async fn new() -> Self {
         let server = FakeDyndns2::start(BASIC, &["home.example.org", "office.example.org"]).await;
         Self { lab: Lab::new().await, server }
@@ -76,7 +76,7 @@ impl World {
 
 #[tokio::test]
 async fn sends_two_names_and_does_not_repeat_them() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     let ran = world.run(BOTH).await.exits(0).warns("");
     assert!(ran.stdout.starts_with("home.example.org A: set to 203.0.113.7\n"), "{ran:?}");
     let seen = world.server.take_requests();
@@ -98,7 +98,7 @@ async fn sends_two_names_and_does_not_repeat_them() {
 
 #[tokio::test]
 async fn an_update_with_a_new_password_still_has_a_paused_family() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     let records = |option: &str| {
         let aaaa = format!("noip:example.org:AAAA:home?source=2001:db8::7{option}");
         format!("records = [\"noip:example.org:A:home\", \"{aaaa}\"]")
@@ -119,7 +119,7 @@ async fn an_update_with_a_new_password_still_has_a_paused_family() {
 
 #[tokio::test]
 async fn a_new_address_is_in_the_history_even_if_the_router_has_sent_it_first() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     for address in ["203.0.113.7", "203.0.113.8"] {
         world.says(address);
         world.server.set_behaviour(Dyndns2Behaviour::Reply(200, format!("nochg {address}")));
@@ -135,7 +135,7 @@ async fn a_new_address_is_in_the_history_even_if_the_router_has_sent_it_first() 
 
 #[tokio::test]
 async fn names_what_an_update_removes_before_it_is_sent() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     let (base, config) =
         (world.server.base(), "confirm = false\nrecords = [\"pubyun:example.org:A:home\"]");
     let account = format!(
@@ -151,7 +151,7 @@ async fn names_what_an_update_removes_before_it_is_sent() {
 
 #[tokio::test]
 async fn includes_the_other_familys_address_if_the_server_would_delete_it() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
     let text = fs::read_to_string(world.memory()).expect("the run has saved its state");
     let mut memory: serde_json::Value = serde_json::from_str(&text).expect("JSON");
@@ -171,7 +171,7 @@ async fn includes_the_other_familys_address_if_the_server_would_delete_it() {
 
 #[tokio::test]
 async fn accepts_an_unchanged_response_if_the_saved_state_is_missing() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
     fs::remove_file(world.memory()).expect("the run has saved its state");
     let ran = world.run_as(HOME, PASSWORD, &["-v"]).await.exits(0);
@@ -183,10 +183,10 @@ async fn accepts_an_unchanged_response_if_the_saved_state_is_missing() {
 
 #[tokio::test]
 async fn sends_the_address_again_after_the_account_moved_to_another_server() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
     let server = FakeDyndns2::start(BASIC, &["home.example.org"]).await;
-    let moved = World { server, ..world };
+    let moved = WriteOnlyLab { server, ..world };
     moved.run(HOME).await.exits(0);
     assert_eq!(moved.server.address("home.example.org"), "203.0.113.7");
     assert_eq!(moved.targets().len(), 1);
@@ -196,7 +196,7 @@ async fn sends_the_address_again_after_the_account_moved_to_another_server() {
 
 #[tokio::test]
 async fn refused_credentials_suspend_the_account_until_they_change() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.server.admit(CHANGED_BASIC);
     let ran = world.run(BOTH).await.exits(1).says("");
     assert!(ran.stderr.contains("rejected the credentials (HTTP 401 \"badauth\")"), "{ran:?}");
@@ -224,7 +224,7 @@ async fn refused_credentials_suspend_the_account_until_they_change() {
 
 #[tokio::test]
 async fn one_unknown_reply_causes_no_alarm_in_the_runs_that_wait_after_it() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
     world.targets();
     world.says("203.0.113.8");
@@ -242,7 +242,7 @@ async fn one_unknown_reply_causes_no_alarm_in_the_runs_that_wait_after_it() {
 #[tokio::test]
 async fn force_in_a_crontab_repeats_a_final_refusal_at_most_hourly() {
     for reply in ["badauth", "abuse"] {
-        let world = World::new().await;
+        let world = WriteOnlyLab::new().await;
         world.run(HOME).await.exits(0);
         world.says("203.0.113.8");
         world.server.set_behaviour(Dyndns2Behaviour::Reply(200, reply.to_owned()));
@@ -266,7 +266,7 @@ async fn status_without_a_daemon_says_until_when_a_record_waits() {
         ("thank you", "next attempt in ", false),
         ("nohost", "no further attempt until you act", true),
     ] {
-        let world = World::new().await;
+        let world = WriteOnlyLab::new().await;
         world.server.set_behaviour(Dyndns2Behaviour::Reply(200, reply.to_owned()));
         world.run(HOME).await;
 
@@ -287,7 +287,7 @@ async fn status_without_a_daemon_says_until_when_a_record_waits() {
 #[tokio::test]
 async fn retry_stopped_tries_a_suspended_account_once() {
     let retry = ["update", "--retry-stopped"];
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.server.admit(CHANGED_BASIC);
     let ran = world.run(BOTH).await.exits(1);
     assert!(
@@ -315,7 +315,7 @@ async fn retry_stopped_tries_a_suspended_account_once() {
 #[tokio::test]
 async fn names_on_the_command_line_limit_which_records_are_released() {
     for option in ["--retry-stopped", "--force"] {
-        let world = World::new().await;
+        let world = WriteOnlyLab::new().await;
         world.server.set_behaviour(Dyndns2Behaviour::Reply(200, "nohost".to_owned()));
         world.run(BOTH).await.exits(1);
         assert_eq!(world.targets().len(), 2);
@@ -331,7 +331,7 @@ async fn names_on_the_command_line_limit_which_records_are_released() {
 
 #[tokio::test]
 async fn one_name_on_the_command_line_releases_the_account_that_holds_it() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.run(BOTH).await.exits(0);
     world.server.admit(CHANGED_BASIC);
     world.says("203.0.113.8");
@@ -346,7 +346,7 @@ async fn one_name_on_the_command_line_releases_the_account_that_holds_it() {
 
 #[tokio::test]
 async fn retry_stopped_reports_no_recovery_without_a_request() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
     world.server.admit(CHANGED_BASIC);
     world.says("203.0.113.9");
@@ -366,7 +366,7 @@ async fn retry_stopped_reports_no_recovery_without_a_request() {
 
 #[tokio::test]
 async fn evaluates_each_name_separately_and_does_not_resend_a_refused_one() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     let records = "records = [\"noip:example.org:A:home\", \"noip:example.org:A:nobody\"]";
     let ran = world.run(records).await.exits(1);
     assert!(ran.stdout.contains("home.example.org A: set to 203.0.113.7"), "{ran:?}");
@@ -387,7 +387,7 @@ async fn waits_after_a_server_error_even_in_the_next_process() {
     for (reply, wait) in
         [("911", 30 * 60), ("dnserr", 30 * 60), ("w10m", 10 * 60), (passed_over, 30 * 60)]
     {
-        let world = World::new().await;
+        let world = WriteOnlyLab::new().await;
         world.server.set_behaviour(Dyndns2Behaviour::Reply(200, reply.to_owned()));
         let ran = world.run(HOME).await.exits(75);
         let end = format!(
@@ -414,7 +414,7 @@ async fn an_unknown_response_is_not_a_success_and_the_update_is_repeated() {
         (302, "", "returned an empty response"),
         (502, "", "is temporarily unavailable"),
     ] {
-        let world = World::new().await;
+        let world = WriteOnlyLab::new().await;
         world.server.set_behaviour(Dyndns2Behaviour::Reply(status, reply.to_owned()));
         let ran = world.run(HOME).await.exits(75).says("");
         assert!(ran.stderr.contains(words), "{ran:?}");
@@ -440,7 +440,7 @@ async fn an_unknown_response_is_not_a_success_and_the_update_is_repeated() {
 
 #[tokio::test]
 async fn an_update_without_a_response_is_unconfirmed_and_repeated_by_the_next_run() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
     world.targets();
     world.says("203.0.113.8");
@@ -464,7 +464,7 @@ async fn an_update_without_a_response_is_unconfirmed_and_repeated_by_the_next_ru
 
 #[tokio::test]
 async fn keeps_the_providers_minimum_interval_between_updates() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     let records = "records = [\"strato:example.org:A:home\"]";
     world.run(records).await.exits(0);
     world.targets();
@@ -482,7 +482,7 @@ async fn keeps_the_providers_minimum_interval_between_updates() {
 
 #[tokio::test]
 async fn resends_an_unchanged_address_before_it_expires() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     let records = "records = [\"noip:example.org:A:home?refresh_after=25d\"]";
     world.run(records).await.exits(0);
     world.ages(24 * 24 * 60 * 60);
@@ -496,7 +496,7 @@ async fn resends_an_unchanged_address_before_it_expires() {
 
 #[tokio::test]
 async fn masks_a_password_that_the_server_repeats() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.server.set_behaviour(Dyndns2Behaviour::Repeat);
     let forms = [PASSWORD, "pass%2Fword", "pass/word", "c29tZWJvZHk6cGFzcy93b3JkIG9mIDQy"];
     for arguments in [&["-v"][..], &["--json"], &["plan"], &["records"], &["check"], &["config"]] {
@@ -514,14 +514,14 @@ async fn masks_a_password_that_the_server_repeats() {
 
 #[tokio::test]
 async fn plan_shows_what_would_be_sent_and_sends_nothing() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     let ran = world.run_as(HOME, PASSWORD, &["plan"]).await.exits(4);
     assert!(ran.stdout.contains("home.example.org A: set to 203.0.113.7"), "{ran:?}");
     assert!(world.targets().is_empty());
 }
 
 /// A configuration that defines its own provider.
-fn mine(world: &World, more: &str) -> String {
+fn mine(world: &WriteOnlyLab, more: &str) -> String {
     let url = world.server.base();
     format!(
         "{HOME_AT_MINE}\n\
@@ -542,7 +542,7 @@ fn mine(world: &World, more: &str) -> String {
 
 const HOME_AT_MINE: &str = "records = [\"mine:example.org:A:home\"]";
 
-async fn run_mine(world: &World, more: &str, arguments: &[&str]) -> TestOutput {
+async fn run_mine(world: &WriteOnlyLab, more: &str, arguments: &[&str]) -> TestOutput {
     let text = mine(world, more);
     let (records, table) = text.split_once('\n').expect("two parts");
     let config = format!("{}\n{table}", world.lab.config(records));
@@ -556,7 +556,7 @@ async fn run_mine(world: &World, more: &str, arguments: &[&str]) -> TestOutput {
 
 #[tokio::test]
 async fn a_provider_can_be_defined_in_the_configuration() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     let ran = run_mine(&world, "limits = { refresh = \"30d\" }", &["-v"]).await.exits(0);
     assert!(ran.stdout.starts_with("home.example.org A: set to 203.0.113.7"), "{ran:?}");
     assert_eq!(
@@ -576,7 +576,7 @@ async fn a_provider_can_be_defined_in_the_configuration() {
 
 #[tokio::test]
 async fn masks_a_credential_written_into_the_provider_definition() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.server.set_behaviour(Dyndns2Behaviour::Reply(500, "who is written-out?".to_owned()));
     let ran = run_mine(&world, "headers = [[\"x-key\", \"written-out\"]]", &["-v"]).await.exits(75);
     assert!(ran.stderr.contains("\"who is ***?\""), "{ran:?}");
@@ -584,7 +584,7 @@ async fn masks_a_credential_written_into_the_provider_definition() {
 
 #[tokio::test]
 async fn names_an_invalid_key_of_a_provider_definition_before_sending_a_request() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     for (more, expected) in [
         ("retries = 3", "unknown key in `[providers.mine]`: `retries`"),
         ("per_call = \"twice\"", "unknown variant `twice`"),
@@ -606,7 +606,7 @@ async fn names_an_invalid_key_of_a_provider_definition_before_sending_a_request(
 
 #[tokio::test]
 async fn supports_any_dyndns2_server() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     let base = world.server.base();
     let with = |server: &str| {
         let records = "records = [\"home:example.org:A:home\", \"home:auto:A:office.example.org\"]";
@@ -673,7 +673,7 @@ async fn updates_a_real_nsupdate_info_service_and_reports_a_wrong_password() {
 /// While this machine was offline, another one could have taken over the name.
 #[tokio::test]
 async fn sends_the_address_again_after_an_outage() {
-    let world = World::new().await;
+    let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
     assert_eq!(world.targets().len(), 1);
     world.run(HOME).await.exits(0);

@@ -22,13 +22,13 @@ const START: &str = include_str!("../../../docs/guide/start.md");
 /// The directories in which a page's commands expect the configuration.
 const CONFIG_DIRS: [&str; 3] = [".config/dynflare", "etc/dynflare", "here"];
 
-pub(crate) struct Home {
+pub(crate) struct ReaderHome {
     lab: Lab,
     folder: Folder,
     port: u16,
 }
 
-impl Home {
+impl ReaderHome {
     /// Uses the first configuration among these blocks, or that of the quick start.
     pub(crate) async fn new(blocks: &[Block]) -> Self {
         let lab = Lab::new().await;

@@ -1,6 +1,6 @@
 //! The machine has an IPv6 address, but packets over IPv6 are lost.
 
-use super::{PROVIDER, SOURCES, World, v4, v6};
+use super::{DaemonNetwork, PROVIDER, SOURCES, v4, v6};
 use dynflare_testkit::lab::{Lab, LabHost, PacketAction};
 
 const API: &str = "api.example.com";
@@ -17,7 +17,7 @@ fn sent(lab: &Lab) -> u32 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lost_ipv6_packets_delay_the_daemon_by_less_than_a_second() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let lab = &world.lab;
     lab.hosts(LabHost::HOME, &[(API, &v4(PROVIDER)), (API, &v6(PROVIDER))]);
     lab.block(LabHost::ROUTER, &format!("ip6 daddr {}", v6(PROVIDER)), PacketAction::Drop);

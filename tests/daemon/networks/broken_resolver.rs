@@ -1,6 +1,6 @@
 //! Names do not resolve until the system has another name server.
 
-use super::{PATIENCE, PROVIDER, SOURCES, World, v4};
+use super::{DaemonNetwork, PATIENCE, PROVIDER, SOURCES, v4};
 use dynflare_testkit::lab::{LabBind, LabHost};
 
 /// The address of a name server that never answers.
@@ -11,7 +11,7 @@ const QUESTIONS: usize = 3 * 4 * 2;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn uses_a_changed_resolv_conf_after_the_resolver_failed() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
     let name = |server: u8| format!("server{server}.example.org");
     for server in SOURCES.iter().chain([&PROVIDER]) {

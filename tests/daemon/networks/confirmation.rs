@@ -1,7 +1,7 @@
 //! After a change, the daemon asks the name servers of the zone, and `status` shows how many have
 //! the new value. The option `confirm` of a name decides whether they are asked.
 
-use super::{PROVIDER, SOURCES, World, v4};
+use super::{DaemonNetwork, PROVIDER, SOURCES, v4};
 use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::harness::wait_for_blocking;
@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Waits until `dynflare status` shows this text, and returns its output.
-fn until_shown(world: &World, text: &str) -> String {
+fn until_shown(world: &DaemonNetwork, text: &str) -> String {
     let state = world.folder.path().join("state").display().to_string();
     let status =
         || world.lab.run(LabHost::HOME, dynflare(["status", "-v", "--state-dir", &state])).text();
@@ -22,7 +22,7 @@ fn until_shown(world: &World, text: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn confirms_a_change_at_the_name_server_listed_in_the_zone() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
     // Gives the zone's name server an address that is reachable from home, and uses it as the
     // resolver there.
@@ -66,7 +66,7 @@ async fn confirms_a_change_at_the_name_server_listed_in_the_zone() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_write_test_excuses_slow_name_servers_only_if_they_are_those_of_the_provider() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     // This server never learns what the provider has saved.
     let Some(bind) = LabBind::start(&world.lab) else { return };
     world.lab.resolver(LabHost::HOME, LabBind::V4);
@@ -103,7 +103,7 @@ async fn the_write_test_excuses_slow_name_servers_only_if_they_are_those_of_the_
 const OTHER_ADDRESS: &str = "198.51.100.99";
 
 /// Starts the zone's name server, which has another address for the name `home`.
-fn start_wrong_name_server(world: &World) -> Option<LabBind> {
+fn start_wrong_name_server(world: &DaemonNetwork) -> Option<LabBind> {
     let bind = LabBind::start(&world.lab)?;
     let server = format!("ns1.{ZONE}");
     bind.change(
@@ -122,7 +122,7 @@ fn start_wrong_name_server(world: &World) -> Option<LabBind> {
 
 /// Runs a command with the file that the previous command has left. Returns its exit code and its
 /// output.
-fn run_again(world: &World, arguments: &[&str]) -> (i32, String) {
+fn run_again(world: &DaemonNetwork, arguments: &[&str]) -> (i32, String) {
     let file = world.folder.path().join("command.toml").display().to_string();
     let output = world.lab.run(LabHost::HOME, dynflare([arguments, &["--config", &file]].concat()));
     (output.code, output.text())
@@ -130,7 +130,7 @@ fn run_again(world: &World, arguments: &[&str]) -> (i32, String) {
 
 /// Checks that `confirm=false` ends the difference of the name `home` at once, and that later runs
 /// find none.
-fn assert_option_ends_difference(world: &World) {
+fn assert_option_ends_difference(world: &DaemonNetwork) {
     let (_, status) = run_again(world, &["status"]);
     assert!(status.contains(OTHER_ADDRESS), "{status}");
 
@@ -143,7 +143,7 @@ fn assert_option_ends_difference(world: &World) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn turning_confirm_off_for_a_name_ends_its_difference_without_an_update() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let Some(bind) = start_wrong_name_server(&world) else { return };
     world.fake.add_zone(FakeZone::new(ZONE));
     world.fake.add_record(ZONE, FakeRecord::new("A", &format!("home.{ZONE}"), "203.0.113.5"));
@@ -166,7 +166,7 @@ async fn turning_confirm_off_for_a_name_ends_its_difference_without_an_update() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn turning_confirm_off_sends_nothing_to_a_write_only_provider() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let Some(_bind) = start_wrong_name_server(&world) else { return };
     let updates = Arc::new(AtomicUsize::new(0));
     let counter = Arc::clone(&updates);
@@ -209,7 +209,7 @@ async fn turning_confirm_off_sends_nothing_to_a_write_only_provider() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn turning_confirm_off_ends_the_difference_in_a_running_daemon() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let Some(_bind) = start_wrong_name_server(&world) else { return };
     let name = format!("home.{ZONE}");
     world.fake.add_zone(FakeZone::new(ZONE));
@@ -230,7 +230,7 @@ async fn turning_confirm_off_ends_the_difference_in_a_running_daemon() {
 }
 
 /// Makes the updates in the saved state two hours older.
-fn move_updates_back(world: &World) {
+fn move_updates_back(world: &DaemonNetwork) {
     let file = world.folder.path().join("state/memory.json");
     let text = fs::read_to_string(&file).expect("the run has saved its state");
     let mut state: serde_json::Value = serde_json::from_str(&text).expect("JSON");

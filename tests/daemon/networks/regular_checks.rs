@@ -1,7 +1,7 @@
 //! Regular checks of the daemon with its default sources, and real name servers that differ from
 //! the provider.
 
-use super::{PROVIDER, TOKEN, World, v4};
+use super::{DaemonNetwork, PROVIDER, TOKEN, v4};
 use crate::support::program::dynflare;
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
@@ -13,16 +13,16 @@ use serde_json::Value;
 
 const ADDRESS: &str = "11.22.33.44";
 
-struct Home {
-    world: World,
+struct CheckingDaemon {
+    world: DaemonNetwork,
     bind: LabBind,
     authority: CertificateAuthority,
     _servers: (PublicServices, LabUnbound),
 }
 
-impl Home {
+impl CheckingDaemon {
     fn new() -> Option<Self> {
-        let world = World::new()?;
+        let world = DaemonNetwork::new()?;
         let (lab, authority) = (&world.lab, CertificateAuthority::new());
         lab.set_wan(ADDRESS.parse().expect("an address"));
         lab.resolver(LabHost::HOME, LabBind::RESOLVER);
@@ -94,7 +94,7 @@ impl Home {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = CheckingDaemon::new() else { return };
     let fake = &home.world.fake;
     let record =
         |label: &str| FakeRecord::new("A", &format!("{label}.{ZONE}"), ADDRESS).comment("dynflare");
@@ -163,7 +163,7 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_record_that_is_changed_at_the_own_name_server_is_restored_by_the_next_check() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = CheckingDaemon::new() else { return };
     let (server, key) = (LabBind::V4, KEYS[0]);
     let account = format!(
         "[providers.rfc2136]\nserver = \"{server}\"\nkey = \"{}:{}:{}\"\n",
@@ -193,7 +193,7 @@ async fn a_record_that_is_changed_at_the_own_name_server_is_restored_by_the_next
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_names_are_looked_up_for_a_family_without_a_route() {
-    let Some(home) = Home::new() else { return };
+    let Some(home) = CheckingDaemon::new() else { return };
     let (lab, key) = (&home.world.lab, KEYS[0]);
     lab.ip(LabHost::HOME, "route del ::/0\naddr flush dev lan0 to ::/0");
     let hosts =

@@ -1,6 +1,6 @@
 //! Networks that work, but slowly or only over TCP.
 
-use super::{PROVIDER, SOURCES, World, v4};
+use super::{DaemonNetwork, PROVIDER, SOURCES, v4};
 use dynflare_testkit::lab::{LabBind, LabHost, PacketAction};
 
 /// The address of a name server that never answers.
@@ -8,7 +8,7 @@ const DEAD: &str = "198.51.100.50";
 
 /// Gives the servers names, which only the second name server of the home machine resolves. Returns
 /// the configuration.
-fn with_dead_name_server(world: &World, bind: &LabBind, options: &str) -> String {
+fn with_dead_name_server(world: &DaemonNetwork, bind: &LabBind, options: &str) -> String {
     let name = |server: u8| format!("server{server}.example.org");
     for server in SOURCES.iter().chain([&PROVIDER]) {
         bind.change(&world.lab, &format!("update add {} 60 A {}", name(*server), v4(*server)));
@@ -23,7 +23,7 @@ fn with_dead_name_server(world: &World, bind: &LabBind, options: &str) -> String
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_default_settings_update_the_record_if_the_first_name_server_is_dead() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
     let config = with_dead_name_server(&world, &bind, "");
     world.command(&["update"], &config, 0);
@@ -34,7 +34,7 @@ async fn the_default_settings_update_the_record_if_the_first_name_server_is_dead
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_longer_deadline_gives_the_sources_and_the_provider_more_time() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
     let config = with_dead_name_server(&world, &bind, "options timeout:13\n");
     // Only the sources need a name server.
@@ -48,7 +48,7 @@ async fn a_longer_deadline_gives_the_sources_and_the_provider_more_time() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_first_question_of_the_sentinel_notices_a_change_if_udp_is_blocked() {
-    let Some(world) = World::new() else { return };
+    let Some(world) = DaemonNetwork::new() else { return };
     world.lab.block(LabHost::ROUTER, "meta l4proto udp", PacketAction::Drop);
     let stun = [50, 70, 80, 90].map(|server| format!("\"stun:{}\", ", v4(server))).concat();
     let config =

@@ -1,6 +1,6 @@
 //! The daemon starts before the network is available.
 
-use super::{PROVIDER, SOURCES, World, v4};
+use super::{DaemonNetwork, PROVIDER, SOURCES, v4};
 use dynflare_testkit::lab::{LabHost, PacketAction};
 
 /// A host without a network link.
@@ -8,7 +8,7 @@ const BOOTING: LabHost = LabHost("booting");
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_daemon_started_before_its_network_writes_nothing_and_updates_the_record_later() {
-    let Some(mut world) = World::new() else { return };
+    let Some(mut world) = DaemonNetwork::new() else { return };
     world.lab.add(BOOTING);
     let sources = SOURCES.map(v4);
     let daemon = world.run(BOOTING, sources.each_ref().map(String::as_str), &v4(PROVIDER));

@@ -3,7 +3,7 @@
 //! load at the time given in the scenario, and checks what the loop does and when.
 
 use crate::daemon::schedule::round_results::{ended, finished, words};
-use crate::daemon::schedule::script::{Scenario, Setup, Step, letter};
+use crate::daemon::schedule::script::{Scenario, ScenarioSettings, Step, letter};
 use dynflare::config::{self, Environment, SecretsToRead, Settings};
 use dynflare::confirm;
 use dynflare::daemon::service::ServiceManager;
@@ -55,7 +55,7 @@ const FOR_EVER: Duration = Duration::from_secs(10 * 365 * 86_400);
 
 /// What the loop has started and the script has not ended yet.
 #[derive(Default)]
-struct World {
+struct ScriptedState {
     done: Vec<String>,
     round: Option<(Vec<ManagedRecord>, LateResultSender, oneshot::Sender<RoundOutcome>)>,
     asking: Vec<oneshot::Sender<Option<IpAddr>>>,
@@ -79,10 +79,10 @@ struct World {
 
 /// Replaces the daemon's actions with the script.
 #[derive(Clone, Default)]
-struct Scripted(Arc<Mutex<World>>);
+struct Scripted(Arc<Mutex<ScriptedState>>);
 
 impl Scripted {
-    fn world(&self) -> MutexGuard<'_, World> {
+    fn world(&self) -> MutexGuard<'_, ScriptedState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -255,7 +255,7 @@ impl DaemonActions for Scripted {
 }
 
 /// Loads the configuration of a scenario in the same way as any other configuration.
-fn settings(setup: &Setup, name: &str, folder: &Folder) -> Settings {
+fn settings(setup: &ScenarioSettings, name: &str, folder: &Folder) -> Settings {
     let record = |(number, account): (usize, &String)| {
         format!("\"{account}:example.org:A:{}\"", letter(number))
     };

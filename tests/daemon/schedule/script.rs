@@ -36,13 +36,13 @@ pub(crate) struct Scenario {
     #[serde(default)]
     pub(crate) needs_daemon: bool,
     #[serde(default)]
-    pub(crate) setup: Setup,
+    pub(crate) setup: ScenarioSettings,
     pub(crate) step: Vec<Step>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct Setup {
+pub(crate) struct ScenarioSettings {
     /// The check interval. 0 means that only events start a round.
     pub(crate) interval: u64,
     /// The interval of the sentinel's questions. 0 disables it.
@@ -55,7 +55,7 @@ pub(crate) struct Setup {
     pub(crate) accounts: Vec<String>,
 }
 
-impl Default for Setup {
+impl Default for ScenarioSettings {
     fn default() -> Self {
         let accounts = ["one", "other"].map(str::to_owned).to_vec();
         Self {
@@ -94,7 +94,7 @@ fn line() -> DetectionPath {
     DetectionPath { family: Family::V4, uplink: None }
 }
 
-impl Setup {
+impl ScenarioSettings {
     fn wants(&self) -> SchedulerSettings {
         let record = |(number, account): (usize, &String)| {
             let name =
@@ -191,7 +191,7 @@ fn millis(seconds: f64) -> u64 {
     u64::try_from(Duration::from_secs_f64(seconds).as_millis()).expect("a short duration")
 }
 
-fn event(text: &str, round: &[usize], setup: &Setup) -> DaemonEvent {
+fn event(text: &str, round: &[usize], setup: &ScenarioSettings) -> DaemonEvent {
     let words: Vec<&str> = text.split_whitespace().collect();
     let ip = |text: &str| text.parse().unwrap_or_else(|_| panic!("invalid address `{text}`"));
     match words[..] {

@@ -1,6 +1,6 @@
 //! Runs the jobs of a set-up through its day.
 
-use super::setup::{Job, Machine, Setup, SetupAction};
+use super::setup::{Job, Machine, SetupAction, WantedSetup};
 use super::summary::PeriodSummary;
 use crate::days::clock::{HOUR, SteppedProcess, Time, format_time};
 use crate::days::labs::set_ipv6;
@@ -23,7 +23,7 @@ const FIRST_STATUS_PORT: usize = 9153;
 pub(super) fn run_day(
     program: &TestedProgram,
     lab: &Lab,
-    setup: &Setup,
+    setup: &WantedSetup,
     operation: Operation,
     periods: &[Time],
 ) -> Vec<String> {
@@ -61,7 +61,7 @@ struct JobState<'a> {
 struct Day<'a> {
     program: &'a TestedProgram,
     lab: &'a Lab,
-    setup: &'a Setup,
+    setup: &'a WantedSetup,
     last_event: Time,
     jobs: Vec<JobState<'a>>,
     /// A daemon has the index of its job.
@@ -72,7 +72,7 @@ impl<'a> Day<'a> {
     fn new(
         program: &'a TestedProgram,
         lab: &'a Lab,
-        setup: &'a Setup,
+        setup: &'a WantedSetup,
         operation: Operation,
     ) -> Self {
         let mut servers = Servers::start(lab, Providers::new(Vec::new()));

@@ -15,7 +15,7 @@ const DISTANT_IPV6_URL: &str = "http://[2001:db8:cafe::10]/";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Setup {
+pub(super) struct WantedSetup {
     /// The records before the day, each as `NAME ADDRESS` or `NAME ADDRESS COMMENT`.
     records: Vec<String>,
     pub(super) machines: Vec<Machine>,
@@ -65,7 +65,7 @@ pub(super) enum SetupAction {
     Restart { restart: String },
 }
 
-impl Setup {
+impl WantedSetup {
     pub(super) fn read(file: &Path) -> Self {
         let text = fs::read_to_string(file).expect("a file of the checkout");
         toml::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", file.display()))

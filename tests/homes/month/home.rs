@@ -205,9 +205,9 @@ impl HomeState {
 
 /// The home, shared by the simulated sources and providers.
 #[derive(Clone, Debug)]
-pub(super) struct Home(Arc<Mutex<HomeState>>);
+pub(super) struct MonthHome(Arc<Mutex<HomeState>>);
 
-impl Home {
+impl MonthHome {
     pub(super) fn new(seed: u64) -> Self {
         Self(Arc::new(Mutex::new(HomeState {
             referee: Referee::default(),
@@ -297,7 +297,7 @@ impl Home {
 }
 
 #[async_trait]
-impl Engine for Home {
+impl Engine for MonthHome {
     fn kind(&self) -> &'static str {
         "simulated"
     }

@@ -1,7 +1,7 @@
 //! Two simulated providers: one with single records, and one that replaces whole sets. Each name
 //! has one option.
 
-use super::home::Home;
+use super::home::MonthHome;
 use async_trait::async_trait;
 use dynflare::confirm::{DnsQuestion, NameServers};
 use dynflare_core::dns_finding::DnsAnswers;
@@ -39,13 +39,13 @@ pub(super) fn option_of(attributes: &RecordAttributes) -> Option<bool> {
     attributes.proxied.or(attributes.ttl.map(|seconds| seconds == ttl(true)))
 }
 
-pub(super) fn adapters(home: &Home) -> BTreeMap<String, Adapter> {
+pub(super) fn adapters(home: &MonthHome) -> BTreeMap<String, Adapter> {
     let adapters =
         [Adapter::Records(Arc::new(home.clone())), Adapter::RrSets(Arc::new(home.clone()))];
     ACCOUNTS.map(str::to_owned).into_iter().zip(adapters).collect()
 }
 
-impl Home {
+impl MonthHome {
     fn answer<T: Send + 'static>(
         &self,
         answer: impl FnOnce() -> T,
@@ -76,7 +76,7 @@ impl Home {
 }
 
 #[async_trait]
-impl RecordAdapter for Home {
+impl RecordAdapter for MonthHome {
     fn info(&self) -> &'static ProviderInfo {
         &cloudflare::INFO
     }
@@ -128,7 +128,7 @@ impl RecordAdapter for Home {
 }
 
 #[async_trait]
-impl RrSetAdapter for Home {
+impl RrSetAdapter for MonthHome {
     async fn find_zone(
         &self,
         _: Option<&DomainName>,
@@ -161,7 +161,7 @@ impl RrSetAdapter for Home {
 }
 
 #[async_trait]
-impl NameServers for Home {
+impl NameServers for MonthHome {
     async fn canonical_name(&self, key: &RrSetKey) -> Option<DomainName> {
         Some(key.name.clone())
     }

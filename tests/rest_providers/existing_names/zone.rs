@@ -1,7 +1,7 @@
 //! The zone `example.org` at one of several providers, as its owner and its visitors see it.
 
 use crate::fake::Fake;
-use crate::running_fake::{World, ZONE};
+use crate::running_fake::{RunningFake, ZONE};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::nameserver::{KEYS, TestNameServer};
@@ -14,7 +14,7 @@ pub(super) const PROXIED: &str = " proxied";
 
 pub(super) enum HostedZone {
     Cloudflare(FakeCloudflare, TestHttpServer),
-    Rest(World, &'static dyn Fake),
+    Rest(RunningFake, &'static dyn Fake),
     NameServer(TestNameServer),
 }
 
@@ -30,7 +30,7 @@ impl HostedZone {
 
     pub(super) async fn at(provider: &str) -> Self {
         let fake = *crate::fakes::all().iter().find(|fake| fake.id() == provider).expect("a fake");
-        Self::Rest(World::filled(fake, |store| store.records.clear()).await, fake)
+        Self::Rest(RunningFake::filled(fake, |store| store.records.clear()).await, fake)
     }
 
     pub(super) fn cloudflare(&self) -> &FakeCloudflare {

@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{World, key};
+use crate::running_fake::{RunningFake, key};
 use crate::store::{FakeRecord, INHERITED, Store, absolute, relative};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
@@ -133,7 +133,7 @@ impl Fake for AutoDns {
 
 #[tokio::test]
 async fn never_changes_the_main_address_of_a_zone() {
-    let world = World::filled(&AutoDns, |store| {
+    let world = RunningFake::filled(&AutoDns, |store| {
         let name = "example.org".to_owned();
         store.insert(FakeRecord { name, is_foreign: true, ..FakeRecord::address("192.0.2.1") });
     })

@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, FakeZone, Store, absolute, page};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
@@ -183,7 +183,7 @@ impl Fake for Azure {
 
 #[tokio::test]
 async fn never_changes_an_alias() {
-    let world = World::filled(&Azure, |store| {
+    let world = RunningFake::filled(&Azure, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("192.0.2.1") });
     })
     .await;
@@ -195,7 +195,7 @@ async fn never_changes_an_alias() {
 async fn fills_an_empty_rrset_and_keeps_its_attributes() {
     for enforced_ttl in [None, Some(60)] {
         let extra = json!({ "owner": "kept" });
-        let world = World::filled(&Azure, |store| {
+        let world = RunningFake::filled(&Azure, |store| {
             store.insert(FakeRecord { ttl: 1800, extra: extra.clone(), ..FakeRecord::address("") });
         })
         .await;

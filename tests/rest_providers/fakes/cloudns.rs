@@ -3,7 +3,7 @@
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store, absolute, page, relative};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
@@ -140,7 +140,7 @@ impl Fake for Cloudns {
 async fn too_many_requests_are_a_reason_to_wait() {
     let text = "Request blocked. 192.0.2.1 is sending more than 20 requests per second.";
     let block = move |asked: &Asked| Cloudns.writes(asked).then(|| said("Failed", text));
-    let world = World::new(intercepted(&Cloudns, block)).await;
+    let world = RunningFake::new(intercepted(&Cloudns, block)).await;
     let result = world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await;
     assert_eq!(result.err().map(|fault| fault.class), Some(FaultClass::RateLimited));
 }

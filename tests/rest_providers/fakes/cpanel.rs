@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::Store;
 use domain::utils::base64;
 use dynflare_core::fault::FaultClass;
@@ -186,7 +186,8 @@ impl Fake for SharedCPanel {
 #[tokio::test]
 async fn a_change_is_repeated_if_another_program_has_changed_the_zone() {
     static SHARED: SharedCPanel = SharedCPanel { is_changed: AtomicBool::new(false) };
-    let world = World::filled(&SHARED, |store| drop(store.add(NAME, "A", "192.0.2.1", 3600))).await;
+    let world =
+        RunningFake::filled(&SHARED, |store| drop(store.add(NAME, "A", "192.0.2.1", 3600))).await;
     let key = key(NAME, A);
     let fault =
         world.put(&key, &["192.0.2.2"], 3600).await.expect_err("the serial number is outdated");

@@ -4,7 +4,7 @@
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::host_names::HostNames;
-use crate::running_fake::{World, key, name};
+use crate::running_fake::{RunningFake, key, name};
 use crate::store::{Store, absolute, page, relative};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType;
@@ -195,7 +195,7 @@ impl Fake for Desec {
 #[tokio::test]
 async fn accepts_shorter_ttls_below_dedyn_io() {
     const DYNAMIC: &str = "example.dedyn.io";
-    let world = World::filled(&Desec, |store| store.add_zone(DYNAMIC)).await;
+    let world = RunningFake::filled(&Desec, |store| store.add_zone(DYNAMIC)).await;
     let (zone, at) = (name(DYNAMIC), key(DYNAMIC, RecordType::A));
     let zone = world.adapter.find_zone(Some(&zone), &at.name).await.expect("the zone is found");
     // A new RRset has Dynflare's default TTL, which deSEC would refuse in other domains.

@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{NAME, Trouble, With, World, key};
+use crate::running_fake::{NAME, RunningFake, Trouble, With, key};
 use crate::store::{FakeRecord, Store, absolute, page, relative};
 use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
@@ -131,7 +131,7 @@ impl Fake for DigitalOcean {
 
 #[tokio::test]
 async fn waits_until_requests_are_allowed_again() {
-    let world = World::new(&DigitalOcean).await;
+    let world = RunningFake::new(&DigitalOcean).await;
     world.trouble(With::Everything, Trouble::Busy);
     let fault = world.put(&key(NAME, RecordType::A), &["192.0.2.1"], 3600).await;
     let fault = fault.expect_err("the account has to wait");

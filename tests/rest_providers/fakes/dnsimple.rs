@@ -3,7 +3,7 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{NAME, Trouble, With, World, key};
+use crate::running_fake::{NAME, RunningFake, Trouble, With, key};
 use crate::store::{FakeRecord, Store, absolute, page, relative};
 use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
@@ -129,7 +129,7 @@ impl Fake for DnSimple {
 
 #[tokio::test]
 async fn waits_until_requests_are_allowed_again() {
-    let world = World::new(&DnSimple).await;
+    let world = RunningFake::new(&DnSimple).await;
     world.trouble(With::Everything, Trouble::Busy);
     let fault = world.put(&key(NAME, RecordType::A), &["192.0.2.1"], 3600).await;
     let fault = fault.expect_err("the account has to wait");

@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType::A;
@@ -145,7 +145,7 @@ impl Fake for OutdatedDreamHost {
 
 #[tokio::test]
 async fn the_old_record_stays_until_the_new_one_is_confirmed() {
-    let world = World::filled(&OutdatedDreamHost, |store| {
+    let world = RunningFake::filled(&OutdatedDreamHost, |store| {
         store.add(NAME, "A", "192.0.2.1", 14_400);
         store.add(NAME, "A", "192.0.2.2", 14_400);
     })

@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{World, ZONE, key};
+use crate::running_fake::{RunningFake, ZONE, key};
 use crate::store::{FakeRecord, Store, absolute, relative};
 use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
@@ -133,7 +133,7 @@ impl Fake for Dynu {
 
 #[tokio::test]
 async fn names_the_provider_that_can_update_the_domain_itself() {
-    let world = World::new(&Dynu).await;
+    let world = RunningFake::new(&Dynu).await;
     let fault = world
         .put(&key(ZONE, RecordType::A), &["192.0.2.1"], 3600)
         .await

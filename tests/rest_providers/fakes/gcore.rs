@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store};
 use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
@@ -133,7 +133,8 @@ impl Fake for Gcore {
 
 #[tokio::test]
 async fn fills_an_empty_rrset() {
-    let world = World::filled(&Gcore, |store| drop(store.insert(FakeRecord::address("")))).await;
+    let world =
+        RunningFake::filled(&Gcore, |store| drop(store.insert(FakeRecord::address("")))).await;
     world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await.expect("it is filled");
     assert_eq!(world.values(NAME, "A"), ["192.0.2.1"]);
 }

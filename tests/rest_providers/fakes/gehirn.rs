@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, not_found, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
@@ -120,7 +120,7 @@ impl Fake for Gehirn {
 
 #[tokio::test]
 async fn always_uses_the_current_version_of_the_zone() {
-    let world = World::new(&Gehirn).await;
+    let world = RunningFake::new(&Gehirn).await;
     let zone = world.zone().await;
     world.state.lock().expect("the mutex is not poisoned").store.add(NAME, "A", "192.0.2.1", 3600);
     let key = key(NAME, RecordType::A);
@@ -136,7 +136,7 @@ async fn always_uses_the_current_version_of_the_zone() {
 
 #[tokio::test]
 async fn never_changes_an_alias() {
-    let world = World::filled(&Gehirn, |store| {
+    let world = RunningFake::filled(&Gehirn, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("192.0.2.1") });
     })
     .await;

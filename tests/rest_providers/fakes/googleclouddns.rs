@@ -4,7 +4,7 @@
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::host_names::HostNames;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::signature_check::{PEM, claims};
 use crate::store::{FakeRecord, Store};
 use dynflare_core::fault::FaultClass;
@@ -209,7 +209,7 @@ impl Fake for Googleclouddns {
 
 #[tokio::test]
 async fn never_changes_a_name_with_a_routing_policy() {
-    let world = World::filled(&Googleclouddns, |store| {
+    let world = RunningFake::filled(&Googleclouddns, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("192.0.2.1") });
     })
     .await;

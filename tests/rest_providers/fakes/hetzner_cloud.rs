@@ -4,7 +4,7 @@
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::host_names::HostNames;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, FakeZone, INHERITED, Store, absolute, page, relative};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
@@ -174,7 +174,7 @@ impl Fake for HetznerCloud {
 
 #[tokio::test]
 async fn explains_how_to_change_a_protected_record() {
-    let world = World::filled(&HetznerCloud, |store| {
+    let world = RunningFake::filled(&HetznerCloud, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("192.0.2.1") });
     })
     .await;

@@ -3,7 +3,7 @@
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::host_names::HostNames;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store, absolute, relative};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType::A;
@@ -128,7 +128,7 @@ impl Fake for Hostinger {
 
 #[tokio::test]
 async fn a_name_with_a_disabled_record_is_not_changed() {
-    let world = World::filled(&Hostinger, |store| {
+    let world = RunningFake::filled(&Hostinger, |store| {
         store.insert(FakeRecord { is_disabled: true, ..FakeRecord::address("192.0.2.1") });
         store.insert(FakeRecord::address("192.0.2.9"));
     })

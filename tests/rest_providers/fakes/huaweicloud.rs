@@ -3,7 +3,7 @@
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::host_names::HostNames;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::signature_check::{canonical, hex, mac, part, sha256};
 use crate::store::{FakeRecord, Store};
 use dynflare_core::fault::FaultClass;
@@ -192,7 +192,7 @@ impl Fake for Huaweicloud {
 
 #[tokio::test]
 async fn never_changes_an_alias() {
-    let world = World::filled(&Huaweicloud, |store| {
+    let world = RunningFake::filled(&Huaweicloud, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("waf.example.net") });
     })
     .await;

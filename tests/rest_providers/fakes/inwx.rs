@@ -4,7 +4,7 @@
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store, page};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
@@ -151,7 +151,7 @@ fn accepting(code: &'static str) -> &'static dyn Fake {
 #[tokio::test(start_paused = true)]
 async fn waits_for_the_next_one_time_password_if_the_current_one_was_used() {
     // The password at 1780000020, computed with another program.
-    let (world, start) = (World::new(accepting("482658")).await, Instant::now());
+    let (world, start) = (RunningFake::new(accepting("482658")).await, Instant::now());
     world
         .put(&key(NAME, RecordType::A), &["192.0.2.1"], 3600)
         .await
@@ -161,7 +161,7 @@ async fn waits_for_the_next_one_time_password_if_the_current_one_was_used() {
 
 #[tokio::test(start_paused = true)]
 async fn waits_only_once_with_a_wrong_secret() {
-    let world = World::new(accepting("000000")).await;
+    let world = RunningFake::new(accepting("000000")).await;
     for _ in 0..3 {
         let fault =
             world.put(&key(NAME, RecordType::A), &["192.0.2.1"], 3600).await.expect_err("no login");

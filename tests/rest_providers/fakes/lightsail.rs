@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::signatures::is_signed_v4;
 use crate::store::{FakeRecord, Store};
 use dynflare_core::fault::FaultClass;
@@ -129,7 +129,7 @@ impl Fake for Lightsail {
 
 #[tokio::test]
 async fn refuses_to_change_an_alias_of_a_load_balancer() {
-    let world = World::filled(&Lightsail, |store| {
+    let world = RunningFake::filled(&Lightsail, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("lb.example.net") });
     })
     .await;

@@ -3,7 +3,7 @@
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType::A;
@@ -152,7 +152,7 @@ async fn a_missing_policy_is_no_outage() {
     ] {
         let fake =
             intercepted(&MikroTik, move |_| Some(failed(500, "Internal Server Error", detail)));
-        let world = World::new(fake).await;
+        let world = RunningFake::new(fake).await;
         let fault = world.put(&key(NAME, A), &["192.0.2.1"], 60).await.expect_err("a refusal");
 
         assert_eq!((fault.class, fault.said.as_deref()), (class, Some(detail)));

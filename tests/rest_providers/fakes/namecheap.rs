@@ -4,7 +4,7 @@
 use crate::fake::{Fake, Features, Reply};
 use crate::fake_request::Asked;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store, absolute, relative};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
@@ -179,7 +179,7 @@ impl Fake for Namecheap {
 #[tokio::test]
 async fn does_not_turn_off_the_dynamic_dns_of_other_hosts() {
     let vpn = FakeRecord { name: "vpn.example.org".to_owned(), ..FakeRecord::address("192.0.2.5") };
-    let world = World::filled(&Namecheap, |store| {
+    let world = RunningFake::filled(&Namecheap, |store| {
         store.insert(FakeRecord { extra: DYNAMIC.into(), ..vpn });
     })
     .await;
@@ -194,7 +194,7 @@ async fn does_not_turn_off_the_dynamic_dns_of_other_hosts() {
 #[tokio::test]
 async fn explains_that_a_new_address_is_not_allowed() {
     let refuse = |_: &Asked| Some(error("1011150", "Invalid request IP: 192.0.2.2"));
-    let world = World::new(intercepted(&Namecheap, refuse)).await;
+    let world = RunningFake::new(intercepted(&Namecheap, refuse)).await;
     let fault = world
         .put(&key(NAME, RecordType::A), &["192.0.2.2"], 3600)
         .await
@@ -208,9 +208,10 @@ async fn a_write_without_success_is_an_error_despite_its_status() {
     let failed = || {
         xml("OK", "", "", "<DomainDNSSetHostsResult Domain=\"example.org\" IsSuccess=\"false\" />")
     };
-    let world =
-        World::new(intercepted(&Namecheap, move |asked| Namecheap.writes(asked).then(failed)))
-            .await;
+    let world = RunningFake::new(intercepted(&Namecheap, move |asked| {
+        Namecheap.writes(asked).then(failed)
+    }))
+    .await;
     let fault = world
         .change(&key(NAME, RecordType::A), &["192.0.2.1"])
         .await
@@ -236,7 +237,7 @@ async fn explains_that_the_domain_uses_other_name_servers() {
                 )
             })
         };
-        let world = World::new(intercepted(&Namecheap, refuse)).await;
+        let world = RunningFake::new(intercepted(&Namecheap, refuse)).await;
         let fault = world
             .put(&key(NAME, RecordType::A), &["192.0.2.2"], 3600)
             .await

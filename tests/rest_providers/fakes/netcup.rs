@@ -2,7 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{World, key, name};
+use crate::running_fake::{RunningFake, key, name};
 use crate::store::{FakeRecord, Store, absolute, relative};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
@@ -164,7 +164,7 @@ impl Fake for Netcup {
 
 #[tokio::test]
 async fn names_the_right_provider_for_a_zone_at_cloud_dns() {
-    let world = World::filled(&Netcup, |store| store.add_zone(CLOUD_DNS_ZONE)).await;
+    let world = RunningFake::filled(&Netcup, |store| store.add_zone(CLOUD_DNS_ZONE)).await;
     let at = key("home.cloud.example", RecordType::A);
     let zone = world
         .adapter

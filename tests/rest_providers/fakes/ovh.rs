@@ -4,7 +4,7 @@
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::signatures::sha1;
 use crate::store::{FakeRecord, Store, absolute, relative};
 use dynflare_core::record::RecordType;
@@ -139,7 +139,7 @@ impl Fake for Ovh {
 
 #[tokio::test]
 async fn signs_with_the_time_of_the_api_if_the_own_clock_is_wrong() {
-    let world = World::new(intercepted(&Ovh, |asked| {
+    let world = RunningFake::new(intercepted(&Ovh, |asked| {
         let mut reply =
             with(400, &json!({ "errorCode": "QUERY_TIME_OUT", "message": "Query out of time" }));
         reply

@@ -5,7 +5,7 @@ use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::intercepted::{intercepted, rewritten};
 use crate::program::dynflare;
-use crate::running_fake::{NAME, World, key, name};
+use crate::running_fake::{NAME, RunningFake, key, name};
 use crate::store::Store;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType::A;
@@ -158,7 +158,7 @@ impl Fake for DefaultPiHole {
 
 #[tokio::test]
 async fn names_the_setting_that_app_passwords_need() {
-    let world = World::new(&DefaultPiHole).await;
+    let world = RunningFake::new(&DefaultPiHole).await;
     let fault = world
         .put(&key(NAME, A), &["192.0.2.1"], 3600)
         .await
@@ -172,7 +172,7 @@ async fn names_the_setting_that_app_passwords_need() {
 
 #[tokio::test]
 async fn ends_its_session() {
-    let world = World::new(&PiHole).await;
+    let world = RunningFake::new(&PiHole).await;
     world.get(&key(NAME, A)).await;
     world.adapter.close().await;
     let state = world.state.lock().expect("the mutex is not poisoned");
@@ -198,7 +198,7 @@ async fn refusals_name_their_cause_and_remedy() {
     ] {
         let fake =
             intercepted(&PiHole, move |asked| (asked.method == method).then(|| refusal(message)));
-        let world = World::new(fake).await;
+        let world = RunningFake::new(fake).await;
         let fault = world.put(&key(NAME, A), &["192.0.2.1"], 60).await.expect_err("a refusal");
 
         assert_eq!((fault.class, fault.said.as_deref()), (class, Some(message)));
@@ -209,7 +209,7 @@ async fn refusals_name_their_cause_and_remedy() {
 #[tokio::test]
 async fn the_last_name_of_an_alias_entry_is_its_target() {
     for end in ["other.example.org", "other.example.org,300"] {
-        let world = World::filled(&PiHole, |store| {
+        let world = RunningFake::filled(&PiHole, |store| {
             store.add("one.example.org,two.example.org", "CNAME", end, 0);
         })
         .await;
@@ -225,7 +225,7 @@ async fn the_last_name_of_an_alias_entry_is_its_target() {
 
 #[tokio::test]
 async fn an_entry_with_several_names_must_be_split() {
-    let world = World::filled(&PiHole, |store| {
+    let world = RunningFake::filled(&PiHole, |store| {
         store.add("home.example.org nas.example.org", "A", "192.0.2.1", 0);
     })
     .await;
@@ -239,7 +239,7 @@ async fn an_entry_with_several_names_must_be_split() {
 async fn only_a_pihole_with_a_password_needs_one() {
     let without_password = rewritten(&PiHole, |reply| reply);
     for (fake, expected) in [(without_password, &["192.168.1.2"][..]), (&PiHole, &[])] {
-        let world = World::new(fake).await;
+        let world = RunningFake::new(fake).await;
         let folder = Folder::new();
         let config = format!(
             "version = 1\nrecords = ['pihole:example.org:A:home?source=192.168.1.2']\n\

@@ -3,7 +3,7 @@
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, World, ZONE, key};
+use crate::running_fake::{NAME, RunningFake, ZONE, key};
 use crate::store::{FakeRecord, Store, absolute};
 use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
@@ -114,9 +114,10 @@ impl Fake for Porkbun {
 
 #[tokio::test]
 async fn names_the_alias_of_a_parked_domain() {
-    let world =
-        World::filled(&Porkbun, |store| drop(store.add(ZONE, "ALIAS", "pixie.porkbun.com", 600)))
-            .await;
+    let world = RunningFake::filled(&Porkbun, |store| {
+        drop(store.add(ZONE, "ALIAS", "pixie.porkbun.com", 600))
+    })
+    .await;
     let fault =
         world.put(&key(ZONE, RecordType::A), &["192.0.2.1"], 600).await.expect_err("they conflict");
     assert!(fault.what.ends_with("at Porkbun (it points to pixie.porkbun.com)"), "{fault}");
@@ -140,7 +141,7 @@ async fn only_a_warning_about_other_name_servers_is_an_error() {
     ] {
         let body = json!({ "status": "SUCCESS", "id": 1, "warnings": warnings });
         let warn = move |asked: &Asked| Porkbun.writes(asked).then(|| with(200, &body));
-        let world = World::new(intercepted(&Porkbun, warn)).await;
+        let world = RunningFake::new(intercepted(&Porkbun, warn)).await;
         let cause = world
             .change(&key(NAME, RecordType::A), &["192.0.2.1"])
             .await

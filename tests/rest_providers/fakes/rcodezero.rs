@@ -4,7 +4,7 @@ use crate::fake::{Fake, Features, Reply, not_found, unknown, with};
 use crate::fake_request::Asked;
 use crate::host_names::HostNames;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store, page};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
@@ -135,7 +135,7 @@ impl Fake for RcodeZero {
 async fn a_failure_with_status_200_is_no_success() {
     let body = json!({ "status": "failed", "message": "RRset is invalid" });
     let refuse = move |asked: &Asked| RcodeZero.writes(asked).then(|| with(200, &body));
-    let world = World::new(intercepted(&RcodeZero, refuse)).await;
+    let world = RunningFake::new(intercepted(&RcodeZero, refuse)).await;
     let result = world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await;
     assert_eq!(result.err().map(|fault| fault.class), Some(FaultClass::Invalid));
 }

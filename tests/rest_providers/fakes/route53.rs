@@ -4,7 +4,7 @@
 use crate::fake::{Fake, Features, Reply};
 use crate::fake_request::Asked;
 use crate::host_names::HostNames;
-use crate::running_fake::{NAME, World, ZONE, key};
+use crate::running_fake::{NAME, RunningFake, ZONE, key};
 use crate::signatures::is_signed_v4;
 use crate::store::{FakeRecord, Store};
 use dynflare_core::fault::FaultClass;
@@ -329,13 +329,13 @@ async fn never_changes_an_alias() {
         ..FakeRecord::address("lb.example.net")
     };
     let key = key(NAME, RecordType::A);
-    let world = World::filled(&Route53, |store| drop(store.insert(alias("")))).await;
+    let world = RunningFake::filled(&Route53, |store| drop(store.insert(alias("")))).await;
     let fault =
         world.adapter.get(&world.zone().await, &key).await.expect_err("the name is an alias");
     assert_eq!(fault.class, FaultClass::Invalid, "{fault}");
     assert!(fault.what.starts_with("home.example.org A is an alias "), "{fault}");
 
-    let world = World::filled(&Route53, |store| {
+    let world = RunningFake::filled(&Route53, |store| {
         store.insert(alias("there"));
         store.insert(FakeRecord { line: "here".to_owned(), ..FakeRecord::address("192.0.2.1") });
     })

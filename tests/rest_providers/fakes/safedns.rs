@@ -3,7 +3,7 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store, page};
 use dynflare_core::record::RecordType;
 use dynflare_testkit::http_server::reply;
@@ -106,7 +106,7 @@ impl Fake for SafeDns {
 
 #[tokio::test]
 async fn requests_large_pages() {
-    let world = World::filled(&SafeDns, |store| {
+    let world = RunningFake::filled(&SafeDns, |store| {
         for number in 0..90 {
             store.add(&format!("a{number}.example.org"), "A", "192.0.2.99", 3600);
         }

@@ -3,7 +3,7 @@
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::signature_check::{hex, mac, part, sha256};
 use crate::store::{FakeRecord, Store, absolute, relative};
 use dynflare_core::fault::FaultClass;
@@ -191,7 +191,7 @@ impl Fake for Tencentcloud {
 #[tokio::test]
 async fn a_record_that_is_not_listed_yet_is_no_permanent_error() {
     let exists = || failed("InvalidParameter.DomainRecordExist", "The record already exists.");
-    let world = World::new(intercepted(&Tencentcloud, move |asked| {
+    let world = RunningFake::new(intercepted(&Tencentcloud, move |asked| {
         Tencentcloud.writes(asked).then(exists)
     }))
     .await;

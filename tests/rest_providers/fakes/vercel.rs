@@ -3,7 +3,7 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{World, name};
+use crate::running_fake::{RunningFake, name};
 use crate::store::{FakeRecord, Store, absolute, page, relative};
 use serde_json::{Value, json};
 
@@ -115,7 +115,7 @@ impl Fake for Vercel {
 
 #[tokio::test]
 async fn its_own_wildcard_is_no_alias_that_prevents_records() {
-    let world = World::filled(&Vercel, |store| {
+    let world = RunningFake::filled(&Vercel, |store| {
         let id = store.add("*.example.org", "CNAME", "cname.vercel-dns.com.", 60);
         store.record(&id).expect("the record was added").is_foreign = true;
     })

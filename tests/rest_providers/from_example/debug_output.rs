@@ -1,12 +1,12 @@
 //! The output of `--debug` for each provider: it shows the exchange, but no configured secret and
 //! no session that the server has issued.
 
-use super::{ADDRESS, Place, Setup, describe, invented_values, values_of_fake};
+use super::{ADDRESS, ExampleConfig, Place, describe, invented_values, values_of_fake};
 use crate::fake::{Fake, Reply};
 use crate::fake_request::Asked;
 use crate::intercepted::{intercepted, rewritten};
 use crate::interrupted::find_fake;
-use crate::running_fake::{NAME, World, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use domain::utils::base64;
 use dynflare_core::record::RecordType::A;
 use dynflare_net::encoding::{from_form, from_percent, json};
@@ -85,10 +85,10 @@ fn issued_secrets(reply: &Reply) -> Vec<String> {
 }
 
 /// Runs an update with `--debug`. Also returns the configured secrets.
-async fn update(world: &World, fake: &dyn Fake) -> (TestOutput, Vec<String>) {
+async fn update(world: &RunningFake, fake: &dyn Fake) -> (TestOutput, Vec<String>) {
     let mut values = invented_values(world.info);
     values.extend(values_of_fake(fake));
-    let setup = Setup::new(world.info, &values, Place::Files).with_server(world.base());
+    let setup = ExampleConfig::new(world.info, &values, Place::Files).with_server(world.base());
 
     let fields = world.info.fields.iter();
     let secret_fields = fields.filter(|field| field.visibility == FieldVisibility::Secret);
@@ -104,7 +104,7 @@ pub(super) async fn check_success_and_refusal(fake: &'static dyn Fake) -> Result
         reply
     });
 
-    let world = World::new(accepting).await;
+    let world = RunningFake::new(accepting).await;
     let (success, mut secrets) = update(&world, fake).await;
     if world.values(NAME, "A") != [ADDRESS] {
         return Err(describe(&success));
@@ -118,7 +118,7 @@ pub(super) async fn check_success_and_refusal(fake: &'static dyn Fake) -> Result
     check_entries(&success, ADDRESS, &secrets)?;
 
     let refusing = intercepted(fake, move |_| Some(fake.shut_out()));
-    let (refusal, _) = update(&World::new(refusing).await, fake).await;
+    let (refusal, _) = update(&RunningFake::new(refusing).await, fake).await;
     check_entries(&refusal, &format!(": {}, ", fake.shut_out().status().as_u16()), &secrets)
 }
 
@@ -147,7 +147,7 @@ async fn a_changed_api_shows_in_the_entries_and_its_error_mentions_the_option() 
     ] {
         let fake = find_fake(id);
         let broken = rewritten(fake, change);
-        let world = World::filled(broken, |store| {
+        let world = RunningFake::filled(broken, |store| {
             store.add(NAME, "A", "192.0.2.1", 3600);
         });
         let (output, _) = update(&world.await, fake).await;
@@ -176,7 +176,7 @@ async fn a_session_that_an_error_repeats_is_masked_in_the_fault() {
             Some(reply(400, format!("session {session} has failed")))
         });
 
-        let world = World::new(repeating).await;
+        let world = RunningFake::new(repeating).await;
         let fault = world.put(&key(NAME, A), &[ADDRESS], 3600).await.expect_err("a refusal");
         assert_eq!(fault.said.as_deref(), Some("session *** has failed"), "{id}");
     }

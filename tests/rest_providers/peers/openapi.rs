@@ -6,7 +6,7 @@ use super::open;
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
 use crate::fakes;
-use crate::running_fake::{NAME, World, key, name};
+use crate::running_fake::{NAME, RunningFake, key, name};
 use crate::store::Store;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::plan::RrSetReplacement;
@@ -57,7 +57,7 @@ impl Described {
     }
 
     /// Starts a fake behind Prism, and a proxy that records Prism's objections.
-    async fn chain(&self, fake: &'static dyn Fake) -> Option<(World, Tap, Prism)> {
+    async fn chain(&self, fake: &'static dyn Fake) -> Option<(RunningFake, Tap, Prism)> {
         let mut between = None;
         let fill = |store: &mut Store| {
             for number in 0..230 {
@@ -65,7 +65,7 @@ impl Described {
             }
             store.add_zone("example.com");
         };
-        let world = World::behind(fake, fill, async |server| {
+        let world = RunningFake::behind(fake, fill, async |server| {
             let prism = Prism::start(&self.document, server.base())?;
             let address = server.address();
             let beside = self.login.map(|end| -> ExtraRoute {
@@ -96,7 +96,7 @@ impl Described {
 }
 
 /// Sends every kind of request that the adapter uses.
-async fn everything(world: &World) {
+async fn everything(world: &RunningFake) {
     assert_eq!(world.get(&key(NAME, A)).await.values, [] as [&str; 0]);
     for (at, rtype, steps) in [
         (

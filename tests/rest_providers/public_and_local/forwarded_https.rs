@@ -1,6 +1,6 @@
 //! The note about proxied hostnames whose HTTPS queries Pi-hole forwards.
 
-use super::{BOTH, Home};
+use super::{BOTH, PublicAndLocalDns};
 use dynflare_testkit::harness::wait_for;
 
 const NOTE: &str = "browsers at home may be unable to open";
@@ -9,7 +9,7 @@ const DIRECT: &str = "cloudflare:example.org,pihole:example.org?source=lan";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn plan_always_has_the_note_and_cron_only_when_it_creates_a_record() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     for (command, domains, notes) in [
         ("plan", DIRECT, 0),
         ("plan", BOTH, 1),
@@ -31,14 +31,14 @@ async fn plan_always_has_the_note_and_cron_only_when_it_creates_a_record() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_rule_does_not_hide_local_ipv6_addresses() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     let plan = home.run("plan", &BOTH.replace("=lan", "=fd00::2")).await;
     assert!(plan.contains("$;querytype=HTTPS;reply=nodata`"), "{plan}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_proxied_wildcard_counts_for_hostnames_without_a_public_record() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     home.set_records(&["cloudflare:*.example.org?proxied=true", "cloudflare:admin.example.org"]);
     let plan = home.run("plan", "pihole:example.org?source=lan").await;
     assert!(plan.contains(&format!("{NOTE} cloud.example.org, because")), "{plan}");
@@ -46,7 +46,7 @@ async fn a_proxied_wildcard_counts_for_hostnames_without_a_public_record() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_task_gives_the_note_for_either_record() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     home.set_records(&[
         "cloudflare:example.org:A:nas?proxied=true",
         "cloudflare:example.org:A:tv",
@@ -65,7 +65,7 @@ async fn a_task_gives_the_note_for_either_record() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_daemon_logs_the_note_once_and_stays_healthy() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     let daemon = home.start("");
     home.wait_for_status("up to date: 2 names").await;
     home.add_site("shop.conf", "shop.example.org");

@@ -1,6 +1,6 @@
 //! What Dynflare says about sites that get no record or lose it, and whether its advice works.
 
-use super::{BOTH, Home};
+use super::{BOTH, PublicAndLocalDns};
 use dynflare_testkit::cloudflare::FakeRecord;
 use std::fs;
 
@@ -12,7 +12,7 @@ fn advised_entry<'o>(output: &'o str, list: &str) -> &'o str {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_advice_for_removing_a_wildcard_leaves_the_other_sites_alone() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     home.run("update", BOTH).await;
     home.add_site("wildcard.conf", "*.example.org");
     home.run("update", BOTH).await;
@@ -29,7 +29,7 @@ async fn the_advice_for_removing_a_wildcard_leaves_the_other_sites_alone() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_task_only_advises_excluding_what_the_user_wants_to_remove() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     home.run("update", BOTH).await;
 
     let refusal = home.run("remove cloudflare:admin.example.org", BOTH).await;
@@ -43,7 +43,7 @@ async fn a_task_only_advises_excluding_what_the_user_wants_to_remove() {
 async fn plan_names_the_local_entry_for_a_site_that_is_in_records() {
     const PUBLIC: &str = "cloudflare:cloud.example.org";
     const PRIVATE: &str = "pihole:example.org:A:admin?source=lan";
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     home.set_records(&[PUBLIC, PRIVATE]);
     let update = home.run("update", BOTH).await;
     assert!(!update.contains("gets no record"), "{update}");
@@ -59,7 +59,7 @@ async fn plan_names_the_local_entry_for_a_site_that_is_in_records() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_local_domain_can_have_one_label() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     home.pihole.state.lock().expect("the mutex is not poisoned").store.add_zone("lan");
     home.add_site("nas.conf", "nas.lan");
     let update = home.run("update", "pihole:lan?source=192.168.1.2").await;
@@ -70,7 +70,7 @@ async fn a_local_domain_can_have_one_label() {
 async fn a_wrong_domain_is_explained_except_to_cron() {
     const WRONG: &str = "cloudflare:example.net";
     const NOTE: &str = "have no hostname in example.net";
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
 
     for command in ["plan", "doctor"] {
         let output = home.run(command, WRONG).await;
@@ -84,7 +84,7 @@ async fn a_wrong_domain_is_explained_except_to_cron() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_command_in_a_file_name_does_not_look_like_advice() {
-    let home = Home::new().await;
+    let home = PublicAndLocalDns::new().await;
     home.folder.file("nginx/run `dynflare remove a`.conf", "server {");
     let plan = home.run("plan", BOTH).await;
     assert!(plan.contains("run 'dynflare remove a'.conf: a block lacks its `}`"), "{plan}");
@@ -99,7 +99,7 @@ async fn a_deletion_is_only_announced_for_records_that_dynflare_has_created() {
         ("cloudflare:example.org", "true", Some("the record is kept, but no longer updated")),
         (BOTH, "true", Some(MIXED)),
     ] {
-        let home = Home::new().await;
+        let home = PublicAndLocalDns::new().await;
         let existing = FakeRecord::new("A", "shop.example.org", "198.51.100.1");
         home.cloudflare.add_record("example.org", existing);
         let update = || {

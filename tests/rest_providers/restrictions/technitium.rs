@@ -4,7 +4,7 @@ use super::{HOST, Lan};
 use crate::fake::with;
 use crate::intercepted::rewritten;
 use crate::interrupted::find_fake;
-use crate::running_fake::{World, name};
+use crate::running_fake::{RunningFake, name};
 use serde_json::Value;
 
 #[tokio::test]
@@ -25,7 +25,7 @@ async fn a_disabled_zone_is_reported_and_not_written() {
 
 #[tokio::test]
 async fn built_in_zones_are_not_offered() {
-    let world = World::new(find_fake("technitium")).await;
+    let world = RunningFake::new(find_fake("technitium")).await;
     let result = world.adapter.find_zone(None, &name("nas.example.net")).await;
 
     let hint = result.expect_err("there is no such zone").hint.expect("a hint");
