@@ -1,8 +1,9 @@
 //! The note about a name that was taken out of the file.
 
 use crate::advice::user::{Files, HOME, User, assert_has, assert_lacks};
-use crate::page::tasks::{PASSWORD, log_in, start_web_ui};
-use crate::page::visitor::{PHONE, Visitor, activate, fill, inspect};
+use crate::page::visitor::{PHONE, activate, fill, inspect};
+use crate::support::visitor::Visitor;
+use crate::support::web_ui::{PASSWORD, log_in, start_web_ui};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::harness::{TestProcess, wait_for};
 use serde_json::{Value, json};

@@ -1,8 +1,8 @@
 //! Commands that change a name while a daemon with options of its own is running.
 
+use crate::support::configured_user::ConfiguredUser;
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::OPERATED;
-use crate::tasks::everyday::ConfiguredUser;
 use crate::tasks::init::{talk, talk_through};
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};

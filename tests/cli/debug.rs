@@ -2,52 +2,22 @@
 //! provider.
 
 use crate::support::daemon::{Daemon, Start};
+use crate::support::debug_output::{HOME, WORDLIKE, assert_matches, lab, run, split};
 use crate::support::lab::{Lab, TOKEN};
-use crate::support::program::dynflare;
 use dynflare_targets::kinds::{ChannelTransport, KINDS};
 use dynflare_testkit::broker;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::echo::EchoAnswer;
-use dynflare_testkit::harness::{TestOutput, wait_for};
+use dynflare_testkit::harness::wait_for;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::mailbox::{self, Mailbox, MailboxSecurity};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer};
 use dynflare_testkit::proxy::forward::{self, ForwardProxy, NAME_AT_PROXY, TunnelPorts};
 use dynflare_testkit::tls::CertificateAuthority;
-use regex_lite::Regex;
 use std::time::Duration;
-
-const HOME: &str = "records = [\"cloudflare:example.org:A:home\"]";
 
 const WARNING: &str = "debug: the debug lines hide secrets, but not hostnames and IP addresses; \
                        read all output before you share it\n";
-
-/// A secret that looks like a word, so that only the intended protection hides it.
-const WORDLIKE: &str = "sesame";
-
-async fn lab() -> Lab {
-    let lab = Lab::new().await;
-    lab.cloudflare.add_zone(FakeZone::new("example.org"));
-    lab
-}
-
-/// Runs the program with this configuration. The variables can replace the token.
-async fn run(lab: &Lab, config: &str, words: &str, variables: &[(&str, &str)]) -> TestOutput {
-    let config = lab.folder.file("dynflare.toml", config).display().to_string();
-    let state = lab.folder.path().join("state").display().to_string();
-    let usual = [("DYNFLARE_CONFIG", config.as_str()), ("STATE_DIRECTORY", &state)];
-    dynflare(words.split(' ')).envs(&usual).envs(variables).run().await
-}
-
-/// The lines of `--debug`, and the others.
-fn split(errors: &str) -> (Vec<&str>, Vec<&str>) {
-    errors.lines().partition(|line| line.starts_with("debug: "))
-}
-
-#[track_caller]
-fn assert_matches(text: &str, pattern: &str) {
-    assert!(Regex::new(pattern).expect("a pattern").is_match(text), "no {pattern} in:\n{text}");
-}
 
 #[tokio::test]
 async fn the_original_crontab_line_does_the_same_with_the_option() {

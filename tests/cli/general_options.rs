@@ -2,10 +2,10 @@
 //! none, or none that lasts.
 
 use crate::cli::terminal::{at_terminal, line_at_terminal};
+use crate::support::configured_user::ConfiguredUser;
 use crate::support::daemon::Daemon;
 use crate::support::lab::{Lab, OPERATED, TOKEN};
 use crate::support::program::{BINARY, dynflare};
-use crate::tasks::everyday::ConfiguredUser;
 use crate::tasks::init::talk;
 use dynflare::cli::args::clap_command;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};

@@ -1,8 +1,8 @@
 //! Secrets in the form in which other programs pass or print them.
 
+use crate::support::tsig_key_file::read_key;
 use dynflare_config::{
-    AccountSettings, ConfigArguments, Environment, PAGE_PASSWORD_VARIABLES, SecretsToRead,
-    account_keys,
+    ConfigArguments, Environment, PAGE_PASSWORD_VARIABLES, SecretsToRead, account_keys,
 };
 use dynflare_provider::registry;
 use dynflare_testkit::folder::Folder;
@@ -54,29 +54,6 @@ fn a_secret_variable_with_only_quotes_is_not_set() {
         let all = names.iter().fold(usual.clone(), |all, name| all.with(name, quotes));
         assert_eq!(outcome(&all), expected, "{quotes}");
     }
-}
-
-/// The key in a file with this text as `ALGORITHM:NAME:SECRET`, or the error.
-fn read_key(text: &str) -> Result<String, String> {
-    let folder = Folder::new();
-    let path = folder.file("key", text).display().to_string();
-    let environment = Environment::from([
-        ("RECORDS", "rfc2136:example.org:A:home"),
-        ("RFC2136_SERVER", "192.0.2.53"),
-        ("RFC2136_KEY_FILE", &path),
-    ]);
-
-    let file = (Path::new("dynflare.toml"), "version = 1\n");
-    let arguments = ConfigArguments::default();
-    let (settings, _) =
-        dynflare_config::load_text(&environment, &arguments, file, SecretsToRead::All)
-            .map_err(|errors| errors[0].message().to_owned())?;
-
-    let AccountSettings::Rfc2136(account) = &settings.accounts["rfc2136"] else {
-        panic!("another provider");
-    };
-    let key = account.key.as_ref().expect("a key");
-    Ok(format!("{}:{}:{}", key.algorithm, key.name, key.secret.expose()))
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! `dynflare providers ID`, which shows the settings of a provider, and the settings that `add`
 //! chooses for one.
 
+use crate::support::configured_user::ConfiguredUser;
 use crate::support::program::dynflare;
-use crate::tasks::everyday::ConfiguredUser;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 

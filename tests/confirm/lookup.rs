@@ -1,6 +1,7 @@
 //! The look at DNS, with simulated name servers: which answers count as what visitors get.
 
-use super::simulated::{NEW, OLD, Place, a, answer, asked, question, wire_name};
+use super::simulated::a;
+use crate::support::scripted_dns::{NEW, OLD, Place, answer, asked, question, wire_name};
 use dynflare::confirm::{DnsQuestion, NameServers};
 use dynflare_core::dns_finding::DnsObstacle;
 use std::time::Duration;

@@ -1,7 +1,8 @@
 //! The look at DNS if the resolver or some name servers fail. The clock is paused.
 
-use super::simulated::{
-    HOME, NEW, OLD, Place, a, answer, asked, delegation, question, right, server_failure,
+use super::simulated::{a, delegation, right};
+use crate::support::scripted_dns::{
+    HOME, NEW, OLD, Place, answer, asked, question, server_failure,
 };
 use dynflare::confirm::{Confirmer, DnsQuestion, NameServers};
 use dynflare::report::status::ConfirmationState;

@@ -1,9 +1,8 @@
 //! Confirmation with real servers: BIND as the primary of a zone, Knot and PowerDNS as its
 //! secondaries, which receive a change late.
 
-use crate::confirm::simulated::{NEW, OLD, Place, question};
-use dynflare::report::status::ConfirmationState;
-use dynflare::report::status::confirmation_text;
+use crate::support::scripted_dns::{NEW, OLD, Place, question};
+use dynflare::report::status::{ConfirmationState, confirmation_text};
 use dynflare_testkit::nameserver::{NameServerKind, TestNameServer, ZONE, read};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;

@@ -1,6 +1,7 @@
 //! The provider type `exec`, which runs a program of the user.
 
-use crate::custom_providers::{key, name, run_with_config};
+use crate::custom_providers::{key, name};
+use crate::support::custom_provider::run_with_config;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Txt};

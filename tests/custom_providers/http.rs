@@ -1,6 +1,6 @@
 //! The provider type `http`, which sends requests defined by the user, over real sockets.
 
-use crate::custom_providers::run_with_config;
+use crate::support::custom_provider::run_with_config;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use hyper::Request;

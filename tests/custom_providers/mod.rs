@@ -6,10 +6,8 @@ mod exec;
 mod http;
 mod update_urls;
 
-use crate::support::program::dynflare;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_testkit::folder::Folder;
 
 fn name(text: &str) -> DomainName {
     DomainName::parse(text).expect("a name")
@@ -17,22 +15,4 @@ fn name(text: &str) -> DomainName {
 
 fn key(text: &str, rtype: RecordType) -> RrSetKey {
     RrSetKey { name: name(text), rtype }
-}
-
-/// Runs the program with this configuration. The detected address is 203.0.113.7.
-async fn run_with_config(folder: &Folder, command: &str, config: &str) -> (i32, String) {
-    let config = format!(
-        "version = 1\n\
-         allow = [\"203.0.113.0/24\"]\n\
-         pool = [\"static:203.0.113.7\"]\n\
-         panel = 1\n\
-         quorum = 1\n\
-         confirm = false\n\
-         state_dir = \"{}\"\n\
-         {config}",
-        folder.path().join("state").display()
-    );
-    let file = folder.file("dynflare.toml", &config);
-    let output = dynflare([command, "--config"]).arg(file).env("PATH", "/usr/bin:/bin").run().await;
-    (output.code, output.text())
 }

@@ -1,67 +1,20 @@
 //! Names of containers and of the sites of reverse proxies, with real servers.
 
-mod fake_docker;
 mod labels;
 mod moved;
 mod nginx;
 mod restarts;
 mod taken_names;
 
-use crate::support::daemon::{Daemon, Start};
-use crate::support::lab::{Lab, TOKEN};
-use crate::support::program::dynflare;
-use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use crate::support::discovery::{daemon, keeps, lab, names, reaches, run_beyond_grace, single_run};
+use crate::support::fake_docker::FakeDocker;
+use crate::support::lab::Lab;
+use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::container_host::ContainerHost;
-use dynflare_testkit::harness::{TestOutput, wait_for};
 use dynflare_testkit::web_proxies::{WebProxy, WebProxyKind};
-use fake_docker::FakeDocker;
 use serde_json::Value;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
-
-/// The grace period of the tests, in seconds.
-const GRACE: u64 = 2;
-
-async fn lab() -> Lab {
-    let lab = Lab::new().await;
-    lab.cloudflare.add_zone(FakeZone::new("example.org"));
-    lab
-}
-
-/// The table that asks this platform.
-fn discovery(platform: &str) -> String {
-    format!("[discovery]\ndomains = [\"example.org\"]\ngrace = \"{GRACE}s\"\n{platform}\n")
-}
-
-/// A daemon without configured records.
-fn daemon(lab: Lab, platform: &str) -> Daemon {
-    let config = format!("{}\n{}", lab.config(""), discovery(platform));
-    Daemon::start_in(lab, &Start { config: &config, ..Start::default() })
-}
-
-/// A single run on the machine with this name. `platform` continues the table `[discovery]`.
-async fn single_run(lab: &Lab, machine: &str, platform: &str, arguments: &[&str]) -> TestOutput {
-    let file = lab.folder.file(
-        "services.toml",
-        &format!("{}\n{}", lab.config("confirm = false"), discovery(platform)),
-    );
-    let variables = [
-        ("CLOUDFLARE_API_TOKEN", TOKEN.to_owned()),
-        ("DYNFLARE_CONFIG", file.display().to_string()),
-        ("STATE_DIRECTORY", lab.folder.path().join(machine).display().to_string()),
-    ];
-    dynflare(arguments).envs(&variables).run().await
-}
-
-/// Repeats single runs for longer than the grace period. Returns their messages.
-async fn run_beyond_grace(lab: &Lab, machine: &str, platform: &str) -> String {
-    let mut messages = single_run(lab, machine, platform, &["update"]).await.stderr;
-    for _ in 0..=GRACE {
-        sleep(Duration::from_secs(1)).await;
-        messages += &single_run(lab, machine, platform, &["update"]).await.stderr;
-    }
-    messages
-}
 
 /// Repeats single runs until exactly these names have a record.
 async fn run_until(lab: &Lab, platform: &str, expected: &[&str]) {
@@ -76,25 +29,6 @@ async fn run_until(lab: &Lab, platform: &str, expected: &[&str]) {
         "expected {expected:?}, found {:?}",
         names(lab)
     );
-}
-
-/// The names of all address records.
-fn names(lab: &Lab) -> Vec<String> {
-    let mut names: Vec<String> =
-        lab.cloudflare.records("example.org").into_iter().map(|record| record.name).collect();
-    names.sort();
-    names
-}
-
-/// Waits until exactly these names have a record.
-async fn reaches(lab: &Lab, expected: &[&str]) {
-    wait_for(async || names(lab), |names| names == expected).await;
-}
-
-/// Checks that these names keep their records for longer than the grace period.
-async fn keeps(lab: &Lab, expected: &[&str]) {
-    sleep(Duration::from_secs(GRACE * 2)).await;
-    assert_eq!(names(lab), expected);
 }
 
 #[tokio::test]

@@ -2,83 +2,16 @@
 
 use crate::cli::terminal::{at_terminal, plain};
 use crate::support::lab::{Lab, TOKEN};
-use crate::support::program::dynflare;
+use crate::support::scripted_status::{Played, ask, now};
 use dynflare::daemon::trigger::Trigger;
-use dynflare::report::status::{DaemonStatus, NextRound, RecordState, RecordStatus, RoundStatus};
-use dynflare::status_server::control::ControlSocket;
+use dynflare::report::status::{DaemonStatus, RecordState, RecordStatus};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::harness::TestOutput;
-use std::path::Path;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
-use tokio::sync::{mpsc, watch};
-
-fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs()
-}
 
 /// The line of the record in the short list.
 const ROW: &str = "  home.example.org  A  203.0.113.7  changed 2 hours ago";
-
-fn snapshot() -> DaemonStatus {
-    let record = RecordStatus {
-        record: RecordIdentity {
-            account: "cloudflare".into(),
-            name: "home.example.org".into(),
-            rtype: "A".into(),
-        },
-        values: Some(vec!["203.0.113.7".into()]),
-        state: RecordState::Unchanged,
-        right: true,
-        since: now() - 3600,
-        changed: Some(now() - 7500),
-        ..RecordStatus::default()
-    };
-    DaemonStatus {
-        version: "0.1.0".into(),
-        pid: 7,
-        started: now() - 3600,
-        at: now(),
-        fine: Some(now()),
-        healthy_until: now() + 900,
-        // Far enough from the next minute for a slow machine.
-        round: Some(RoundStatus { at: now() - 200, ..RoundStatus::default() }),
-        next: Some(NextRound { at: now() + 160, cause: "schedule".into() }),
-        records: vec![record],
-        ..DaemonStatus::default()
-    }
-}
-
-/// A control socket that reports a given status, instead of a real daemon.
-struct Played {
-    status: watch::Sender<Arc<DaemonStatus>>,
-    triggers: mpsc::Receiver<Trigger>,
-    _control: ControlSocket,
-    folder: Folder,
-}
-
-impl Played {
-    fn new() -> Self {
-        let folder = Folder::new();
-        let (status, seen) = watch::channel(Arc::new(snapshot()));
-        let (sender, triggers) = mpsc::channel(4);
-        let control =
-            ControlSocket::start(folder.path(), seen, sender).expect("the socket can be bound");
-        Self { status, triggers, _control: control, folder }
-    }
-
-    async fn asked(&self, arguments: &[&str]) -> TestOutput {
-        ask(self.folder.path(), arguments).await
-    }
-}
-
-async fn ask(folder: &Path, arguments: &[&str]) -> TestOutput {
-    let mut all: Vec<String> = arguments.iter().map(|word| (*word).to_owned()).collect();
-    all.extend(["--state-dir".to_owned(), folder.display().to_string()]);
-    dynflare(all).run().await
-}
 
 #[tokio::test]
 async fn shows_the_status_of_a_daemon_as_text_and_as_json() {

@@ -1,10 +1,10 @@
 //! The name server of `dynflare demo`, tested with `dig`, `nsupdate` and the RFC 2136 adapter.
 
+use crate::support::rrsets::{key, name, set};
 use dynflare::demo::nameserver::DemoNameServer;
 use dynflare_core::fault::FaultClass;
-use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
-use dynflare_core::record::{RecordType, RrSet, RrSetKey};
+use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::rfc2136::Rfc2136;
@@ -12,24 +12,6 @@ use dynflare_provider::rfc2136::settings::{Rfc2136Settings, Rfc2136Transport, Ts
 use dynflare_provider::{ProviderZone, RrSetAdapter};
 use dynflare_testkit::nameserver::{self, KEYS, dig, nsupdate, read};
 use dynflare_testkit::port;
-
-fn name(text: &str) -> DomainName {
-    DomainName::parse(text).expect("a name")
-}
-
-fn key(key: nameserver::TestTsigKey) -> TsigKey {
-    TsigKey {
-        name: key.name.into(),
-        algorithm: key.algorithm.parse().expect("a supported algorithm"),
-        secret: Secret::new(key.secret),
-    }
-}
-
-fn set(text: &str, rtype: RecordType, values: &[&str]) -> RrSet {
-    let ttl = (!values.is_empty()).then_some(60);
-    let key = RrSetKey { name: name(text), rtype };
-    RrSet { key, ttl, values: values.iter().map(ToString::to_string).collect() }
-}
 
 /// Starts a server with a few records. Returns `None` if the clients are not installed.
 fn start(algorithm: usize) -> Option<DemoNameServer> {

@@ -1,5 +1,6 @@
 //! `dynflare doctor`: its findings if everything works, and for one problem at a time.
 
+use crate::support::doctor_report::{RECORD, advises, exits, right};
 use crate::support::lab::{Lab, OPERATED, TOKEN};
 use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
@@ -7,47 +8,14 @@ use dynflare_testkit::echo::EchoAnswer;
 use dynflare_testkit::harness::TestOutput;
 use serde_json::Value;
 
-const RECORD: &str = "records = [\"cloudflare:example.org:A:home\"]";
-
 /// The finding if the permissions of all files were checked and are safe.
 const SAFE_FILES: &str = "other users can neither read secrets nor change the configuration";
-
-/// A lab whose only record is up to date.
-async fn right() -> Lab {
-    let lab = Lab::new().await;
-    lab.cloudflare.add_zone(FakeZone::new("example.org"));
-    lab.cloudflare.add_record(
-        "example.org",
-        FakeRecord::new("A", "home.example.org", "203.0.113.7").comment("dynflare"),
-    );
-    lab
-}
 
 /// The findings about a subject, without their hints.
 fn about<'r>(ran: &'r TestOutput, subject: &str) -> Vec<&'r str> {
     let of_subject =
         |line: &&str| line.split(": ").nth(1) == Some(subject) && !line.starts_with(' ');
     ran.stdout.lines().filter(of_subject).collect()
-}
-
-/// Checks that each finding that is not `ok` is followed by a hint.
-#[track_caller]
-fn advises(ran: &TestOutput) {
-    let mut lines = ran.stdout.lines().peekable();
-    while let Some(line) = lines.next() {
-        let told = ["error:", "warning:", "note:"].iter().any(|level| line.starts_with(level));
-        let advised = lines.peek().is_some_and(|next| next.starts_with("  hint:"));
-        assert!(advised || !told, "no hint for: {line}\n{}", ran.stdout);
-    }
-}
-
-/// Checks the exit code. A warning about the test machine's own connection is ignored: a machine
-/// with a public address gets one, because the sources of the lab report a different address.
-#[track_caller]
-fn exits(ran: TestOutput, code: i32) -> TestOutput {
-    advises(&ran);
-    let warned = ran.stdout.contains("warning: connection");
-    ran.exits(if warned && code == 0 { 5 } else { code })
 }
 
 /// The first line, with the number of problems.

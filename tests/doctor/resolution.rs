@@ -1,7 +1,7 @@
 //! `dynflare doctor` with a resolver that returns SERVFAIL for some queries.
 
-use crate::confirm::simulated::{HOME, answer, asked, server_failure};
 use crate::support::program::dynflare;
+use crate::support::scripted_dns::{HOME, answer, asked, server_failure};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;

@@ -1,32 +1,13 @@
 //! `dynflare doctor --write`: the scratch record, its deletion, and the report.
 
-use crate::support::lab::{Lab, TOKEN};
+use crate::support::doctor_write::{NAME, PASSED, WRITE, ZONE, lab, report};
+use crate::support::lab::TOKEN;
 use crate::support::program::dynflare;
-use dynflare_testkit::cloudflare::{
-    FakePermissions, FakeRecord, FakeZone, RequestFilter, ScriptedFailure,
-};
-use dynflare_testkit::harness::TestOutput;
+use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
 use dynflare_testkit::http_server::{TestHttpServer, handler};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, TestTsigKey};
 
 const RECORD: &str = "records = [\"cloudflare:auto:A:home.example.org\"]\nconfirm = false";
-const ZONE: &str = "example.org";
-const NAME: &str = "dynflare-write-test.example.org";
-const WRITE: [&str; 3] = ["doctor", "--write", "--yes"];
-const PASSED: &str =
-    "cloudflare: prepare ok, create ok, change ok, name servers not asked, delete ok";
-
-async fn lab() -> Lab {
-    let lab = Lab::new().await;
-    lab.cloudflare.add_zone(FakeZone::new(ZONE));
-    lab
-}
-
-/// The last line without the version.
-fn report(ran: &TestOutput) -> &str {
-    let start = concat!("dynflare ", env!("CARGO_PKG_VERSION"), " at ");
-    ran.stdout.lines().last().and_then(|line| line.strip_prefix(start)).unwrap_or(&ran.stdout)
-}
 
 #[tokio::test]
 async fn creates_changes_and_deletes_a_scratch_record() {

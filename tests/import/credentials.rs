@@ -1,6 +1,6 @@
 //! Providers at which the other client sends the account's password, whereas Dynflare needs a key.
 
-use super::run;
+use crate::support::import::run;
 use dynflare_testkit::folder::Folder;
 
 fn openwrt(service: &str) -> String {

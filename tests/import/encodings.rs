@@ -1,6 +1,7 @@
 //! Files that editors have saved in other encodings have the same result as in UTF-8.
 
-use super::{further, names, samples};
+use super::{further, names};
+use crate::support::import::samples;
 use dynflare_import::{ImportFile, ImportOptions, SecretPlacement, import};
 use std::fs;
 

@@ -1,6 +1,6 @@
 //! The user learns beforehand that a setting of another client will change an existing record.
 
-use super::run;
+use crate::support::import::run;
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};

@@ -1,7 +1,7 @@
 //! Runs the commands on the migration page with the sample file of each client, and those that the
 //! program prints.
 
-use super::{VARIABLES, run, samples};
+use crate::support::import::{VARIABLES, run, samples};
 use crate::support::program::search_path;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestCommand;
@@ -113,7 +113,10 @@ fn the_import_names_the_command_of_the_page_that_starts_the_service() {
     assert!(commands(GUIDE).contains(&format!("sudo {command}").as_str()));
     let folder = Folder::new();
     fs::copy(samples().join("oznu.yml"), folder.path().join("oznu.yml")).expect("a copy");
-    let output = super::run(folder.path(), &["import", "oznu.yml", "--output", "dynflare.toml"]);
+    let output = crate::support::import::run(
+        folder.path(),
+        &["import", "oznu.yml", "--output", "dynflare.toml"],
+    );
     assert!(output.stderr.ends_with(&format!("{command}`\n")), "{output:?}");
 }
 

@@ -1,6 +1,6 @@
 //! The files that `inadyn.conf` includes are read, by `import` and with `--config`.
 
-use super::{private, run};
+use crate::support::import::{private, run};
 use dynflare_testkit::folder::Folder;
 use std::fs;
 

@@ -1,6 +1,6 @@
 //! The exact error messages for files that cannot be imported.
 
-use super::run;
+use crate::support::import::run;
 use dynflare_testkit::folder::Folder;
 use std::fs;
 

@@ -18,17 +18,13 @@ mod remarks;
 mod results;
 mod unused_settings;
 
+use crate::support::import::{private, run, samples};
 use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::harness::TestOutput;
 use std::ffi::OsStr;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Stdio;
-
-fn samples() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/import/samples")
-}
 
 /// The names of the samples, without the expected results.
 fn names() -> Vec<String> {
@@ -41,14 +37,6 @@ fn names() -> Vec<String> {
     });
     names.sort();
     names
-}
-
-/// The environment variables that the samples refer to.
-const VARIABLES: &[(&str, &str)] =
-    &[("CF_TOKEN", "from-the-environment"), ("MY_CLOUDFLARE_TOKEN", "from-the-environment")];
-
-fn run(folder: &Path, arguments: &[&str]) -> TestOutput {
-    dynflare(arguments).current_dir(folder).envs(VARIABLES).run_blocking()
 }
 
 /// Additional arguments that a sample needs.
@@ -212,15 +200,6 @@ fn mode_is_private(path: &Path) -> bool {
 fn mode_is_private(path: &Path) -> bool {
     path.is_file()
 }
-
-#[cfg(unix)]
-fn private(path: &Path) {
-    use std::os::unix::fs::PermissionsExt;
-    fs::set_permissions(path, fs::Permissions::from_mode(0o600)).expect("the test owns the file");
-}
-
-#[cfg(not(unix))]
-fn private(_: &Path) {}
 
 #[test]
 fn a_zone_that_no_name_uses_gets_a_note() {

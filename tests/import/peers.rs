@@ -1,7 +1,7 @@
 //! Checks that the other clients accept their sample files. They run without a network, so nothing
 //! is sent.
 
-use super::samples;
+use crate::support::import::samples;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::requirements::installed;
@@ -43,7 +43,7 @@ fn ddclient_accepts_its_sample_except_for_the_intentional_mistake() {
     let file = folder.path().join("ddclient.conf");
     fs::copy(samples().join("ddclient.conf"), &file).expect("a copy");
     #[cfg(unix)]
-    super::private(&file);
+    crate::support::import::private(&file);
     let (file, cache) = (file.to_str().expect("UTF-8"), folder.path().join("cache"));
     let arguments = [
         "-daemon=0",
@@ -93,7 +93,7 @@ fn the_imported_names_are_those_that_ddclient_updates() {
                 protocol=dyndns2, server=dyn.dns.he.net d.example.org\n";
     fs::write(&file, settings).expect("a file");
     #[cfg(unix)]
-    super::private(&file);
+    crate::support::import::private(&file);
     let (path, cache) = (file.to_str().expect("UTF-8"), folder.path().join("cache"));
     let arguments = [
         "-daemon=0",
@@ -121,6 +121,6 @@ fn the_imported_names_are_those_that_ddclient_updates() {
 
 /// The configuration that Dynflare makes of `ddclient.conf`.
 fn text_of_import(folder: &Path) -> String {
-    let output = super::run(folder, &["import", "ddclient.conf"]).exits(0);
+    let output = crate::support::import::run(folder, &["import", "ddclient.conf"]).exits(0);
     output.stdout
 }

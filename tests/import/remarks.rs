@@ -1,6 +1,6 @@
 //! Remarks about what Dynflare lacks become false when it gets a new setting, command or provider.
 
-use super::{run, samples};
+use crate::support::import::{run, samples};
 use dynflare_config::{KEYS, OPTIONS};
 use dynflare_testkit::folder::Folder;
 use std::fs;

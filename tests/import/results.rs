@@ -1,6 +1,6 @@
 //! An import either writes a valid configuration, or no file.
 
-use super::run;
+use crate::support::import::run;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use std::fs;

@@ -1,6 +1,6 @@
 //! Settings that do not affect the result cause no errors, and absent ones get no remarks.
 
-use super::run;
+use crate::support::import::run;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 

@@ -1,7 +1,7 @@
 //! HTTP requests and responses: what is sent, which connection is used, and how errors of the
 //! server are handled.
 
-use crate::net::{client, get, network, request};
+use crate::support::http_client::{client, get, network, request};
 use dynflare_core::address::Family;
 use dynflare_core::fault::FaultClass;
 use dynflare_net::http::{Client, HttpRequest, HttpResponse, Method};

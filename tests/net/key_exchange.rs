@@ -1,7 +1,7 @@
 //! Tests the key exchange with OpenSSL servers, with and without support for the post-quantum
 //! group.
 
-use crate::net::network;
+use crate::support::http_client::network;
 use dynflare_testkit::openssl::OpenSsl;
 use dynflare_testkit::tls::CertificateAuthority;
 use rustls::{HandshakeKind, NamedGroup};

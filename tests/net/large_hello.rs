@@ -1,6 +1,6 @@
 //! A network that drops a `ClientHello` of more than one packet, and the setting `post_quantum`.
 
-use crate::net::network;
+use crate::support::http_client::network;
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::program::dynflare;
 use dynflare_net::tls::{HTTP, KeyExchange};

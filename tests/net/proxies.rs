@@ -1,6 +1,6 @@
 //! Requests through real proxies: squid, tinyproxy and microsocks.
 
-use crate::net::{client, get, network};
+use crate::support::http_client::{client, get, network};
 use dynflare_core::fault::FaultClass;
 use dynflare_net::proxy::Proxy;
 use dynflare_net::{NetError, Network, ProxyRules, RequestEffect};
@@ -63,7 +63,7 @@ async fn squid_resolves_the_name_and_connects() {
     }
     // The certificate of the proxy is verified, too.
     let another = CertificateAuthority::new();
-    let stranger = crate::net::network(&another);
+    let stranger = crate::support::http_client::network(&another);
     let error = ask(&through(&stranger, &squid.url("https")), &base)
         .await
         .expect_err("an unknown authority");

@@ -1,6 +1,6 @@
 //! HTTP/2 connections that close during a request, and requests that the server refuses.
 
-use crate::net::{client, get, network, request};
+use crate::support::http_client::{client, get, network, request};
 use dynflare_core::fault::FaultClass;
 use dynflare_net::http::Method;
 use dynflare_net::{NetError, RequestEffect};

@@ -2,7 +2,7 @@
 //! advances only while all tasks are waiting. The limits allow for timers, which have a resolution
 //! of a millisecond.
 
-use crate::net::{client, get, network};
+use crate::support::http_client::{client, get, network};
 use dynflare_net::http::Client;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};

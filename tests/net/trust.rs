@@ -1,6 +1,6 @@
 //! Accepted and rejected TLS certificates, and the error messages.
 
-use crate::net::{client, get, network};
+use crate::support::http_client::{client, get, network};
 use dynflare_core::fault::FaultClass;
 use dynflare_net::error::ServerCertificateError;
 use dynflare_net::{NetError, Network, NetworkSettings, RequestEffect};

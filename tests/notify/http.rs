@@ -1,6 +1,6 @@
 //! Notification services with an HTTP API: the exact requests, and the handling of responses.
 
-use crate::notify::{
+use crate::support::notifications::{
     WithValue, changed, deliver, failing, network, of, secret, target, tested, text,
 };
 use dynflare::notify::Notifier;
@@ -200,7 +200,7 @@ async fn pushover_receives_its_keys_in_the_body() {
     let body = json!({
         "token": "app", "user": "user", "title": "home.example.org A changed", "message": CHANGED,
         "priority": -1,
-        "timestamp": crate::notify::THEN,
+        "timestamp": crate::support::notifications::THEN,
     });
     assert_eq!(sent.json(), body);
 }
@@ -246,7 +246,7 @@ async fn healthchecks_gets_five_pings_a_minute_and_no_start_without_its_result()
         tokio::task::yield_now().await;
         notifier.round_ended(Some("it fails"));
         for _ in 0..pings {
-            crate::notify::ended(&mut outcomes).await.expect("the ping arrives");
+            crate::support::notifications::ended(&mut outcomes).await.expect("the ping arrives");
         }
     }
     notifier.round_started();
@@ -351,7 +351,7 @@ async fn the_receiver_of_a_form_reads_the_text_unchanged() {
     let hook = |base: &str| {
         hook.with_value("webhook_url", secret(base)).with_value("body", text("text={cause}"))
     };
-    let sent = seen(hook, crate::notify::event(details)).await;
+    let sent = seen(hook, crate::support::notifications::event(details)).await;
     let fields: Vec<String> = sent.body.split('&').map(dynflare_net::encoding::from_form).collect();
     assert_eq!(fields, [format!("text={cause}")]);
 }
@@ -392,7 +392,7 @@ async fn a_target_receives_only_the_selected_kinds_of_events() {
         Notifier::start(&target(settings), &network(), Cleaner::default());
     notifier.notify(&[failing()]);
     notifier.notify(&[changed()]);
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(requests.recv().await.expect("a request").json()["kind"], "changed");
     notifier.stop().await;
     assert!(requests.try_recv().is_err());
@@ -470,10 +470,10 @@ async fn pinged(kind: &str, path: &str) -> Vec<(String, String)> {
         Notifier::start(&target(settings.clone()), &network(), Cleaner::default());
     notifier.notify(&[changed()]);
     notifier.round_started();
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     for ended in [None, Some("no address was agreed on")] {
         notifier.round_ended(ended);
-        crate::notify::ended(&mut outcomes).await.expect("delivered");
+        crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     }
     tested(settings, &network()).await.expect("delivered");
     let mut seen = Vec::new();
@@ -650,7 +650,7 @@ async fn errors_contain_no_secrets() {
 #[tokio::test]
 async fn a_ping_for_an_unknown_check_is_a_failure() {
     let server = TestHttpServer::http(handler(|_| async { reply(200, "OK (not found)") })).await;
-    let home = crate::tasks::everyday::ConfiguredUser::new().await;
+    let home = crate::support::configured_user::ConfiguredUser::new().await;
     let url = format!("{}/ping/00000000-0000-4000-8000-000000000000", server.base());
 
     let ran = home.run(&["notify", "add", &url]).await;
@@ -663,7 +663,7 @@ async fn a_web_page_is_no_delivery_except_for_a_webhook() {
     let page = "\n<!DOCTYPE html><html><title>Welcome</title></html>";
     let server = TestHttpServer::http(handler(move |_| async move { reply(200, page) })).await;
     let host = server.base().trim_start_matches("http://");
-    let home = crate::tasks::everyday::ConfiguredUser::new().await;
+    let home = crate::support::configured_user::ConfiguredUser::new().await;
 
     for url in [
         format!("gotify://{host}/AbCdEfGhIjKlMnO?disabletls=yes"),
@@ -680,7 +680,7 @@ async fn a_web_page_is_no_delivery_except_for_a_webhook() {
 
 #[tokio::test]
 async fn a_login_in_front_of_a_target_is_named_as_the_cause() {
-    let home = crate::tasks::everyday::ConfiguredUser::new().await;
+    let home = crate::support::configured_user::ConfiguredUser::new().await;
 
     for (status, body, url) in [
         (200, "<html><input TYPE='password'></html>", "generic+http://HOST/hook"),

@@ -1,8 +1,9 @@
 //! Mail notifications with a real server, aiosmtpd: without encryption, with STARTTLS and with TLS,
 //! and with a login.
 
-use crate::notify::{
-    WithValue, changed, deliver, failing, network, of, secret, target, tested, text, trusting,
+use crate::notify::trusting;
+use crate::support::notifications::{
+    WithValue, changed, deliver, failing, network, of, secret, target, tested, text,
 };
 use dynflare::notify::{Notifier, PATIENCE};
 use dynflare_core::fault::{Fault, FaultClass};

@@ -11,109 +11,12 @@ mod program;
 mod refusals;
 mod reload;
 
-use dynflare::notify::{DeliveryOutcome, Notifier};
-use dynflare::report::history_event::{self, HistoryEvent};
-use dynflare_core::fault::Fault;
-use dynflare_messages::clean::Cleaner;
-use dynflare_messages::record::RecordIdentity;
-use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
-use dynflare_targets::kinds;
-use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
 use dynflare_testkit::tls::CertificateAuthority;
-use std::collections::BTreeMap;
-use std::slice;
-
-/// 2026-11-23 08:00 UTC.
-const THEN: u64 = 1_795_420_800;
-
-fn network() -> Network {
-    Network::new(NetworkSettings {
-        user_agent: "dynflare/test".to_owned(),
-        ..NetworkSettings::default()
-    })
-}
 
 fn trusting(authority: &CertificateAuthority) -> Network {
     Network::new(NetworkSettings {
         ca_files: vec![authority.file().to_owned()],
         user_agent: "dynflare/test".to_owned(),
     })
-}
-
-fn of(kind: &str) -> NotificationSettings {
-    NotificationSettings::new(kinds::find(kind).expect("a kind of this build"))
-}
-
-/// Sets the values of a target.
-trait WithValue {
-    fn with_value(self, key: &'static str, value: ChannelFieldValue) -> Self;
-}
-
-impl WithValue for NotificationSettings {
-    fn with_value(mut self, key: &'static str, value: ChannelFieldValue) -> Self {
-        self.values.insert(key, value);
-        self
-    }
-}
-
-fn text(text: impl Into<String>) -> ChannelFieldValue {
-    ChannelFieldValue::Text(text.into())
-}
-
-fn secret(text: impl Into<String>) -> ChannelFieldValue {
-    ChannelFieldValue::Secret(Secret::new(text))
-}
-
-fn event(details: history_event::HistoryEventDetails) -> HistoryEvent {
-    let record = RecordIdentity {
-        account: "cloudflare".into(),
-        name: "home.example.org".into(),
-        rtype: "A".into(),
-    };
-    HistoryEvent { at: THEN, record: Some(record), details, ballots: vec![] }
-}
-
-fn changed() -> HistoryEvent {
-    event(history_event::HistoryEventDetails::Changed {
-        from: Some(vec!["203.0.113.5".into()]),
-        to: vec!["203.0.113.7".into()],
-    })
-}
-
-fn failing() -> HistoryEvent {
-    let cause = "the token was rejected (HTTP 403, \"<no> & *never*\")".to_owned();
-    event(history_event::HistoryEventDetails::Failing { times: 3, since: THEN, cause, hint: None })
-}
-
-fn target(settings: NotificationSettings) -> BTreeMap<String, NotificationSettings> {
-    BTreeMap::from([("x".to_owned(), settings)])
-}
-
-/// Sends an event to a target and returns the result.
-async fn deliver(
-    settings: NotificationSettings,
-    network: &Network,
-    event: &HistoryEvent,
-) -> Result<(), Fault> {
-    let (notifier, mut outcomes) = Notifier::start(&target(settings), network, Cleaner::default());
-    notifier.notify(slice::from_ref(event));
-    // A message for people waits for others with the same cause, unless the process ends.
-    tokio::join!(ended(&mut outcomes), notifier.finish()).0
-}
-
-async fn ended(
-    outcomes: &mut tokio::sync::mpsc::Receiver<dynflare::notify::TargetDeliveryReport>,
-) -> Result<(), Fault> {
-    match outcomes.recv().await.expect("the target's task is running").outcome {
-        DeliveryOutcome::Delivered(_) => Ok(()),
-        DeliveryOutcome::Failed(fault) | DeliveryOutcome::StartPingFailed(fault) => Err(fault),
-        DeliveryOutcome::Dropped(count) => panic!("{count} dropped"),
-    }
-}
-
-/// Sends a test message to a target and returns the result.
-async fn tested(settings: NotificationSettings, network: &Network) -> Result<(), Fault> {
-    let mut results = dynflare::notify::test(&target(settings), network, THEN).await;
-    results.pop().expect("one target").1
 }

@@ -1,10 +1,9 @@
 //! MQTT notifications with a real mosquitto: without a login, with a login, and with TLS.
 
-use crate::notify::{
+use crate::notify::trusting;
+use crate::support::notifications::{
     WithValue, changed, deliver, event, failing, network, of, secret, target, tested, text,
-    trusting,
 };
-
 use dynflare::notify::{Notifier, RecordHealth};
 use dynflare::report::history_event::HistoryEventDetails;
 use dynflare_core::fault::FaultClass;
@@ -92,7 +91,7 @@ async fn publishes_the_start_and_end_of_a_problem_and_no_unchanged_state() {
         listener.messages(count).into_iter().map(of).collect::<Vec<_>>()
     };
     notifier.notify_record_health(&[stands(false)]);
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     let below = "cloudflare/home.example.org/A";
     let online = "status online".to_owned();
     assert_eq!(
@@ -100,15 +99,17 @@ async fn publishes_the_start_and_end_of_a_problem_and_no_unchanged_state() {
         [format!("{below}/value 203.0.113.7"), format!("{below}/problem OFF"), online]
     );
     notifier.notify(&[failing()]);
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(expect(2), ["news \"failing\"".to_owned(), format!("{below}/problem ON")]);
     notifier.notify_record_health(&[stands(true)]);
-    crate::notify::ended(&mut outcomes).await.expect("an unchanged state needs no message");
+    crate::support::notifications::ended(&mut outcomes)
+        .await
+        .expect("an unchanged state needs no message");
     notifier.notify(&[event(HistoryEventDetails::Recovered {
-        since: crate::notify::THEN,
+        since: crate::support::notifications::THEN,
         skipped: false,
     })]);
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(expect(2), ["news \"recovered\"".to_owned(), format!("{below}/problem OFF")]);
     notifier.stop().await;
 }
@@ -152,12 +153,12 @@ async fn publishes_all_states_again_after_a_restart_of_the_broker() {
         Notifier::start(&target(at(&broker)), &network(), Cleaner::default());
     let records = [healthy("home.example.org")];
     notifier.notify_record_health(&records);
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(retained(&broker), topics_of_home());
     broker.restart();
     assert_eq!(retained(&broker), [""; 0]);
     notifier.notify_record_health(&records);
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(retained(&broker), topics_of_home());
     notifier.stop().await;
 }
@@ -168,11 +169,11 @@ async fn deletes_the_topics_of_a_record_that_is_no_longer_configured() {
     let targets = target(at(&broker));
     let (mut notifier, mut outcomes) = Notifier::start(&targets, &network(), Cleaner::default());
     notifier.notify_record_health(&[healthy("home.example.org"), healthy("old.example.org")]);
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(retained(&broker).len(), 9);
     notifier.reconfigure(&targets, &network(), Cleaner::default());
     notifier.notify_record_health(&[healthy("home.example.org")]);
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(retained(&broker), topics_of_home());
     notifier.stop().await;
 }
@@ -191,7 +192,7 @@ async fn home_assistant_sees_that_the_daemon_has_stopped_or_crashed() {
         let (notifier, mut outcomes) =
             Notifier::start(&target(at(&broker)), &network(), Cleaner::default());
         notifier.notify_record_health(&[healthy("home.example.org")]);
-        crate::notify::ended(&mut outcomes).await.expect("delivered");
+        crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
         assert_eq!(next_status(&listener), "online");
         if is_crash {
             drop(notifier);
@@ -217,7 +218,7 @@ async fn a_reload_a_test_and_the_end_of_a_single_run_do_not_look_like_a_stop() {
     for _ in 0..2 {
         notifier.reconfigure(&targets, &network(), Cleaner::default());
         notifier.notify_record_health(&[healthy("home.example.org")]);
-        crate::notify::ended(&mut outcomes).await.expect("delivered");
+        crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
         assert_eq!(next_status(&listener), "online");
     }
     tested(at(&broker), &network()).await.expect("delivered");
@@ -233,7 +234,7 @@ async fn an_idle_daemon_repeats_that_it_is_online() {
     let (notifier, mut outcomes) =
         Notifier::start(&target(at(&broker)), &network(), Cleaner::default());
     notifier.notify_record_health(&[healthy("home.example.org")]);
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(next_status(&listener), "online");
     tokio::time::pause();
     tokio::time::advance(Duration::from_secs(61)).await;
@@ -304,7 +305,7 @@ async fn publish_sixty(delay: Duration, limit: usize) -> Vec<(usize, String)> {
     let records: Vec<RecordHealth> =
         (0..60).map(|one| healthy(&format!("h{one}.example.org"))).collect();
     notifier.notify_record_health(&records);
-    crate::notify::ended(&mut outcomes).await.expect("delivered");
+    crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     notifier.stop().await;
     std::iter::from_fn(|| acknowledged.try_recv().ok()).collect()
 }

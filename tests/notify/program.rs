@@ -1,6 +1,6 @@
 //! Notifications by running a program: its input, its exit code, and the end of all its processes.
 
-use crate::notify::{WithValue, changed, deliver, network, of};
+use crate::support::notifications::{WithValue, changed, deliver, network, of};
 use dynflare_core::fault::FaultClass;
 use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
 use dynflare_testkit::folder::Folder;

@@ -1,7 +1,7 @@
 //! The real responses of the services, each with its source, and what the user learns from them.
 
 use super::http::answering;
-use super::{WithValue, network, of, secret, tested, text};
+use crate::support::notifications::{WithValue, network, of, secret, tested, text};
 use dynflare_core::fault::Fault;
 use dynflare_core::fault::FaultClass::{Barred, Denied, Invalid, RateLimited, Unavailable};
 use dynflare_targets::settings::ChannelFieldValue;

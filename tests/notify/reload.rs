@@ -1,6 +1,8 @@
 //! Configuration reloads while a notification waits for its next attempt.
 
-use crate::notify::{WithValue, changed, ended, failing, network, of, secret, target};
+use crate::support::notifications::{
+    WithValue, changed, ended, failing, network, of, secret, target,
+};
 use dynflare::notify::{DeliveryCounts, Notifier};
 use dynflare_core::fault::FaultClass;
 use dynflare_messages::clean::Cleaner;

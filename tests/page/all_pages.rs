@@ -1,9 +1,10 @@
 //! Every page of a running daemon in a real browser: with few and many names, healthy and with an
 //! expired token.
 
-use crate::page::tasks::{PASSWORD, reload_until, start_with_password};
+use crate::page::tasks::reload_until;
 use crate::page::visitor::{PHONE, activate, fill, wait_for_text};
-use crate::tasks::everyday::{ConfiguredUser, NEW_TOKEN, ORG_TOKEN};
+use crate::support::configured_user::{ConfiguredUser, NEW_TOKEN, ORG_TOKEN};
+use crate::support::web_ui::{PASSWORD, start_with_password};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::FakePermissions;
 use dynflare_testkit::length::length;

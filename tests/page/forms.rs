@@ -1,8 +1,8 @@
 //! The page's forms after a second click, an error, and pasted values.
 
-use crate::page::tasks::{PASSWORD, log_in, start_with_password};
 use crate::page::visitor::{PHONE, activate, fill, inspect, wait_for_text};
-use crate::tasks::everyday::{ADDRESS, ConfiguredUser, NEW_TOKEN, ORG_TOKEN, ntfy};
+use crate::support::configured_user::{ADDRESS, ConfiguredUser, NEW_TOKEN, ORG_TOKEN, ntfy};
+use crate::support::web_ui::{PASSWORD, log_in, start_with_password};
 use crate::tasks::whole_name::question_id;
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::FakeRecord;

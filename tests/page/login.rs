@@ -1,9 +1,9 @@
 //! The login of the page: lockouts, proxies, the log, and what happens without a usable password.
 
-use crate::page::tasks::{PASSWORD, log_in, start_web_ui};
-use crate::page::visitor::Visitor;
+use crate::support::configured_user::ConfiguredUser;
 use crate::support::program::dynflare;
-use crate::tasks::everyday::ConfiguredUser;
+use crate::support::visitor::Visitor;
+use crate::support::web_ui::{PASSWORD, log_in, start_web_ui};
 use dynflare_testkit::harness::wait_until;
 
 /// Tries a password, and returns the status.

@@ -1,8 +1,8 @@
 //! `listen` with a port alone, and how it differs from a full address.
 
-use crate::page::tasks::{PASSWORD, start_web_ui};
+use crate::support::configured_user::ConfiguredUser;
 use crate::support::program::dynflare;
-use crate::tasks::everyday::ConfiguredUser;
+use crate::support::web_ui::{PASSWORD, start_web_ui};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::{TestProcess, wait_until};
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology};

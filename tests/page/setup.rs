@@ -1,48 +1,19 @@
 //! `dynflare init --browser`: the whole form over HTTP and in a real browser, against a fake
 //! Cloudflare, and its protection against other users and sites.
 
-use crate::page::visitor::{PHONE, Response, Visitor, activate, fill, inspect, wait_for_text};
+use crate::page::visitor::{PHONE, activate, fill, inspect, wait_for_text};
+use crate::support::browser_setup::BrowserSetup;
+use crate::support::configured_user::ntfy;
+use crate::support::init::{with_written, world};
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::program::dynflare;
-use crate::tasks::everyday::ntfy;
-use crate::tasks::init::{of_world, with_written, world};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::FakeRecord;
-use dynflare_testkit::harness::{TestCommand, TestOutput, TestProcess};
+use dynflare_testkit::harness::{TestCommand, TestOutput};
 use serde_json::json;
 use std::fs;
 use std::sync::atomic::Ordering;
 use tokio::net::TcpStream;
-
-/// A running setup.
-struct BrowserSetup {
-    process: TestProcess,
-    visitor: Visitor,
-    /// The path of the link.
-    link: String,
-}
-
-impl BrowserSetup {
-    async fn start(lab: &Lab, more: &[&str]) -> Self {
-        let command = dynflare(of_world(lab)).arg("--browser").args(more);
-        Self::from_command(command.env("HOME", lab.folder.path())).await
-    }
-
-    /// Starts the program, and waits for the link.
-    async fn from_command(command: TestCommand) -> Self {
-        let process = command.spawn();
-        let line = process.warns("http://").await;
-        let (address, link) =
-            line.trim().trim_start_matches("http://").split_once('/').expect("a path");
-        let visitor = Visitor { address: address.to_owned(), ..Visitor::default() };
-        Self { process, visitor, link: format!("/{link}") }
-    }
-
-    /// Opens the link, and returns the first page.
-    async fn open(&mut self) -> Response {
-        self.visitor.get(&self.link).await
-    }
-}
 
 #[tokio::test]
 async fn the_form_creates_a_working_configuration_and_closes() {

@@ -1,40 +1,20 @@
 //! Changes in the browser at a running daemon: every task in a real browser, and the login over
 //! HTTP.
 
-use crate::page::visitor::{PHONE, Response, Visitor, activate, fill, inspect, wait_for_text};
+use crate::page::visitor::{PHONE, activate, fill, inspect, wait_for_text};
+use crate::support::configured_user::{
+    ADDRESS, ConfiguredUser, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy,
+};
 use crate::support::program::dynflare;
-use crate::tasks::everyday::{ADDRESS, ConfiguredUser, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
+use crate::support::visitor::Visitor;
+use crate::support::web_ui::{PASSWORD, log_in, start_web_ui, start_with_password};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
-use dynflare_testkit::harness::{TestProcess, wait_for, wait_until};
+use dynflare_testkit::harness::{wait_for, wait_until};
 use dynflare_testkit::signal::Signal;
 use serde_json::json;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-
-pub(crate) const PASSWORD: &str = "correct-horse";
-
-/// Starts a daemon with these words and variables. Returns it with a visitor who is not logged in.
-pub(crate) async fn start_web_ui(
-    words: Vec<String>,
-    variables: &[(&str, &str)],
-) -> (TestProcess, Visitor) {
-    let daemon = dynflare(words).args(["--listen", "127.0.0.1:0"]).envs(variables).spawn();
-    let line = daemon.warns("status pages at http://").await;
-    let (_, address) = line.split_once("http://").expect("the line contains this");
-    (daemon, Visitor { address: address.to_owned(), ..Visitor::default() })
-}
-
-pub(crate) async fn start_with_password(home: &ConfiguredUser) -> (TestProcess, Visitor) {
-    start_web_ui(home.words(&["run"]), &[("DYNFLARE_PAGE_PASSWORD", PASSWORD)]).await
-}
-
-pub(crate) async fn log_in(visitor: &mut Visitor) -> Response {
-    let response = visitor.send("POST", "/login", "", &format!("password={PASSWORD}")).await;
-    let page = visitor.follow(response).await;
-    page.shows(&["Log out"]);
-    page
-}
 
 #[tokio::test]
 async fn without_a_password_the_page_is_read_only() {

@@ -1,7 +1,7 @@
 //! A provider whose reply names the record that it has updated, and a name that is its alias.
 
-use crate::confirm::simulated::{HOME, NEW, Place, answer, wire_name};
 use crate::round::fixture::{Account, Play, key, outcomes};
+use crate::support::scripted_dns::{HOME, NEW, Place, answer, wire_name};
 use dynflare_core::record::RecordType;
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};

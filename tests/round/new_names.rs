@@ -1,7 +1,8 @@
 //! Names that get their first record at a provider with whole RRsets.
 
-use crate::confirm::simulated::{Place, a, answer, delegation};
+use crate::confirm::simulated::{a, delegation};
 use crate::round::fixture::{Account, Play, key, name, outcomes};
+use crate::support::scripted_dns::{Place, answer};
 use dynflare::report::event::RecordOutcome;
 use dynflare::round::RoundMode;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal};

@@ -1,8 +1,9 @@
 //! Rounds with write-only providers: which addresses are sent together, repeated or deleted.
 
 use super::fixture::FinishedRound;
-use crate::confirm::simulated::{NEW, OLD, Place, a, answer, asked};
+use crate::confirm::simulated::a;
 use crate::round::fixture::{Account, Play, Says, key, outcomes};
+use crate::support::scripted_dns::{NEW, OLD, Place, answer, asked};
 use async_trait::async_trait;
 use dynflare::confirm::Confirmer;
 use dynflare::report::cause;

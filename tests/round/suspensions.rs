@@ -2,7 +2,7 @@
 
 use super::fixture::{Account, FinishedRound, Play, Says, key, outcomes};
 use super::push::name_servers;
-use crate::confirm::simulated::NEW;
+use crate::support::scripted_dns::NEW;
 use async_trait::async_trait;
 use dynflare::report::cause;
 use dynflare_core::dns_finding::DnsFinding;

@@ -1,7 +1,7 @@
 //! `dynflare serve account add`: relative names belong to the user's own zone. Without a known
 //! zone, no account is created.
 
-use super::configuration::dynflare_in;
+use crate::support::serving::dynflare_in;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use std::fs;

@@ -4,8 +4,8 @@
 mod faults;
 mod seeded;
 
-use super::configuration::{Serving, dynflare_in, get};
-use super::updates::{base64, update, word};
+use crate::support::serving::{Serving, dynflare_in, get};
+use crate::support::update_requests::{base64, update, word};
 use dynflare_testkit::cluster::{ServerCluster, ZONE};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::{TestOutput, wait_until_blocking};

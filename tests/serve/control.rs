@@ -1,6 +1,6 @@
 //! The control socket: its answers, its permissions, and leftover sockets.
 
-use crate::serve::status::snapshot;
+use crate::support::status_pages::snapshot;
 use dynflare::daemon::trigger::Trigger;
 use dynflare::report::status::DaemonStatus;
 use dynflare::status_server::control::{

@@ -1,7 +1,7 @@
 //! `dynflare serve init`: it creates usable files and does not overwrite existing ones.
 
-use super::configuration::dynflare_in;
 use crate::support::program::BINARY;
+use crate::support::serving::dynflare_in;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::machine::analyze;

@@ -1,6 +1,6 @@
 //! The echo service: its responses, trusted proxies, and limits for clients.
 
-use crate::serve::{body, exchange, get, serve, start};
+use crate::support::echo_server::{body, exchange, get, serve, start};
 use dynflare_endpoints::echo::EchoService;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::http_server::listen::HttpServerLimits;

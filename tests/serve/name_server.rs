@@ -1,7 +1,8 @@
 //! The name server of `dynflare serve`: its addresses, zones inside each other, the `whoami` name,
 //! and its file.
 
-use super::configuration::{Serving, dynflare_in, get, write_config};
+use crate::support::served_zones::config;
+use crate::support::serving::{Serving, dynflare_in, get, write_config};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::nameserver::{clients_installed, dig};
 use dynflare_testkit::port;
@@ -9,24 +10,6 @@ use dynflare_testkit::requirements::ipv6_loopback;
 use dynflare_testkit::signal::Signal;
 use std::fs;
 use std::net::SocketAddr;
-
-/// Two zones, one inside the other, and a `whoami` name.
-fn config(dns: &str, more: &str) -> String {
-    format!(
-        "version = 1\n\
-         [serve]\n\
-         listen = [\"127.0.0.1:0\"]\n\
-         addresses = [\"192.0.2.53\"]\n\
-         dns = [{dns}]\n\
-         {more}\n\
-         [serve.zones.\"example.org\"]\n\
-         provider = \"local\"\n\
-         [serve.zones.\"dyn.example.org\"]\n\
-         provider = \"local\"\n\
-         [serve.secondaries.copy]\n\
-         address = \"127.0.0.1:9\"\n"
-    )
-}
 
 #[test]
 fn listens_on_ipv4_and_ipv6_wildcard_addresses_with_the_same_port() {

@@ -1,6 +1,6 @@
 //! Persistent connections: several requests on one connection, forms, and time limits.
 
-use crate::serve::{body, exchange};
+use crate::support::echo_server::{body, exchange};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
 use dynflare_testkit::port;

@@ -1,7 +1,7 @@
 //! The echo service behind real proxies: it uses the address that the proxy reports, and ignores
 //! forged headers of clients.
 
-use crate::serve::{body, get, serve};
+use crate::support::echo_server::{body, get, serve};
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_testkit::proxy::{PROXY, ReverseProxy};
 use std::net::SocketAddr;

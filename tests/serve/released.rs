@@ -5,7 +5,7 @@
 //! of Cloudflare, which was stopped before the last two updates. A test certificate authority has
 //! issued its certificate.
 
-use super::configuration::{Serving, get};
+use crate::support::serving::{Serving, get};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::wait_for;

@@ -1,7 +1,7 @@
 //! Configuration reloads of a running server: every client request is answered, and a configuration
 //! that cannot be applied changes nothing.
 
-use super::configuration::{Serving, get, write_config};
+use crate::support::serving::{Serving, get, write_config};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::wait_until_blocking;

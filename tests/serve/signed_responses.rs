@@ -1,6 +1,7 @@
 //! Clients of the echo service: signed responses over plain HTTP, and invalid signatures.
 
-use crate::serve::{ask, serve};
+use crate::serve::ask;
+use crate::support::echo_server::serve;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::VotingRight;
 use dynflare_net::echo_signature::{
@@ -79,8 +80,10 @@ async fn rejects_a_replayed_answer() {
     let (signer, verifier, _) = keys(SigningKeyKind::HmacSha256);
     let server = serve(Some(signer), &[], ForwardingMethod::default()).await;
     let nonce = "ab".repeat(32);
-    let old = crate::serve::get(server.address(), &format!("/json?nonce={nonce}"), "").await;
-    let old = crate::serve::body(&old).to_owned();
+    let old =
+        crate::support::echo_server::get(server.address(), &format!("/json?nonce={nonce}"), "")
+            .await;
+    let old = crate::support::echo_server::body(&old).to_owned();
     assert!(old.contains("hmac-sha256"), "{old}");
     let fake = Fake::http(handler(move |_| {
         let old = old.clone();

@@ -1,20 +1,16 @@
 //! The status pages of the daemon: their contents and formats, and the requests that they refuse.
 
-use crate::serve::{body, exchange, get};
-use dynflare::report::status::{
-    AddressStatus, AddressVerdict, Confirmation, ConfirmationState, DaemonCounters, DaemonStatus,
-    NextRound, RecordState, RecordStatus, TriggerStatus,
-};
+use crate::support::echo_server::{body, exchange, get};
+use crate::support::status_pages::{Stage, now, page_data, snapshot};
+use dynflare::report::status::{Confirmation, ConfirmationState, DaemonStatus};
 use dynflare::status_server::{metrics, status_pages};
-use dynflare_messages::record::RecordIdentity;
-use dynflare_net::http_server::listen::HttpServer;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::proxy::ReverseProxy;
 use dynflare_testkit::requirements::{installed, ipv6_loopback};
 use std::io::Write;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpSocket;
 use tokio::sync::watch;
@@ -23,107 +19,6 @@ const PROMTOOL: &str = "/usr/bin/promtool";
 
 /// The page of the manual with the example for nginx.
 const REFERENCE: &str = include_str!("../../docs/reference/protection.md");
-
-fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs()
-}
-
-/// The status of a running daemon with one record that is up to date and one that failed.
-pub(crate) fn snapshot(now: u64) -> DaemonStatus {
-    let record = |name: &str, right| RecordStatus {
-        record: RecordIdentity {
-            account: "cloudflare".into(),
-            name: name.into(),
-            rtype: "A".into(),
-        },
-        right,
-        since: now - 1000,
-        values: Some(vec!["203.0.113.7".into()]),
-        state: if right { RecordState::Unchanged } else { RecordState::Failed },
-        failures: if right { 0 } else { 3 },
-        changed: right.then_some(now - 1000),
-        confirmation: right.then(|| Confirmation {
-            servers: 4,
-            right: 4,
-            ..Confirmation::default()
-        }),
-        ..RecordStatus::default()
-    };
-    let mut counters = DaemonCounters {
-        rounds: 12,
-        rounds_failed: 2,
-        changes: 3,
-        notifications: [5, 1],
-        ..DaemonCounters::default()
-    };
-    for took in [80, 400, 12_500, 700_000] {
-        counters.add_round(took);
-    }
-    counters.failures.insert("denied".into(), 2);
-    counters.sources.insert("url:http://\"odd\"\\\n.example.org".into(), [9, 2, 1]);
-    counters.requests.insert("cloudflare".into(), 40);
-    DaemonStatus {
-        version: "0.1.0".into(),
-        pid: 4711,
-        started: now - 5000,
-        at: now - 3,
-        interval: Some(300),
-        fine: Some(now - 3),
-        healthy_until: now + 900,
-        next: Some(NextRound { at: now + 297, cause: "schedule".into() }),
-        addresses: vec![AddressStatus {
-            family: 4,
-            address: "203.0.113.7".parse().ok(),
-            since: Some(now - 1000),
-            verdict: AddressVerdict::Agreed,
-            ..AddressStatus::default()
-        }],
-        records: vec![record("home.example.org", true), record("www.example.org", false)],
-        triggers: vec![TriggerStatus {
-            name: "router".into(),
-            watching: true,
-            fired: 2,
-            ..TriggerStatus::default()
-        }],
-        counters,
-        ..DaemonStatus::default()
-    }
-}
-
-struct Stage {
-    server: HttpServer,
-    status: watch::Sender<Arc<DaemonStatus>>,
-}
-
-/// Pages without a history, further host names or tasks.
-fn page_data(status: watch::Receiver<Arc<DaemonStatus>>) -> status_pages::StatusPageData {
-    status_pages::StatusPageData {
-        status,
-        recent_events: Arc::default(),
-        allowed_hosts: status_pages::AllowedHostHeaders::default(),
-        tasks: None,
-    }
-}
-
-impl Stage {
-    fn new(at: &str) -> Self {
-        let (status, seen) = watch::channel(Arc::new(snapshot(now())));
-        let listener = std::net::TcpListener::bind(at).expect("the socket can be bound");
-        let server =
-            status_pages::serve_on_listener(listener, page_data(seen)).expect("the server starts");
-        Self { server, status }
-    }
-
-    async fn get(&self, path: &str, headers: &str) -> String {
-        get(self.server.address(), path, headers).await
-    }
-
-    /// The response to a request with this `Host` header.
-    async fn of_host(&self, host: &str) -> String {
-        exchange(self.server.address(), format!("GET /healthz HTTP/1.1\r\n{host}\r\n").as_bytes())
-            .await
-    }
-}
 
 #[tokio::test]
 async fn healthz_returns_200_for_a_healthy_daemon_and_503_with_the_reason_otherwise() {

@@ -1,65 +1,23 @@
 //! DNS sources with real name servers, and with servers that misbehave in all known ways.
 
-use crate::source::TRUE;
+use crate::support::detection::TRUE;
+use crate::support::dns_source::{ask, ask_over, question, trusting};
 use dynflare_core::address::Family;
 use dynflare_core::fault::FaultClass;
-use dynflare_core::quorum::Opinion;
-use dynflare_net::{ConnectionRoute, Network, NetworkSettings};
+use dynflare_net::{Network, NetworkSettings};
+use dynflare_source::AddressFilters;
 use dynflare_source::interception::{
     InterceptionFinding, InterceptionProbes, ProbeAnswer, judge, observe,
 };
-use dynflare_source::{AddressFilters, AnswerDetails, Source, SourceError, SourceQuestion};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
 use dynflare_testkit::nameserver::{NameServerKind, TestNameServer, WHOAMI};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::net::SocketAddr;
 use std::sync::Mutex;
-use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UdpSocket;
 use tokio_rustls::TlsAcceptor;
-
-fn question<'a>(
-    family: Family,
-    network: &'a Network,
-    (filters, details): (&'a AddressFilters, &'a Mutex<AnswerDetails>),
-) -> SourceQuestion<'a> {
-    SourceQuestion {
-        family,
-        network,
-        route: ConnectionRoute::for_family(family),
-        timeout: Duration::from_secs(5),
-        filters,
-        details,
-    }
-}
-
-pub(crate) async fn ask_over(
-    spec: &str,
-    family: Family,
-    network: &Network,
-) -> Result<String, SourceError> {
-    let source = Source::parse_spec(spec).expect(spec);
-    assert!(source.supports_family(family), "{spec}");
-    let (filters, aside) = (AddressFilters::default(), Mutex::default());
-    let question = question(family, network, (&filters, &aside));
-    match source.ask(question).await? {
-        Opinion::Address(address) => Ok(address.to_string()),
-        Opinion::NoAddress => panic!("no network source says so"),
-    }
-}
-
-/// The result of a source over IPv4: the address or the error message.
-pub(crate) async fn ask(spec: &str) -> String {
-    let network = Network::new(NetworkSettings::default());
-    ask_over(spec, Family::V4, &network).await.unwrap_or_else(|failure| failure.fault.to_string())
-}
-
-fn trusting(authority: &CertificateAuthority) -> Network {
-    let ca_files = vec![authority.file().to_owned()];
-    Network::new(NetworkSettings { ca_files, ..NetworkSettings::default() })
-}
 
 /// A UDP server that answers each query with these datagrams.
 pub(crate) async fn datagrams<F>(answers: F) -> SocketAddr

@@ -1,6 +1,7 @@
 //! Sources on this machine: configured addresses, files and programs.
 
-use crate::source::{TRUE, alone, detect, filters, network, opinion, panel, result_of};
+use crate::source::{alone, detect, network, result_of};
+use crate::support::detection::{TRUE, filters, opinion, panel};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{Opinion, QuorumOutcome, QuorumTimeouts};
 use dynflare_source::{DetectionContext, Source};

@@ -16,33 +16,14 @@ mod user_defined;
 mod web;
 mod whoami;
 
+use crate::support::detection::{filters, panel};
 use dynflare_core::address::Family;
-use dynflare_core::quorum::{Opinion, QuorumRules, VotingRule};
+use dynflare_core::quorum::{Opinion, QuorumRules};
 use dynflare_net::{Network, NetworkSettings};
-use dynflare_source::{AddressFilters, Detection, DetectionContext, Source};
-
-/// The address that every correct source returns.
-const TRUE: &str = "203.0.113.7";
+use dynflare_source::{Detection, DetectionContext, Source};
 
 fn network() -> Network {
     Network::new(NetworkSettings::default())
-}
-
-/// Accepts documentation addresses, which the tests use.
-fn filters() -> AddressFilters {
-    let allow = ["192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24", "2001:db8::/32"];
-    AddressFilters {
-        allow: allow.map(|block| block.parse().expect("a prefix")).to_vec(),
-        deny: Vec::new(),
-    }
-}
-
-fn panel(size: usize) -> QuorumRules {
-    QuorumRules::new(Some(size), None, VotingRule::Majority).expect("rules")
-}
-
-fn opinion(address: &str) -> Opinion {
-    Opinion::Address(address.parse().expect("an address"))
 }
 
 /// Detects the IPv4 address with these sources.

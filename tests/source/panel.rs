@@ -1,6 +1,7 @@
 //! The control of a detection, with scripted sources and a paused clock.
 
-use crate::source::{TRUE, detect, filters, network, opinion, panel};
+use crate::source::{detect, network};
+use crate::support::detection::{TRUE, filters, opinion, panel};
 use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};

@@ -1,6 +1,7 @@
 //! Simulated routers whose UPnP differs from the standard.
 
-use crate::source::{TRUE, alone, opinion};
+use crate::source::alone;
+use crate::support::detection::{TRUE, opinion};
 use dynflare_core::quorum::VotingRight;
 use dynflare_source::Source;
 use dynflare_testkit::http_server::{TestHttpServer, loopback};

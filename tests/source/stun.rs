@@ -1,7 +1,8 @@
 //! STUN sources with coturn, and with servers that misbehave in all known ways.
 
-use crate::source::TRUE;
-use crate::source::dns::{ask, ask_over, datagrams};
+use crate::source::dns::datagrams;
+use crate::support::detection::TRUE;
+use crate::support::dns_source::{ask, ask_over};
 use dynflare_core::address::Family;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_testkit::http_server::{TestHttpServer, loopback};

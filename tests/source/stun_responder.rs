@@ -1,6 +1,6 @@
 //! The STUN responder of `dynflare serve`, queried by STUN sources and by coturn's clients.
 
-use crate::source::dns::ask_over;
+use crate::support::dns_source::ask_over;
 use dynflare_core::address::Family;
 use dynflare_endpoints::stun::StunResponder;
 use dynflare_net::{Network, NetworkSettings};

@@ -1,6 +1,7 @@
 //! User-defined web sources: headers, selecting a line, a URL per address family, and proxies.
 
-use crate::source::{TRUE, alone, opinion};
+use crate::source::alone;
+use crate::support::detection::{TRUE, opinion};
 use dynflare_source::{Source, SourceSettings};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};

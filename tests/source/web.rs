@@ -1,6 +1,7 @@
 //! Web sources: which responses are accepted as an address, and which are not.
 
-use crate::source::{TRUE, alone, detect, filters, network, opinion, panel, result_of};
+use crate::source::{alone, detect, network, result_of};
+use crate::support::detection::{TRUE, filters, opinion, panel};
 use dynflare_core::address::Family;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::quorum::{QuorumOutcome, QuorumTimeouts};

@@ -1,11 +1,41 @@
 //! What tests of several subjects share: the program with its servers, on loopback or in a
 //! simulated network.
 
-#[cfg(unix)]
+pub(crate) mod browser_setup;
+pub(crate) mod configured_user;
+pub(crate) mod custom_provider;
 pub(crate) mod daemon;
+pub(crate) mod debug_output;
+pub(crate) mod detection;
+pub(crate) mod discovery;
+pub(crate) mod dns_source;
+pub(crate) mod doctor_report;
+pub(crate) mod doctor_write;
+pub(crate) mod echo_server;
+pub(crate) mod fake_docker;
+pub(crate) mod hosted_shop;
+pub(crate) mod http_client;
+pub(crate) mod import;
+pub(crate) mod init;
 pub(crate) mod lab;
 mod network_lab;
+pub(crate) mod nginx_folder;
+pub(crate) mod noip_user;
+pub(crate) mod notifications;
+pub(crate) mod pi_hole;
 pub(crate) mod program;
-#[cfg(unix)]
 pub(crate) mod receiver;
+pub(crate) mod record_policies;
+pub(crate) mod rrsets;
+pub(crate) mod scripted_dns;
+pub(crate) mod scripted_status;
+pub(crate) mod served_zones;
+pub(crate) mod serving;
 pub(crate) mod state;
+pub(crate) mod status_pages;
+pub(crate) mod taken_names;
+pub(crate) mod tsig_key_file;
+pub(crate) mod tunnel_source;
+pub(crate) mod update_requests;
+pub(crate) mod visitor;
+pub(crate) mod web_ui;

@@ -1,11 +1,12 @@
 //! Tasks choose the right account, and one that fails or waits leaves the other names alone.
 
-use crate::page::tasks::{log_in, start_with_password};
+use crate::support::configured_user::{ADDRESS, ConfiguredUser, NEW_TOKEN, ORG_TOKEN, assert_says};
+use crate::support::init::{of_world, world};
 use crate::support::lab::TOKEN;
+use crate::support::noip_user::{ROUTER, home_with_noip};
 use crate::support::program::dynflare;
-use crate::tasks::everyday::{ADDRESS, ConfiguredUser, NEW_TOKEN, ORG_TOKEN};
-use crate::tasks::init::{of_world, talk, world};
-use crate::tasks::safe_changes::assert_says;
+use crate::support::web_ui::{log_in, start_with_password};
+use crate::tasks::init::talk;
 use dynflare_testkit::cloudflare::{
     FakePermissions, FakeRecord, FakeZone, RequestFilter, ScriptedFailure,
 };
@@ -15,24 +16,6 @@ use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::signal::Signal;
 use std::os::unix::process::CommandExt as _;
 use std::time::Duration;
-
-const ROUTER: &str = "router.example.com";
-
-/// A home that also has one name at a write-only provider.
-async fn home_with_noip() -> (ConfiguredUser, FakeDyndns2) {
-    let server = FakeDyndns2::start("Basic bWU6bWFkZS11cA==", &[ROUTER]).await;
-    let home = ConfiguredUser::new().await;
-    home.edit(
-        "\"home.example.org\"",
-        "\"cloudflare:auto:A:home.example.org\", \"noip:auto:A:router.example.com\"",
-    );
-    home.append(&format!(
-        "[providers.noip]\nbase_url = \"{}\"\nusername = \"me\"\npassword = \"made-up\"\n",
-        server.base()
-    ));
-    home.type_in("update").await.exits(0);
-    (home, server)
-}
 
 fn change_address(home: &ConfiguredUser) -> &'static str {
     (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));

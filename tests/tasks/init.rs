@@ -1,9 +1,10 @@
 //! `dynflare init` with arguments and as a dialogue at a terminal, against a fake Cloudflare.
 //! `check` accepts the configuration that it writes, and `update` can use it.
 
+use crate::support::init::{ALL, init, mode, of_world, with_written, world};
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::program::{BINARY, dynflare};
-use dynflare_testkit::cloudflare::{FakeRecord, FakeZone, RequestFilter, ScriptedFailure};
+use dynflare_testkit::cloudflare::{FakeRecord, RequestFilter, ScriptedFailure};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::{TestCommand, TestOutput};
 use dynflare_testkit::requirements::installed;
@@ -14,52 +15,6 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 const PYTHON: &str = "/usr/bin/python3";
-
-pub(crate) async fn world() -> Lab {
-    let lab = Lab::new().await;
-    lab.cloudflare.add_zone(FakeZone::new("example.org"));
-    lab.cloudflare.add_zone(FakeZone::new("example.com"));
-    lab.cloudflare
-        .add_record("example.org", FakeRecord::new("A", "home.example.org", "198.51.100.4"));
-    lab
-}
-
-/// The arguments that select the test servers instead of the real ones.
-pub(crate) fn of_world(lab: &Lab) -> Vec<String> {
-    let config = lab.folder.path().join("new/dynflare.toml").display().to_string();
-    let words = [
-        "init",
-        "--base-url",
-        &format!("{}/client/v4", lab.api()),
-        "--quorum",
-        "1",
-        "--panel",
-        "1",
-    ];
-    let words = words.into_iter().map(str::to_owned);
-    let source = format!("url:{}/", lab.sources[0].base());
-    let more =
-        ["--allow", "203.0.113.0/24", "--config", &config, "--source", &source].map(str::to_owned);
-    words.chain(more).collect()
-}
-
-async fn init(lab: &Lab, more: &[&str], variables: &[(&str, &str)]) -> TestOutput {
-    dynflare(of_world(lab)).args(more).envs(variables).env("HOME", lab.folder.path()).run().await
-}
-
-/// Runs a command with only the new configuration.
-pub(crate) async fn with_written(lab: &Lab, command: &str) -> TestOutput {
-    let config = lab.folder.path().join("new/dynflare.toml").display().to_string();
-    let state =
-        ("STATE_DIRECTORY".to_owned(), lab.folder.path().join("state").display().to_string());
-    dynflare([command, "--config", &config]).envs(&[state]).run().await
-}
-
-fn mode(path: &Path) -> u32 {
-    fs::metadata(path).expect("a file").permissions().mode() & 0o777
-}
-
-const ALL: [&str; 6] = ["--provider", "cloudflare", "--zone", "example.org", "--name", "home"];
 
 #[tokio::test]
 async fn creates_a_working_configuration_from_arguments() {
@@ -233,7 +188,7 @@ async fn takes_full_names_and_finds_their_zone() {
 #[tokio::test]
 async fn a_dialogue_about_a_given_name_asks_only_the_rest() {
     let lab = world().await;
-    let (server, _) = crate::tasks::everyday::ntfy().await;
+    let (server, _) = crate::support::configured_user::ntfy().await;
     let url = format!("{}/secret-topic?scheme=http", server.base().replace("http:", "ntfy:"));
     let steps = [
         ("token or file:PATH (not shown): ", TOKEN),

@@ -1,69 +1,20 @@
 //! A task touches only what the user has named, is complete or undone, and leaves the files as the
 //! user keeps them.
 
-use crate::support::program::dynflare;
-use crate::tasks::everyday::{ADDRESS, ConfiguredUser, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
+use crate::support::configured_user::{
+    ADDRESS, ConfiguredUser, HOME, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, assert_says, ntfy,
+};
+use crate::support::pi_hole::PiHole;
 use crate::tasks::init::talk;
-use crate::update::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
 use dynflare_testkit::echo::EchoAnswer;
-use dynflare_testkit::harness::{TestOutput, TestProcess, wait_for, wait_until};
+use dynflare_testkit::harness::{TestProcess, wait_for, wait_until};
 use dynflare_testkit::nameserver::{HOME_ONLY, KEYS, NameServerKind, TestNameServer, TestTsigKey};
 use dynflare_testkit::requirements::privileged;
 use dynflare_testkit::signal::Signal;
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::time::Duration;
-
-const HOME: &str = "home.example.org";
-
-impl ConfiguredUser {
-    /// Runs a command line without quotes.
-    pub(super) async fn type_in(&self, line: &str) -> TestOutput {
-        self.run(&line.split(' ').collect::<Vec<_>>()).await
-    }
-
-    pub(super) fn edit(&self, old: &str, new: &str) {
-        let text = self.read("dynflare.toml");
-        assert!(text.contains(old), "{text}");
-        self.lab.folder.file("dynflare.toml", &text.replacen(old, new, 1));
-    }
-
-    pub(super) fn append(&self, text: &str) {
-        self.lab.folder.file("dynflare.toml", &format!("{}\n{text}", self.read("dynflare.toml")));
-    }
-
-    /// The option that gives a command this token.
-    pub(super) fn token_option(&self, token: &str) -> String {
-        format!("--token-file={}", self.lab.folder.file("given", token).display())
-    }
-
-    /// Starts a command behind another one, such as `unshare`.
-    pub(super) fn spawn(
-        &self,
-        behind: &[&str],
-        line: &str,
-        variables: &[(&str, &str)],
-    ) -> TestProcess {
-        let command = dynflare(self.words(&line.split(' ').collect::<Vec<_>>()));
-        command.env("PATH", "/usr/bin:/bin").envs(variables).behind(behind).spawn()
-    }
-
-    /// Starts a daemon, and waits until it answers.
-    async fn start_daemon(&self, variables: &[(&str, &str)]) -> TestProcess {
-        let daemon = self.spawn(&[], "run", variables);
-        wait_for(async || self.type_in("status --alive").await, |status| status.code == 0).await;
-        daemon
-    }
-}
-
-#[track_caller]
-pub(super) fn assert_says(ran: &TestOutput, expected: &str) {
-    assert!(
-        ran.stdout.contains(expected) || ran.stderr.contains(expected),
-        "{expected:?} is missing in {ran:#?}"
-    );
-}
 
 pub(super) fn key_text(TestTsigKey { name, algorithm, secret }: TestTsigKey) -> String {
     format!("{algorithm}:{name}:{secret}")

@@ -1,7 +1,7 @@
 //! What commands say about records that only the saved state has.
 
+use crate::support::configured_user::ConfiguredUser;
 use crate::support::program::dynflare;
-use crate::tasks::everyday::ConfiguredUser;
 use std::fs;
 
 const NOTE: &str = "is not in this configuration, and was last written";

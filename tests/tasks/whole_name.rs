@@ -1,34 +1,16 @@
 //! A task looks at everything that answers for a name: both families, wildcards and the proxy.
 
-use crate::page::tasks::{log_in, start_with_password};
-use crate::page::visitor::Response;
+use crate::support::configured_user::{ADDRESS, ConfiguredUser, assert_says};
+use crate::support::hosted_shop::{SHOP, WEB_HOST, home_with, shop_records};
 use crate::support::lab::{Lab, TOKEN};
-use crate::tasks::everyday::{ADDRESS, ConfiguredUser};
+use crate::support::visitor::Response;
+use crate::support::web_ui::{log_in, start_with_password};
 use crate::tasks::init::talk;
-use crate::tasks::safe_changes::{assert_says, key_text};
+use crate::tasks::safe_changes::key_text;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
 
-const SHOP: &str = "shop.example.org";
-const WEB_HOST: &str = "2001:db8::80";
 const BECOMES_PUBLIC: &str = "warning: shop.example.org leaves Cloudflare's proxy";
-
-async fn home_with(records: impl IntoIterator<Item = FakeRecord>) -> ConfiguredUser {
-    let home = ConfiguredUser::new().await;
-    for record in records {
-        home.lab.cloudflare.add_record(ZONE, record);
-    }
-    home
-}
-
-/// The types of the shop's records, and whether they are proxied.
-fn shop_records(lab: &Lab) -> Vec<String> {
-    let records = lab.cloudflare.records(ZONE).into_iter().filter(|record| record.name == SHOP);
-    let mut types: Vec<_> =
-        records.map(|record| record.rtype + if record.proxied { " proxied" } else { "" }).collect();
-    types.sort();
-    types
-}
 
 #[tokio::test]
 async fn a_record_of_the_other_family_is_named_and_only_deleted_on_request() {

@@ -1,6 +1,6 @@
 //! Real tunnels behind real proxies: `ssh -R` and localtunnel behind nginx and haproxy.
 
-use crate::tunnel::{ask, free_port, source};
+use crate::support::tunnel_source::{ask, free_port, source};
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_source::SourceSettings;
 use dynflare_testkit::proxy::{LocaltunnelServer, ReverseProxy, SshServer};

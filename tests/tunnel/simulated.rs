@@ -1,7 +1,7 @@
 //! Tunnels with a simulated public end: the headers it adds, headers that clients forge, and
 //! missing requests.
 
-use crate::tunnel::{ask, ask_trusting, free_port, source};
+use crate::support::tunnel_source::{ask, ask_trusting, free_port, source};
 use dynflare_core::quorum::VotingRight;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_source::{Source, SourceSettings};

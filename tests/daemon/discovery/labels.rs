@@ -1,7 +1,7 @@
 //! The notes about labels that have no effect.
 
-use super::fake_docker::FakeDocker;
-use super::{daemon, keeps, lab, single_run};
+use crate::support::discovery::{daemon, keeps, lab, single_run};
+use crate::support::fake_docker::FakeDocker;
 use dynflare_testkit::folder::Folder;
 
 #[tokio::test]

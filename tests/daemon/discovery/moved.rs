@@ -1,7 +1,8 @@
 //! Services that stop on one machine and continue on another. Both machines have the default
 //! settings and the same zone.
 
-use super::{FakeDocker, lab, names, run_beyond_grace, single_run};
+use crate::support::discovery::{lab, names, run_beyond_grace, single_run};
+use crate::support::fake_docker::FakeDocker;
 use crate::support::lab::Lab;
 use serde_json::Value;
 

@@ -1,87 +1,12 @@
 //! The sites of Debian's real nginx, and a container whose name nginx also has.
 
-use super::fake_docker::FakeDocker;
-use super::{GRACE, daemon, keeps, lab, names, reaches, single_run};
-use dynflare_testkit::folder::Folder;
-use dynflare_testkit::harness::wait_until;
-use dynflare_testkit::port;
+use crate::support::discovery::{GRACE, daemon, keeps, lab, names, reaches, single_run};
+use crate::support::fake_docker::FakeDocker;
+use crate::support::nginx_folder::{NGINX, NginxFolder};
 use dynflare_testkit::requirements::installed;
 use std::fs;
-use std::io::{self, Write as _};
-use std::net::TcpStream;
-use std::os::unix::fs::symlink;
-use std::path::PathBuf;
+use std::io::Write as _;
 use std::time::Duration;
-use tokio::process::{Child, Command};
-
-const NGINX: &str = "/usr/sbin/nginx";
-
-/// A folder in the layout of Debian, whose sites answer with `site`. Other names get `default`.
-struct NginxFolder {
-    folder: Folder,
-    port: u16,
-}
-
-impl NginxFolder {
-    fn new() -> Self {
-        let nginx = Self { folder: Folder::new(), port: port::free().expect("a free port") };
-        for name in ["etc/sites-enabled", "elsewhere"] {
-            fs::create_dir_all(nginx.path(name)).expect("a new folder");
-        }
-
-        let root = nginx.folder.path().display();
-        let temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
-            .map(|module| format!("{module}_temp_path {root}/{module};"));
-        let text = format!(
-            "daemon off; master_process off; pid {root}/pid; events {{}}\n\
-             http {{ access_log off; {}\n\
-             server {{ listen 127.0.0.1:{} default_server; server_name _; return 200 default; }}\n\
-             include {root}/etc/sites-enabled/*; }}\n",
-            temporary.concat(),
-            nginx.port
-        );
-        fs::write(nginx.path("etc/nginx.conf"), text).expect("a new file");
-        nginx
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
-    }
-
-    /// The line for `[discovery]`.
-    fn setting(&self) -> String {
-        format!("nginx = {:?}\n", self.path("etc").display().to_string())
-    }
-
-    /// The file is outside of the folder, so the sandbox must follow the link.
-    fn enable(&self, site: &str, directives: &str) {
-        let file = self.path(&format!("elsewhere/{site}"));
-        let text =
-            format!("server {{ listen 127.0.0.1:{}; {directives}\nreturn 200 site; }}", self.port);
-        fs::write(&file, text).expect("a new file");
-        symlink(file, self.path(&format!("etc/sites-enabled/{site}"))).expect("a new link");
-    }
-
-    fn disable(&self, site: &str) {
-        fs::remove_file(self.path(&format!("etc/sites-enabled/{site}"))).expect("an own link");
-    }
-
-    async fn start(&self) -> Child {
-        let mut command = Command::new(NGINX);
-        command.args(["-e", "stderr", "-c"]).arg(self.path("etc/nginx.conf")).kill_on_drop(true);
-        let server = command.spawn().expect("nginx starts");
-
-        wait_until("nginx listens", async || TcpStream::connect(("127.0.0.1", self.port)).is_ok())
-            .await;
-        server
-    }
-
-    fn serves(&self, name: &str) -> bool {
-        let mut stream = TcpStream::connect(("127.0.0.1", self.port)).expect("nginx listens");
-        write!(stream, "GET / HTTP/1.0\r\nHost: {name}\r\n\r\n").expect("an open connection");
-        io::read_to_string(stream).expect("a response").ends_with("site")
-    }
-}
 
 #[tokio::test]
 async fn the_records_are_those_of_the_sites_that_nginx_serves() {

@@ -1,6 +1,8 @@
 //! Platforms that restart between two lists, and then have fewer services or none.
 
-use super::{FakeDocker, daemon, keeps, lab, names, reaches, run_beyond_grace, run_until};
+use super::run_until;
+use crate::support::discovery::{daemon, keeps, lab, names, reaches, run_beyond_grace};
+use crate::support::fake_docker::FakeDocker;
 use dynflare_testkit::container_host::ContainerHost;
 use dynflare_testkit::web_proxies::{WebProxy, WebProxyKind};
 

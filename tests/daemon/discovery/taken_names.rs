@@ -1,38 +1,12 @@
 //! Names that have no record, but are configured or already lead elsewhere.
 
-use super::{FakeDocker, lab, names, single_run};
+use crate::support::discovery::{lab, names, single_run};
+use crate::support::fake_docker::FakeDocker;
 use crate::support::program::BINARY;
+use crate::support::taken_names::{FREE, RECORDS, TAKEN, complete, docker};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer};
-
-/// Records that were made by hand: name, type and content. This machine has the address
-/// 203.0.113.7.
-const RECORDS: [(&str, &str, &str); 5] = [
-    ("*.apps", "CNAME", "tunnel.example.net"),
-    ("*.vpn", "A", "198.51.100.4"),
-    ("*.six", "AAAA", "2001:db8::4"),
-    ("nas.vpn", "A", "198.51.100.5"),
-    ("*.here", "A", "203.0.113.7"),
-];
-
-/// Names that these wildcards lead elsewhere.
-const TAKEN: [&str; 5] = ["photos.apps", "admin.vpn", "a.b.vpn", "*.c.vpn", "web.six"];
-
-/// Names that no wildcard answers, or that it leads to this machine.
-const FREE: [&str; 3] = ["web", "web.nas.vpn", "web.here"];
-
-fn complete(host: &str) -> String {
-    format!("{host}.example.org")
-}
-
-async fn docker() -> FakeDocker {
-    let docker = FakeDocker::start().await;
-    for host in TAKEN.into_iter().chain(FREE) {
-        docker.run(host, &[("dynflare.name", &complete(host))]);
-    }
-    docker
-}
 
 #[tokio::test]
 async fn a_foreign_wildcard_at_cloudflare_is_only_hidden_with_take_over() {

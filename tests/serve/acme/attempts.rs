@@ -1,7 +1,7 @@
 //! Failed orders and renewals, and the certificate that stays in use meanwhile.
 
 use super::site::{NAME, Place, binding, notes};
-use crate::serve::configuration::Serving;
+use crate::support::serving::Serving;
 use dynflare_endpoints::acme::ChallengeKind;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::pebble::{BINDING, Pebble, PebbleOptions};

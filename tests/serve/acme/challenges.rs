@@ -1,7 +1,7 @@
 //! The challenge types, over IPv4 and IPv6, and the server's behaviour during and after validation.
 
 use super::site::{NAME, Place};
-use crate::serve::{body, exchange};
+use crate::support::echo_server::{body, exchange};
 use dynflare_endpoints::acme::ChallengeKind;
 use dynflare_testkit::pebble::PebbleOptions;
 use std::net::SocketAddr;

@@ -1,7 +1,7 @@
 //! TLS handshakes with hostile or faulty clients. These tests need no certificate authority.
 
 use super::site::Place;
-use crate::serve::body;
+use crate::support::echo_server::body;
 use dynflare_endpoints::echo::EchoService;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
@@ -154,7 +154,7 @@ async fn answers_invalid_tls_with_an_alert_at_most() {
         b"\x80\x2e\x01\x00\x02",
         &[0; 64],
     ] {
-        let answer = crate::serve::exchange(server.address(), hostile).await;
+        let answer = crate::support::echo_server::exchange(server.address(), hostile).await;
         assert!(!answer.contains("HTTP/1.1 200") && answer.len() < 16, "{hostile:?}: {answer:?}");
     }
     // SSL 3.0 to TLS 1.1, from a client that supports no later version.

@@ -1,7 +1,7 @@
 //! Single faults of the servers: a locked table, a paused instance and a stopped PowerDNS.
 
 use super::*;
-use crate::serve::updates::account;
+use crate::support::update_requests::account;
 use dynflare_testkit::harness::wait_until_blocking;
 use dynflare_testkit::signal::Signal;
 use std::io::{Read as _, Write as _};

@@ -8,22 +8,22 @@ use std::time::Duration;
 use tokio::sync::watch;
 
 #[derive(Clone, Default)]
-struct State {
-    containers: Vec<Value>,
-    delay: Duration,
-    is_down: bool,
+pub(crate) struct State {
+    pub(crate) containers: Vec<Value>,
+    pub(crate) delay: Duration,
+    pub(crate) is_down: bool,
 }
 
 /// The server.
-pub(super) struct FakeDocker {
-    server: TestHttpServer,
-    state: watch::Sender<State>,
+pub(crate) struct FakeDocker {
+    pub(crate) server: TestHttpServer,
+    pub(crate) state: watch::Sender<State>,
     /// Ends the stream of events with this text.
-    events: Arc<watch::Sender<&'static str>>,
+    pub(crate) events: Arc<watch::Sender<&'static str>>,
 }
 
 impl FakeDocker {
-    pub(super) async fn start() -> Self {
+    pub(crate) async fn start() -> Self {
         let (state, current) = watch::channel(State::default());
         let events = Arc::new(watch::Sender::new(""));
         let sender = Arc::clone(&events);
@@ -52,21 +52,21 @@ impl FakeDocker {
     }
 
     /// The line for `[discovery]`.
-    pub(super) fn setting(&self) -> String {
+    pub(crate) fn setting(&self) -> String {
         format!("docker = \"{}\"\n", self.server.base())
     }
 
     /// Sets how long the list of containers takes.
-    pub(super) fn set_delay(&self, delay: Duration) {
+    pub(crate) fn set_delay(&self, delay: Duration) {
         self.state.send_modify(|state| state.delay = delay);
     }
 
-    pub(super) fn set_down(&self, is_down: bool) {
+    pub(crate) fn set_down(&self, is_down: bool) {
         self.state.send_modify(|state| state.is_down = is_down);
     }
 
     /// Starts a container.
-    pub(super) fn run(&self, name: &str, labels: &[(&str, &str)]) {
+    pub(crate) fn run(&self, name: &str, labels: &[(&str, &str)]) {
         let labels: Map<_, _> =
             labels.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect();
         let container = json!({
@@ -77,7 +77,7 @@ impl FakeDocker {
     }
 
     /// Stops a container without an event.
-    pub(super) fn stop(&self, name: &str) {
+    pub(crate) fn stop(&self, name: &str) {
         self.state.send_modify(|state| {
             let containers =
                 state.containers.iter_mut().filter(|container| container["Id"] == name);
@@ -87,7 +87,7 @@ impl FakeDocker {
 
     /// Restarts so quickly that only the stream of events ends. This container is missing
     /// afterwards.
-    pub(super) fn restart_without(&self, name: &str) {
+    pub(crate) fn restart_without(&self, name: &str) {
         self.state
             .send_modify(|state| state.containers.retain(|container| container["Id"] != name));
         self.events.send_replace("");
