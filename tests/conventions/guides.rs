@@ -1,5 +1,5 @@
 //! Checks the guides: links have existing targets, and quoted messages exist in the program.
-//! `tests/cli/documented` checks commands and configurations.
+//! `tests/system/cli/documented` checks commands and configurations.
 
 use crate::examples::document;
 use crate::{files, root};

@@ -298,7 +298,8 @@ async fn send_first_request(info: &ProviderInfo, place: Place) -> Result<(), Str
     }
 }
 
-/// For a provider that does not speak HTTP. `tests/rfc2136` sends its requests to real servers.
+/// For a provider that does not speak HTTP. `tests/system/rfc2136` sends its requests to real
+/// servers.
 async fn read_credentials(info: &ProviderInfo, place: Place) -> Result<(), String> {
     let mut values = invented_values(info);
     values.insert("server", "ns1.example.org".to_owned());

@@ -44,7 +44,8 @@ use dynflare_provider::{registry, rest};
 #[test]
 fn every_rest_adapter_has_a_fake_api() {
     let here: Vec<&str> = fakes::all().iter().map(|fake| fake.id()).collect();
-    // Cloudflare features other than DNS records have separate tests in `tests/custom_providers`.
+    // Cloudflare features other than DNS records have separate tests in
+    // `tests/integration/custom_providers`.
     let there =
         rest::ROWS.iter().map(|row| row.info.id).filter(|id| !id.starts_with("cloudflare-"));
     let there: Vec<&str> = there.collect();

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 pub(crate) fn samples() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/import/samples")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integration/import/samples")
 }
 
 /// The environment variables that the samples refer to.

@@ -1,5 +1,6 @@
-//! What tests of several subjects share: the program with its servers, on loopback or in a
-//! simulated network.
+//! What `integration` and `system` share. Most tests only need [`program`], which starts Dynflare,
+//! [`lab`], which has its servers, and [`daemon`]. The other modules set up one scenario each.
+#![expect(dead_code, reason = "each of the two test programs uses a part of the scenarios")]
 
 pub(crate) mod browser_setup;
 pub(crate) mod configured_user;
@@ -18,7 +19,6 @@ pub(crate) mod http_client;
 pub(crate) mod import;
 pub(crate) mod init;
 pub(crate) mod lab;
-mod network_lab;
 pub(crate) mod nginx_folder;
 pub(crate) mod noip_user;
 pub(crate) mod notifications;

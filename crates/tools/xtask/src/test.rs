@@ -106,7 +106,7 @@ pub(crate) fn run() -> Result<(), String> {
     if is_installed("podman") {
         report.check(
             "small program",
-            build_command("tests/install/small-program.sh").arg(target_folder()),
+            build_command("tests/system/install/small-program.sh").arg(target_folder()),
         );
     }
     if downloads::cargo_deny().exists() {

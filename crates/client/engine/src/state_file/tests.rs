@@ -603,8 +603,9 @@ fn a_state_that_cannot_be_accessed_exists() {
 /// Version 0.2 wrote this file after it had given up on a record. Only the addresses are replaced.
 #[test]
 fn corrections_that_version_0_2_has_stopped_continue() {
-    let written =
-        include_str!("../../../../../tests/state/released/memory-stopped-corrections.json");
+    let written = include_str!(
+        "../../../../../tests/integration/state/released/memory-stopped-corrections.json"
+    );
     let directory = TempDir::new().expect("a temporary folder");
     fs::write(state_path(&directory), written).expect("the file can be written");
     let (_, state) = open(directory.path());

@@ -1,5 +1,5 @@
 //! The usual refusals of single services, each with its own cause and action.
-//! `tests/notify/refusals.rs` has their responses.
+//! `tests/integration/notify/refusals.rs` has their responses.
 
 use dynflare_core::fault::{Fault, FaultClass};
 use serde_json::Value;

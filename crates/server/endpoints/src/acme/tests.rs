@@ -104,8 +104,8 @@ fn an_invalid_state_file_is_renamed_and_an_invalid_certificate_is_reported() {
 /// The files are from a server with version 0.1.0.
 #[tokio::test]
 async fn reads_every_value_that_an_earlier_version_has_saved() {
-    let state = include_str!("../../../../../tests/serve/released/acme.json");
-    let certificate = include_str!("../../../../../tests/serve/released/certificate.pem");
+    let state = include_str!("../../../../../tests/system/serve/released/acme.json");
+    let certificate = include_str!("../../../../../tests/system/serve/released/certificate.pem");
     let folder = tempfile::tempdir().expect("a temporary folder");
     std::fs::write(folder.path().join("acme.json"), state).expect("the test directory is writable");
     std::fs::write(folder.path().join("certificate.pem"), certificate)

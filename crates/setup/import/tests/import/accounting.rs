@@ -8,7 +8,8 @@ use std::path::Path;
 
 /// The name and text of each sample.
 fn samples() -> Vec<(String, String)> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests/import/samples");
+    let folder =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests/integration/import/samples");
     let paths = fs::read_dir(folder)
         .expect("a folder of the checkout")
         .map(|entry| entry.expect("an entry").path());

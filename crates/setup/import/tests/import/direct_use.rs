@@ -131,7 +131,8 @@ fn errors_in_its_own_files_are_the_same_under_any_name() {
 
 #[test]
 fn loads_the_samples_like_their_import_and_never_shows_their_secrets() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests/import/samples");
+    let folder =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests/integration/import/samples");
     let mut loaded_names = Vec::new();
     for entry in std::fs::read_dir(&folder).expect("the folder is part of the checkout") {
         let path = entry.expect("a readable entry").path();

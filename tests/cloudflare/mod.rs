@@ -1,9 +1,0 @@
-//! Tests of the Cloudflare adapter with a stateful fake of its API over real sockets.
-
-mod budget;
-mod failures;
-mod fixture;
-mod reading;
-mod schema;
-mod writing;
-mod zones;

@@ -1,8 +1,0 @@
-//! `dynflare doctor`.
-
-mod findings;
-mod forwarded_https;
-mod reach;
-mod resolution;
-#[cfg(unix)]
-mod write;

@@ -1,0 +1,142 @@
+//! `dynflare status` and `dynflare kick`, with and without a running daemon.
+
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::scripted_status::{Played, ask, now};
+use dynflare::daemon::trigger::Trigger;
+use dynflare::report::status::DaemonStatus;
+use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
+use dynflare_testkit::folder::Folder;
+use std::sync::Arc;
+
+/// The line of the record in the short list.
+const ROW: &str = "  home.example.org  A  203.0.113.7  changed 2 hours ago";
+
+#[tokio::test]
+async fn shows_the_status_of_a_daemon_as_text_and_as_json() {
+    let daemon = Played::new();
+    let shown = daemon.asked(&["status"]).await.exits(0).warns("");
+    let lines: Vec<&str> = shown.stdout.lines().collect();
+    assert_eq!(
+        lines,
+        ["up to date: 1 name · last checked 3 minutes ago, next check in 2 minutes", ROW]
+    );
+    let json = daemon.asked(&["status", "--json"]).await.exits(0);
+    let value: serde_json::Value = serde_json::from_str(&json.stdout).expect("one value");
+    assert_eq!(
+        (&value["running"], &value["healthy"], &value["exit"]),
+        (&true.into(), &true.into(), &0.into())
+    );
+    let status: DaemonStatus = serde_json::from_value(value["status"].clone()).expect("a snapshot");
+    assert_eq!(status, **daemon.status.borrow());
+}
+
+#[tokio::test]
+async fn status_check_prints_one_line_and_sets_the_exit_code() {
+    let daemon = Played::new();
+    let healthy = daemon.asked(&["status", "--check"]).await.exits(0);
+    assert!(
+        healthy.stdout.starts_with("healthy: ") && healthy.stdout.lines().count() == 1,
+        "{healthy:?}"
+    );
+    daemon.status.send_modify(|status| Arc::make_mut(status).healthy_until = now() - 1);
+    let sick = daemon.asked(&["status", "--check"]).await.exits(1);
+    assert!(sick.stdout.starts_with("not healthy: last successful check "), "{sick:?}");
+    daemon.asked(&["status"]).await.exits(0);
+    let json = daemon.asked(&["status", "--check", "--json"]).await.exits(1);
+    let value: serde_json::Value = serde_json::from_str(&json.stdout).expect("one value");
+    assert_eq!((&value["healthy"], &value["exit"]), (&false.into(), &1.into()));
+}
+
+#[tokio::test]
+async fn status_and_kick_work_with_an_invalid_configuration() {
+    let daemon = Played::new();
+    let folder = Folder::new();
+    let config = folder.file("dynflare.toml", "version = 1\npanel = \"many\"\nnosuch = [\n");
+    let config = config.display().to_string();
+    daemon.asked(&["status", "--check", "--config", &config]).await.exits(0);
+    daemon.asked(&["kick", "--config", &config]).await.exits(0);
+}
+
+#[tokio::test]
+async fn kick_starts_a_round_immediately() {
+    let mut daemon = Played::new();
+    daemon.asked(&["kick"]).await.exits(0).says("Dynflare is checking now\n");
+    assert_eq!(daemon.triggers.recv().await, Some(Trigger::Kick));
+    let json = daemon.asked(&["kick", "--json"]).await.exits(0);
+    assert!(json.stdout.contains("\"taken\": true"), "{json:?}");
+}
+
+#[tokio::test]
+async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0);
+    let state = lab.folder.path().join("state");
+    let shown = ask(&state, &["status"]).await.exits(0).warns("");
+    let none = format!("no daemon is running with the state directory {}", state.display());
+    let lines: Vec<&str> = shown.stdout.lines().collect();
+    assert!(lines[0].starts_with("up to date: 1 name · last run "), "{lines:?}");
+    assert!(lines[1].starts_with("  home.example.org  A  203.0.113.7  changed "), "{lines:?}");
+    assert_eq!(lines[2], "without a daemon, checks come from cron or by hand");
+    ask(&state, &["status", "--check"]).await.exits(1).says(&format!("not healthy: {none}\n"));
+    let kicked = ask(&state, &["kick"]).await.exits(1).says("");
+    let option = format!("--state-dir {}", state.display());
+    let hint = format!(
+        "start the daemon with `dynflare run {option}`, or check once with `dynflare update \
+         {option}`"
+    );
+    assert_eq!(
+        kicked.stderr,
+        format!("error: cannot start a check\n  cause: {none}\n  hint: {hint}\n")
+    );
+    let json = ask(&state, &["status", "--json"]).await.exits(0);
+    let value: serde_json::Value = serde_json::from_str(&json.stdout).expect("one value");
+    assert_eq!(
+        (&value["running"], &value["records"][0]["values"][0]),
+        (&false.into(), &"203.0.113.7".into())
+    );
+}
+
+#[tokio::test]
+async fn without_ipv6_a_rejected_token_fails_one_record_of_a_name() {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    let source = ["--source", "static:203.0.113.7", "--panel", "1"];
+    let run = async |command: &str| {
+        lab.update(&["home.example.org"], &[&[command][..], &source].concat()).await
+    };
+    run("update").await.exits(0);
+    lab.cloudflare.add_token(TOKEN, FakePermissions::on([]));
+    let failed = run("update").await.exits(1);
+    assert!(
+        failed.stderr.starts_with("error: cannot update home.example.org A at cloudflare\n"),
+        "{failed:?}"
+    );
+    let shown = run("status").await.stdout;
+    assert!(shown.starts_with("1 name failing · "), "{shown}");
+    assert!(!shown.contains("AAAA") && shown.matches("no IPv6").count() == 1, "{shown}");
+}
+
+#[tokio::test]
+async fn does_not_advise_init_for_an_existing_file_without_records() {
+    let folder = Folder::new();
+    let file = folder.file("other.toml", "version = 1\n").display().to_string();
+
+    let shown = ask(&folder.path().join("state"), &["status", "--config", &file]).await.exits(0);
+    assert!(
+        shown.stderr.starts_with(&format!("hint: run `dynflare check --config {file}")),
+        "{shown:?}"
+    );
+}
+
+#[tokio::test]
+async fn reports_that_there_is_no_saved_state_and_creates_none() {
+    let folder = Folder::new();
+    let state = folder.path().join("state");
+    let none = format!("no daemon is running with the state directory {}", state.display());
+    let shown = ask(&state, &["status"]).await.exits(0);
+    assert_eq!(shown.stdout, format!("{none}; no earlier run is recorded\n"));
+    let init = format!("dynflare init --state-dir {}", state.display());
+    assert_eq!(shown.stderr, format!("hint: run `{init}` to create a configuration\n"));
+    assert!(!state.exists(), "`status` creates no directory");
+}

@@ -1,0 +1,5 @@
+//! `dynflare doctor`.
+
+mod findings;
+#[cfg(unix)]
+mod write;

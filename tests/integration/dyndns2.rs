@@ -1,0 +1,3 @@
+//! Dynflare as a client of the dyndns2 protocol.
+
+mod families;

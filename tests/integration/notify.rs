@@ -1,0 +1,11 @@
+//! Notification targets with recorded HTTP requests, scripted servers and programs.
+
+mod alarms;
+mod command;
+mod http;
+mod losses;
+mod mail;
+mod mqtt;
+mod program;
+mod refusals;
+mod reload;

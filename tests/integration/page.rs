@@ -1,0 +1,12 @@
+//! The web UI and its forms, over HTTP.
+
+#[cfg(target_os = "linux")]
+mod forms;
+#[cfg(unix)]
+mod login;
+#[cfg(target_os = "linux")]
+mod port;
+#[cfg(unix)]
+mod setup;
+#[cfg(unix)]
+mod tasks;

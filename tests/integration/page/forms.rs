@@ -1,0 +1,84 @@
+//! The page's forms after a second click, an error, and pasted values.
+
+use crate::support::configured_user::{ADDRESS, ConfiguredUser};
+use crate::support::web_ui::{log_in, start_with_password};
+use crate::tasks::whole_name::question_id;
+use dynflare_testkit::cloudflare::FakeRecord;
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use dynflare_testkit::nameserver::ZONE;
+
+#[tokio::test]
+async fn a_second_click_gets_the_first_result() {
+    let home = ConfiguredUser::new().await;
+    home.lab.cloudflare.add_record(ZONE, FakeRecord::new("A", "shop.example.org", "198.51.100.80"));
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+    let answer = question_id(&visitor.submit(&page, "/add", "names=shop.example.org").await);
+
+    let body = format!("form_token={}&{answer}", page.form_token());
+    let click = || visitor.send("POST", "/confirm", "", &body);
+    let (first, second) = tokio::join!(click(), click());
+    assert_eq!(first.header("location"), second.header("location"));
+    visitor.follow(second).await.shows(&["Added shop.example.org"]);
+
+    visitor.submit(&page, "/name", "name=shop.example.org&ttl=Auto").await;
+    assert!(home.read("dynflare.toml").contains("shop.example.org?ttl="));
+    visitor.submit(&page, "/confirm", &answer).await.shows(&["This question is no longer open"]);
+}
+
+#[tokio::test]
+async fn a_pasted_url_becomes_a_name_and_the_names_are_readable_and_sorted() {
+    let home = ConfiguredUser::new().await;
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    let result =
+        visitor.submit(&page, "/add", "names=https://b%C3%BCro.example.org:8443/web/").await;
+    assert_eq!(home.addresses("xn--bro-hoa.example.org"), [ADDRESS]);
+    let row = |name| result.body.find(&format!(">{name}.example.org</a>")).expect("a row");
+    assert!(row("büro") < row("home"));
+}
+
+#[tokio::test]
+async fn a_failed_name_comes_back_in_its_form() {
+    let home = ConfiguredUser::new().await;
+    home.lab
+        .cloudflare
+        .add_record(ZONE, FakeRecord::new("CNAME", "blog.example.org", "host.example.net"));
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    let result = visitor.submit(&page, "/add", "names=blog.example.org").await;
+    assert!(result.body.contains("name=\"names\" value=\"blog.example.org\""), "{result:?}");
+    result.shows(&["CNAME"]);
+}
+
+#[tokio::test]
+async fn a_confirmation_has_one_line_for_each_name_and_a_monitor_its_interval_once() {
+    let home = ConfiguredUser::new().await;
+    home.run(&["add", "cloudflare:example.org:TXT:home?content=hi"]).await.exits(0);
+    home.lab
+        .cloudflare
+        .add_record(ZONE, FakeRecord::new("A", "shop.example.org", ADDRESS).ttl(300));
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    let names = "names=www.example.org+nas.example.org+shop.example.org?ttl=120";
+    let question = visitor.submit(&page, "/add", names).await;
+    question.shows(&[
+        "<dt>nas.example.org</dt><dd>no address → 203.0.113.7</dd>",
+        "<dt>shop.example.org</dt><dd>A: set TTL 120 s",
+        "<dt>www.example.org</dt><dd>198.51.100.4 → 203.0.113.7</dd></dl>",
+    ]);
+    assert_eq!(question.body.matches("198.51.100.4").count(), 1, "{question:?}");
+
+    let question = visitor.submit(&page, "/name", "name=home.example.org&task=delete").await;
+    question.shows(&["<dt>home.example.org</dt><dd>203.0.113.7 → no address; TXT: delete "]);
+
+    let monitor = TestHttpServer::http(handler(|_| async { reply(200, r#"{"ok":true}"#) })).await;
+    let answers = format!("notify=kuma&kuma.ping_url={}/api/push/s3cret", monitor.base());
+    let saved = visitor.submit(&page, "/notifications", &answers).await;
+    saved.shows(&["Added the notification target kuma"]);
+    let counts = ["Heartbeat Interval", "with cron"].map(|text| saved.body.matches(text).count());
+    assert_eq!(counts, [1, 0], "{saved:?}");
+}

@@ -1,0 +1,84 @@
+//! Update requests to the real program, which changes records at a provider.
+
+use crate::support::pi_hole::PiHole;
+use crate::support::serving::{Serving, ask, get};
+use crate::support::update_requests::{account, update, word};
+use dynflare_testkit::cloudflare::{FakeCloudflare, FakeZone};
+use dynflare_testkit::folder::Folder;
+use dynflare_testkit::http_server::TestHttpServer;
+use dynflare_testkit::signal::Signal;
+use std::net::TcpStream;
+
+const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ends_its_session_at_the_provider_when_it_stops() {
+    let pihole = PiHole::new().await;
+    let folder = Folder::new();
+    let (table, head) = account(&folder, &["box.example.org"]);
+    let config = format!(
+        "version = 1\nallow = [\"203.0.113.0/24\"]\n{}[serve]\nlisten = [\"127.0.0.1:0\"]\n\
+         [serve.zones.\"example.org\"]\nprovider = \"pihole\"\n{table}",
+        pihole.account()
+    );
+    let mut serving = Serving::start(&folder, &config, &["web"]);
+    let answer = get(&serving.at("web"), &update("box.example.org", "203.0.113.7"), &head);
+    assert_eq!(word(&answer), "good 203.0.113.7");
+    assert_eq!(pihole.take_sessions(), (1, 1));
+    serving.signal(Signal::TERM);
+    serving.process.finish_blocking().exits(0);
+    assert_eq!(pihole.take_sessions(), (0, 0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn combines_simultaneous_updates_and_answers_unchanged_ones_without_a_request() {
+    let cloudflare = FakeCloudflare::new();
+    cloudflare.add_zone(FakeZone::new("example.org"));
+    let api = TestHttpServer::http(cloudflare.handler()).await;
+    let folder = Folder::new();
+    let (table, head) = account(&folder, &["*.example.org"]);
+    let config = format!(
+        "version = 1\n\
+         allow = [\"203.0.113.0/24\"]\n\
+         [providers.cloudflare]\n\
+         token = \"{TOKEN}\"\n\
+         base_url = \"{}/client/v4\"\n\
+         [serve]\n\
+         listen = [\"127.0.0.1:0\"]\n\
+         [serve.limits]\n\
+         requests_per_minute = 100000\n\
+         updates_per_minute = 100000\n\
+         [serve.zones.\"example.org\"]\n\
+         provider = \"cloudflare\"\n\
+         {table}",
+        api.base()
+    );
+    cloudflare.add_token(TOKEN, dynflare_testkit::cloudflare::FakePermissions::all());
+    let mut serving = Serving::start(&folder, &config, &["web"]);
+    let web = serving.at("web");
+    let first = get(&web, &update("h0.example.org", "203.0.113.1"), &head);
+    assert_eq!(word(&first), "good 203.0.113.1", "{}", serving.says("cause"));
+    let alone = cloudflare.log().len();
+    cloudflare.clear_log();
+    let all: Vec<_> = (1..=20)
+        .map(|number| {
+            let (web, head) = (web.clone(), head.clone());
+            std::thread::spawn(move || {
+                get(&web, &update(&format!("h{number}.example.org"), "203.0.113.2"), &head)
+            })
+        })
+        .collect();
+    for one in all {
+        assert_eq!(word(&one.join().expect("the thread does not panic")), "good 203.0.113.2");
+    }
+    let together = cloudflare.log().len();
+    assert!(together < alone * 10, "{together} requests for twenty updates, {alone} for one");
+    assert_eq!(cloudflare.contents("example.org", "h20.example.org", "A"), ["203.0.113.2"]);
+    cloudflare.clear_log();
+    let mut kept = TcpStream::connect(&web).expect("the server listens");
+    for _ in 0..50 {
+        let answer = ask(&mut kept, &update("h7.example.org", "203.0.113.2"), &head);
+        assert_eq!(word(&answer), "nochg 203.0.113.2");
+    }
+    assert_eq!(cloudflare.log().len(), 0);
+}

@@ -1,0 +1,14 @@
+//! The commands that change the configuration.
+
+#[cfg(target_os = "linux")]
+mod accounts;
+#[cfg(unix)]
+mod everyday;
+#[cfg(unix)]
+mod init;
+#[cfg(target_os = "linux")]
+mod safe_changes;
+#[cfg(unix)]
+mod shared_state;
+#[cfg(target_os = "linux")]
+pub(crate) mod whole_name;

@@ -1,0 +1,3 @@
+//! Sources that find the public address through a tunnel, whose public end is simulated.
+
+mod simulated;

@@ -1,0 +1,21 @@
+//! What a single run does to the records.
+
+mod changes;
+mod crontab;
+#[cfg(unix)]
+mod name_only;
+mod options;
+mod original_program;
+mod ownership;
+#[cfg(unix)]
+mod paused;
+#[cfg(unix)]
+mod provider_facts;
+mod proxied_wildcard;
+mod push;
+mod record_policies;
+#[cfg(unix)]
+mod refusals;
+mod resilience;
+mod sessions;
+mod zones;

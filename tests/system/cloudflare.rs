@@ -1,0 +1,3 @@
+//! The Cloudflare adapter and its fake, compared with Cloudflare's API description.
+
+mod schema;

@@ -1,0 +1,3 @@
+//! The confirmation of a change at real name servers.
+
+mod real;

@@ -1,0 +1,3 @@
+//! Providers defined by the user that need an installed program.
+
+mod exec;

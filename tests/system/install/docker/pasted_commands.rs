@@ -1,0 +1,192 @@
+//! A user copies a command from the log, a notification or the page, and pastes it on the host,
+//! where Dynflare is not installed. The container is not called `dynflare`.
+
+use super::{API, GUIDE, HOME, Host, TOKEN, block, recommended, with_variables};
+use dynflare_testkit::cloudflare::FakePermissions;
+use dynflare_testkit::harness::wait_for_blocking;
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use dynflare_testkit::lab::{LabBind, LabHost};
+use std::sync::{Arc, Mutex};
+
+const MIGRATION_GUIDE: &str = include_str!("../../../../docs/guide/migrate.md");
+
+const CONTAINER: &str = "my-dynflare-1";
+const WEBHOOK: &str = "198.51.100.30";
+const ADDRESS: &str = "11.22.33.44";
+
+fn renamed(file: &str) -> String {
+    file.replace("container_name: dynflare", &format!("container_name: {CONTAINER}"))
+}
+
+fn in_own_network(file: &str) -> String {
+    let lines = format!("{}    extra_hosts: [\"{}:{}\"]\n", block(GUIDE, "ports:"), API.0, API.1);
+    file.replace("    network_mode: host\n", &lines)
+}
+
+/// The last command in a text that contains `wanted`.
+#[track_caller]
+fn copy(text: &str, wanted: &str) -> String {
+    let text = text.replace("<code>", "`").replace("</code>", "`");
+    let spans = text.lines().flat_map(|line| line.split('`').skip(1).step_by(2));
+    let command = spans.filter(|span| span.contains(wanted)).last().expect(&text);
+    assert!(command.starts_with("docker "), "{command}");
+    command.to_owned()
+}
+
+impl Host {
+    /// Runs a command at a terminal, and returns the screen. A question for a secret gets `secret`.
+    #[track_caller]
+    fn paste(&self, command: &str, secret: &str) -> String {
+        self.docker.write("pasted.sh", command);
+        self.docker.write("screen", "");
+        let typing = format!(
+            "until [ -e ended ] || grep -q 'not shown' screen; do sleep 0.1; done; [ -e ended ] || \
+             echo {secret}; until [ -e ended ]; do sleep 0.1; done"
+        );
+        let terminal = "timeout 60 script -qfec 'sh pasted.sh' screen; touch ended";
+        self.docker.shell(&format!("rm -f ended; ({typing}) | ({terminal})")).1
+    }
+
+    fn exec(&self, arguments: &str) -> String {
+        self.docker.shell(&format!("docker exec {CONTAINER} dynflare {arguments}")).1
+    }
+
+    /// Revokes a token and changes the address, so that the daemon notices. Returns a new token.
+    fn revoke(&self, token: &str, number: u8) -> String {
+        let new = TOKEN.replace("loopback", &format!("number{number}"));
+        self.cloudflare.add_token(&new, FakePermissions::all());
+        self.cloudflare.remove_token(token);
+        self.lab.set_wan([11, 22, 33, number].into());
+        self.docker.wait_for(&format!("docker exec {CONTAINER} dynflare kick"), "checking now");
+        new
+    }
+
+    fn has_record(&self, name: &str) -> bool {
+        !self.cloudflare.contents("example.org", &format!("{name}.example.org"), "A").is_empty()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_commands_for_a_container_with_the_page_work_on_the_host() {
+    let Some(host) = Host::new() else { return };
+    let alarm = Arc::new(Mutex::new(String::new()));
+    let received = Arc::clone(&alarm);
+    let listener = host.lab.listen(LabHost::INTERNET, &format!("{WEBHOOK}:80"));
+    let _webhook = TestHttpServer::http_on(
+        listener,
+        handler(move |request| {
+            let message = String::from_utf8_lossy(request.body());
+            received.lock().expect("the mutex is not poisoned").extend([&message, "\n"]);
+            async { reply(200, "") }
+        }),
+    );
+
+    // From the log.
+    host.up(&renamed(&recommended()));
+    host.add_on_page("home");
+    let second = host.revoke(TOKEN, 50);
+    let log = host.wait_for_log("failing for");
+    assert_eq!(log.matches("error: cannot update").count(), 1, "{log}");
+    let screen = host.paste(&copy(&log, "login"), &second);
+    assert!(!screen.contains("once you no longer need it"), "{screen}");
+    host.wait_for_record("home", "11.22.33.50");
+
+    // A command without a terminal says what it lacks.
+    assert!(host.exec("login").contains("add `-it`"));
+
+    // From a notification, in Docker's own network.
+    host.up(&in_own_network(&renamed(&recommended())));
+    host.wait_for_log("first check");
+    host.docker
+        .succeed(&format!("docker exec {CONTAINER} dynflare notify add generic+http://{WEBHOOK}/"));
+    let third = host.revoke(&second, 51);
+    host.wait_for_log("failing for");
+    let hint = || alarm.lock().expect("the mutex is not poisoned").clone();
+    wait_for_blocking(hint, |hint| hint.contains("login"));
+    host.paste(&copy(&hint(), "login"), &third);
+    host.wait_for_record("home", "11.22.33.51");
+
+    // The container's own address says nothing about the host.
+    let form = host.request(&format!("http://{HOME}:9153/add"), &[]);
+    assert!(form.contains("probably only reachable from containers"), "{form}");
+
+    // From the output of another command.
+    let fourth = host.revoke(&third, 52);
+    let status = host.docker.wait_for(&format!("docker exec {CONTAINER} dynflare status"), "login");
+    host.paste(&copy(&status, "login"), &fourth);
+    host.wait_for_record("home", "11.22.33.52");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_commands_for_a_container_with_variables_work_on_the_host() {
+    let Some(host) = Host::new() else { return };
+    let start = |name: &str| {
+        let records = format!("{name}.example.org\n      DYNFLARE_LISTEN: 0.0.0.0:9153");
+        host.up(&renamed(&with_variables()).replace("home.example.org", &records));
+        host.wait_for_record(name, ADDRESS);
+    };
+
+    // The log offers to delete a name that has left the variable.
+    start("first");
+    start("second");
+    let log = host.wait_for_log("--delete-records");
+    assert!(!log.contains("another job"), "{log}");
+    host.paste(&format!("{} --yes", copy(&log, "--delete-records")), "");
+    assert!(!host.has_record("first"));
+
+    // The page offers to keep one.
+    start("third");
+    let page = host.request(&format!("http://{HOME}:9153/"), &[]);
+    host.paste(&copy(&page, "--keep-records"), "");
+    assert!(host.has_record("second"));
+    assert!(!host.exec("status").contains("second.example.org"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_user_of_favonia_switches_with_docker_alone() {
+    let Some(host) = Host::new() else { return };
+    let file = format!(
+        "services:\n  cloudflare-ddns:\n    image: favonia/cloudflare-ddns:1\n    \
+         network_mode: host\n    environment:\n      - CLOUDFLARE_API_TOKEN={TOKEN}\n      \
+         - DOMAINS=home.example.org\n      - IP6_PROVIDER=none\n"
+    );
+    host.docker.write("docker-compose.yml", &file);
+
+    // Swapping the image leads to the same command as the guide.
+    let swapped = format!(
+        "docker run --rm --env CLOUDFLARE_API_TOKEN={TOKEN} --env DOMAINS=home.example.org dynflare"
+    );
+    let advice = copy(&host.docker.shell(&swapped).1, "import");
+    let command = block(MIGRATION_GUIDE, "import docker-compose.yml").replace(" \\\n ", "");
+    assert_eq!(advice.replace("FILE", "docker-compose.yml"), command.trim());
+
+    let imported = host.paste(&command, "");
+    assert!(!imported.contains("service install"), "{imported}");
+    assert!(host.paste(&copy(&imported, "dynflare check"), "").contains("is valid"));
+    assert!(host.paste(&copy(&imported, "dynflare plan"), "").contains("pending"));
+    assert!(!host.has_record("home"));
+
+    host.paste(&copy(&imported, "--detach"), "");
+    host.wait_for_record("home", ADDRESS);
+    host.docker.succeed("docker exec dynflare dynflare add nas.example.org");
+    host.docker.wait_for("docker exec dynflare dynflare status", "nas.example.org");
+    host.docker.wait_for("docker exec dynflare dynflare status --check; echo code $?", "code 0");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_port_test_says_that_a_container_with_its_own_network_cannot_see_the_app() {
+    let Some(host) = Host::new() else { return };
+    let Some(bind) = LabBind::start(&host.lab) else { return };
+    for (name, address) in [("ns1", LabBind::V4), ("home", "11.22.33.44")] {
+        let name = format!("{name}.example.org");
+        bind.change(
+            &host.lab,
+            &format!("update delete {name} A\nupdate add {name} 60 A {address}"),
+        );
+    }
+    host.up(&in_own_network(&renamed(&with_variables())));
+    host.wait_for_record("home", "11.22.33.44");
+
+    let report = host.exec("doctor -v home.example.org:8080");
+    assert!(report.contains("seems to have its own network"), "{report}");
+}

@@ -1,0 +1,19 @@
+//! The web UI in a real browser, and in a simulated network.
+
+#[cfg(unix)]
+mod all_pages;
+mod appearance;
+#[cfg(unix)]
+mod daemon_status;
+mod fixture;
+#[cfg(target_os = "linux")]
+mod forms;
+mod interaction;
+#[cfg(target_os = "linux")]
+mod port;
+#[cfg(unix)]
+mod setup;
+#[cfg(unix)]
+pub(crate) mod tasks;
+#[cfg(unix)]
+pub(crate) mod visitor;

@@ -1,0 +1,133 @@
+//! The questions at a terminal if a task changes what else answers for a hostname.
+
+use crate::support::configured_user::{ADDRESS, ConfiguredUser, assert_says};
+use crate::support::hosted_shop::{SHOP, WEB_HOST, home_with, shop_records};
+use crate::support::lab::{Lab, TOKEN};
+use crate::tasks::init::talk;
+use crate::tasks::safe_changes::key_text;
+use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
+
+const BECOMES_PUBLIC: &str = "warning: shop.example.org leaves Cloudflare's proxy";
+
+#[tokio::test]
+async fn a_record_of_the_other_family_is_named_and_only_deleted_on_request() {
+    let home = home_with([
+        FakeRecord::new("A", SHOP, "198.51.100.80"),
+        FakeRecord::new("AAAA", SHOP, WEB_HOST),
+    ])
+    .await;
+    let preview = home.type_in("add shop.example.org --dry-run").await.exits(0);
+    assert_says(&preview, "shop.example.org A: 198.51.100.80 -> 203.0.113.7");
+    assert!(!preview.stdout.contains("will get"), "that would repeat it: {preview:?}");
+
+    let ran = home.type_in("add shop.example.org --yes --json").await.exits(0);
+    assert!(ran.stdout.contains("also has the AAAA record 2001:db8::80"), "{ran:?}");
+    assert_eq!(shop_records(&home.lab), ["A", "AAAA"]);
+
+    for (answer, expected) in [("", &["A", "AAAA"][..]), ("y", &["A"])] {
+        let steps = [("Delete the AAAA record of shop.example.org? [y/N]: ", answer)];
+        let Some((shown, code, _)) = talk("dumb", &home.words(&["add", SHOP]), &steps).await else {
+            return;
+        };
+        assert!(code == 0 && shop_records(&home.lab) == expected, "{shown}");
+    }
+    assert_says(&home.type_in("history shop.example.org").await, WEB_HOST);
+}
+
+#[tokio::test]
+async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent_or_a_warning() {
+    let home = home_with([FakeRecord::new("A", "*.example.org", ADDRESS).proxied()]).await;
+    for option in ["proxied=true", "proxied=false", "source=192.168.1.5"] {
+        let ran = home.type_in(&format!("add shop.example.org {option} --dry-run")).await.exits(0);
+        assert!(!ran.stderr.contains(BECOMES_PUBLIC), "{ran:?}");
+    }
+
+    let steps = [("hidden address public. Continue? [y/N]: ", "")];
+    let Some((shown, code, _)) = talk("dumb", &home.words(&["add", SHOP]), &steps).await else {
+        return;
+    };
+    assert_eq!((code, home.record(SHOP)), (1, None), "{shown}");
+    assert!(shown.contains("(from *.example.org) so far, and will get 203.0.113.7"), "{shown}");
+
+    assert_says(&home.type_in("add shop.example.org").await.exits(0), BECOMES_PUBLIC);
+    assert_eq!(shop_records(&home.lab), ["A"]);
+}
+
+#[tokio::test]
+async fn a_moved_name_keeps_its_proxy_or_gets_a_warning() {
+    let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
+    let home = home_with([FakeRecord::new("A", SHOP, ADDRESS).proxied()]).await;
+    home.type_in("add shop.example.org").await.exits(0);
+
+    let other = Lab::new().await;
+    other.cloudflare.add_zone(FakeZone::new(ZONE));
+    let account = format!(
+        "--provider cloudflare --base-url {}/client/v4 {}",
+        other.api(),
+        home.token_option(TOKEN)
+    );
+    home.type_in(&format!("add shop.example.org --move {account}")).await.exits(0);
+    assert_eq!(shop_records(&other), ["A proxied"]);
+
+    // The saved state knows the proxy if the account no longer works.
+    other.cloudflare.remove_token(TOKEN);
+    let account = format!(
+        "--provider rfc2136 --credential server={} {}",
+        knot.v4(),
+        home.token_option(&key_text(KEYS[0]))
+    );
+    assert_says(
+        &home.type_in(&format!("add shop.example.org --move {account}")).await.exits(0),
+        BECOMES_PUBLIC,
+    );
+}
+
+async fn home_with_name_server(knot: &TestNameServer) -> ConfiguredUser {
+    let home = ConfiguredUser::new().await;
+    home.append(&format!(
+        "[providers.rfc2136]\nserver = \"{}\"\nkey = \"{}\"\n",
+        knot.v4(),
+        key_text(KEYS[0])
+    ));
+    home.edit("\"home.", "\"cloudflare:home.");
+    home
+}
+
+#[tokio::test]
+async fn a_name_that_has_become_an_alias_does_not_prevent_a_deletion() {
+    let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
+    let home = home_with_name_server(&knot).await;
+    home.type_in("add rfc2136:blog.example.org rfc2136:shop.example.org --type A").await.exits(0);
+    knot.change(
+        "update delete blog.example.org A\nupdate add blog.example.org 60 CNAME host.example.net.",
+    );
+
+    let remove = "remove blog.example.org shop.example.org --delete-records";
+    assert_says(&home.type_in(remove).await.exits(0), "shop.example.org A: deleted");
+    assert_says(&home.type_in("add rfc2136:blog.example.org").await.exits(1), "host.example.net");
+}
+
+#[tokio::test]
+async fn a_name_server_shows_wildcards_aliases_and_the_other_family() {
+    let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
+    knot.change(
+        "update add *.example.org 60 CNAME host.example.net.\n\
+         update add *.lab.example.org 60 A 198.51.100.80\n\
+         update add shop.example.org 60 AAAA 2001:db8::80\n\
+         update add blog.example.org 60 CNAME host.example.net.",
+    );
+    let home = home_with_name_server(&knot).await;
+
+    for (name, code, expected) in [
+        ("app", 0, "once it is updated, app.example.org no longer leads to host.example.net"),
+        ("app.lab", 0, "no longer leads to 198.51.100.80 (from *.lab.example.org)"),
+        ("shop", 0, "also has the AAAA record 2001:db8::80"),
+        ("blog", 1, "host.example.net"),
+    ] {
+        assert_says(
+            &home.type_in(&format!("add rfc2136:{name}.example.org --type A")).await.exits(code),
+            expected,
+        );
+    }
+}

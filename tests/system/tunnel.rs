@@ -1,0 +1,3 @@
+//! Sources that find the public address through a real tunnel: nginx, haproxy, ssh or localtunnel.
+
+mod real;

@@ -1,0 +1,9 @@
+//! Single runs with real name servers and proxies, and at a terminal.
+
+#[cfg(unix)]
+mod named_records;
+mod nameservers;
+#[cfg(unix)]
+mod proxies;
+mod push;
+mod record_policies;

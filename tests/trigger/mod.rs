@@ -1,5 +1,0 @@
-//! What starts a check of the daemon.
-#![cfg(target_os = "linux")]
-
-mod files;
-mod network;
