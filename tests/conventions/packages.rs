@@ -127,6 +127,7 @@ fn cargo_binstall_finds_the_program_of_every_linux_platform() {
 }
 
 #[test]
+#[ignore = "needs Git"]
 fn git_on_windows_keeps_the_line_endings_of_embedded_files() {
     if !installed(&["git"]) {
         return;

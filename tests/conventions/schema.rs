@@ -39,6 +39,7 @@ const GOOD: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "needs Ajv"]
 fn the_schema_accepts_every_example_and_rejects_every_mistake() {
     let schema = fs::read(crate::root().join("docs/reference/dynflare.schema.json"))
         .expect("a generated file");

@@ -4,6 +4,7 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::workflow::judge;
 
 #[test]
+#[ignore = "needs the linters for workflows"]
 fn every_workflow_is_valid_and_secure() {
     let workflows = crate::files(".github/workflows", "yml");
     assert!(!workflows.is_empty());
@@ -14,6 +15,7 @@ fn every_workflow_is_valid_and_secure() {
 }
 
 #[test]
+#[ignore = "needs the linters for workflows"]
 fn the_linters_detect_a_misspelled_key_and_an_unpinned_action() {
     let good = crate::files(".github/workflows", "yml").swap_remove(0).1;
     let slip = good.replacen("runs-on:", "run-on:", 1);

@@ -371,6 +371,7 @@ async fn azure_fills_an_empty_set_after_each_failed_request() {
 }
 
 #[tokio::test]
+#[ignore = "needs Knot"]
 async fn rfc2136_completes_an_update_after_each_failed_request() {
     let Some(server) = NameServer::start() else { return };
     let lab = Lab::new(server).await;

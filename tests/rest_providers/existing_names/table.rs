@@ -229,6 +229,7 @@ async fn existing_setups_keep_working_at_pihole() {
 }
 
 #[tokio::test]
+#[ignore = "needs BIND"]
 async fn existing_setups_keep_working_at_bind() {
     let Some(server) = TestNameServer::start(NameServerKind::Bind) else { return };
     check_tables(HostedZone::NameServer(server)).await;

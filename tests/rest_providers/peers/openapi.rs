@@ -142,12 +142,14 @@ async fn fits(described: &Described) {
 }
 
 #[tokio::test]
+#[ignore = "needs Prism"]
 async fn requests_and_responses_of_digitalocean_match_the_published_schema() {
     let Some(described) = Described::digitalocean() else { return };
     fits(&described).await;
 }
 
 #[tokio::test]
+#[ignore = "needs Prism"]
 async fn requests_and_responses_of_azure_match_the_published_schema() {
     let Some(described) = Described::azure() else { return };
     fits(&described).await;
@@ -172,6 +174,7 @@ async fn replaced(
 }
 
 #[tokio::test]
+#[ignore = "needs Prism"]
 async fn the_adapter_understands_the_examples_of_digitalocean() {
     let Some(described) = Described::digitalocean() else { return };
     let Some((adapter, tap, _prism)) = described.examples().await else { return };
@@ -188,6 +191,7 @@ async fn the_adapter_understands_the_examples_of_digitalocean() {
 }
 
 #[tokio::test]
+#[ignore = "needs Prism"]
 async fn the_adapter_understands_the_examples_of_azure() {
     let Some(described) = Described::azure() else { return };
     let Some((adapter, tap, _prism)) = described.examples().await else { return };
@@ -227,6 +231,7 @@ async fn is_noticed(described: &Described, wrong: &[(Method, &str, &str)]) {
 }
 
 #[tokio::test]
+#[ignore = "needs Prism"]
 async fn detects_invalid_requests_to_digitalocean() {
     let Some(described) = Described::digitalocean() else { return };
     let records = "/domains/example.com/records";
@@ -243,6 +248,7 @@ async fn detects_invalid_requests_to_digitalocean() {
 }
 
 #[tokio::test]
+#[ignore = "needs Prism"]
 async fn detects_invalid_requests_to_azure() {
     let Some(described) = Described::azure() else { return };
     let zones = "/subscriptions/sub-1/resourceGroups/group-1/providers/Microsoft.Network/dnsZones";
@@ -298,6 +304,7 @@ impl Fake for Lying {
 }
 
 #[tokio::test]
+#[ignore = "needs Prism"]
 async fn detects_invalid_responses_of_a_fake() {
     let both = [
         (Described::digitalocean(), r#"{"domains":7,"links":{},"meta":{"total":1}}"#),

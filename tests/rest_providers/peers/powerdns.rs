@@ -12,6 +12,7 @@ use dynflare_testkit::nameserver::{PdnsHttpApi, TestNameServer, ZONE};
 use std::time::Duration;
 
 #[tokio::test]
+#[ignore = "needs PowerDNS"]
 async fn the_name_server_returns_the_written_records() {
     let Some((server, api)) = TestNameServer::start_with_api() else { return };
     let adapter = open("powerdns", None, &[("api_key", api.key), ("server", &api.base)]);
@@ -50,6 +51,7 @@ async fn the_name_server_returns_the_written_records() {
 }
 
 #[tokio::test]
+#[ignore = "needs PowerDNS"]
 async fn keeps_comments_and_disabled_records() {
     let Some((server, api)) = TestNameServer::start_with_api() else { return };
     let adapter = open("powerdns", None, &[("api_key", api.key), ("server", &api.base)]);
@@ -86,6 +88,7 @@ async fn raw(api: &PdnsHttpApi, method: Method, body: Option<&str>) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs PowerDNS"]
 async fn reports_the_reason_of_a_refusal() {
     let Some((server, api)) = TestNameServer::start_with_api() else { return };
     let adapter = open("powerdns", None, &[("api_key", "another-key"), ("server", &api.base)]);

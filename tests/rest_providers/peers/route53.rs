@@ -8,6 +8,7 @@ use dynflare_core::record::RecordType::{A, Aaaa, Mx, Txt};
 use dynflare_testkit::moto::Moto;
 
 #[tokio::test]
+#[ignore = "needs moto"]
 async fn changes_records_with_signed_requests() {
     let Some(moto) = Moto::start() else { return };
     let fields =
@@ -54,6 +55,7 @@ async fn changes_records_with_signed_requests() {
 }
 
 #[tokio::test]
+#[ignore = "needs moto"]
 async fn reports_a_wrong_secret_and_a_concurrent_change() {
     let Some(moto) = Moto::start() else { return };
     let fields = [("access_key_id", moto.key_id.as_str()), ("secret_access_key", "wrong")];

@@ -236,6 +236,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
+    #[ignore = "needs root"]
     fn root_creates_files_that_the_owner_of_the_directory_can_read() {
         use std::os::unix::fs::{MetadataExt, chown, symlink};
         if !dynflare_testkit::requirements::privileged() {

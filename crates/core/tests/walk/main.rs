@@ -26,21 +26,25 @@ fn walk(habit: Habit, seeds: std::ops::Range<u64>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn keeps_all_invariants_for_calm_years() {
     walk(Habit::Calm, 0..485);
 }
 
 #[test]
+#[ignore = "slow"]
 fn keeps_all_invariants_for_further_calm_years() {
     walk(Habit::Calm, 485..970);
 }
 
 #[test]
+#[ignore = "slow"]
 fn keeps_all_invariants_for_years_with_the_default_intervals() {
     walk(Habit::Default, 0..25);
 }
 
 #[test]
+#[ignore = "slow"]
 fn keeps_all_invariants_for_months_with_faults_every_few_minutes() {
     walk(Habit::Wild, 0..5);
 }

@@ -104,6 +104,7 @@ fn finished_record(record: OpenRecord) -> FinishedRecord {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn after_a_restored_backup_no_record_counts_as_up_to_date() {
     let Some(server) = PostgresServer::start() else { return };
     let database = connect(&server.add_database("dynflare"));
@@ -128,6 +129,7 @@ async fn after_a_restored_backup_no_record_counts_as_up_to_date() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn an_update_that_waits_for_a_lock_is_not_stored_after_its_error() {
     let Some(server) = PostgresServer::start().map(Arc::new) else { return };
     let database = connect(&server.add_database("dynflare"));
@@ -155,6 +157,7 @@ async fn an_update_that_waits_for_a_lock_is_not_stored_after_its_error() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn the_next_instance_checks_the_records_of_one_that_was_killed_again() {
     let Some(server) = PostgresServer::start() else { return };
     let url = server.add_database("dynflare");
@@ -169,6 +172,7 @@ async fn the_next_instance_checks_the_records_of_one_that_was_killed_again() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn a_database_that_hangs_does_not_store_an_old_update_later() {
     let Some(server) = PostgresServer::start() else { return };
     let url = server.add_database("dynflare");
@@ -187,6 +191,7 @@ async fn a_database_that_hangs_does_not_store_an_old_update_later() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn statements_of_several_instances_never_block_each_other() {
     let Some(server) = PostgresServer::start() else { return };
     let url = server.add_database("dynflare");
@@ -235,6 +240,7 @@ async fn statements_of_several_instances_never_block_each_other() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn a_running_instance_stops_writing_when_it_can_no_longer_use_the_tables() {
     let Some(server) = PostgresServer::start() else { return };
     let url = server.add_database("dynflare");
@@ -262,6 +268,7 @@ async fn a_running_instance_stops_writing_when_it_can_no_longer_use_the_tables()
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn connects_with_a_verified_certificate_or_over_a_unix_socket() {
     let Some(server) = PostgresServer::start() else { return };
     let authority = CertificateAuthority::new();
@@ -285,6 +292,7 @@ async fn connects_with_a_verified_certificate_or_over_a_unix_socket() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn the_url_can_name_the_authority_and_a_client_certificate() {
     let Some(server) = PostgresServer::start() else { return };
     let authority = CertificateAuthority::new();
@@ -336,6 +344,7 @@ async fn direct_tls_offers_the_protocol_of_postgresql() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn an_update_that_waits_for_the_connection_is_not_stored_after_its_time_limit() {
     let Some(server) = PostgresServer::start() else { return };
     let url = server.add_database("dynflare");
@@ -355,6 +364,7 @@ async fn an_update_that_waits_for_the_connection_is_not_stored_after_its_time_li
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn uses_the_server_that_accepts_changes_and_follows_a_failover() {
     let (Some(first), Some(second)) = (PostgresServer::start(), PostgresServer::start()) else {
         return;
@@ -386,6 +396,7 @@ async fn uses_the_server_that_accepts_changes_and_follows_a_failover() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn ten_thousand_accounts_are_loaded_and_changed_without_losing_one() {
     let Some(server) = PostgresServer::start() else { return };
     let database = connect(&server.add_database("dynflare"));

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 /// The directory of a package. It contains the file `complete` if the download has finished.
 pub(crate) fn folder(name: &str) -> Result<PathBuf, String> {
-    crate::skipped::check_programs_allowed()?;
+    crate::skipped::assert_system_test();
 
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../target/testkit").join(name);
     if folder.join("complete").is_file() {

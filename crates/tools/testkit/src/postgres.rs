@@ -7,7 +7,7 @@ use crate::port;
 use crate::process::{RunningServer, command, run};
 use crate::requirements::find;
 use crate::signal::{Signal, try_signal};
-use crate::skipped::{check_programs_allowed, note_skipped};
+use crate::skipped::{assert_system_test, note_skipped};
 use crate::tls::{PemPair, TestCertificate};
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -48,7 +48,7 @@ impl Drop for TableLock {
 impl PostgresServer {
     /// Starts a server without databases.
     pub fn start() -> Option<Self> {
-        check_programs_allowed().inspect_err(|reason| note_skipped(reason)).ok()?;
+        assert_system_test();
         let Some(programs) = find_programs() else {
             note_skipped("PostgreSQL is not installed (apt-get install postgresql)");
             return None;

@@ -7,7 +7,7 @@
 mod debian;
 
 use crate::downloads;
-use crate::skipped::{MachineLimit, check_programs_allowed, note_skipped, skip};
+use crate::skipped::{MachineLimit, assert_system_test, note_skipped, skip};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -20,10 +20,7 @@ pub use debian::{FILES, PROGRAMS};
 #[track_caller]
 pub fn installed(required: &[&str]) -> bool {
     let packages: Vec<&str> = required.iter().map(|name| required_package(name)).collect();
-    if let Err(reason) = check_programs_allowed() {
-        note_skipped(&reason);
-        return false;
-    }
+    assert_system_test();
 
     let missing = required.iter().zip(packages).find(|(name, _)| find(name).is_none());
     if let Some((name, package)) = missing {
@@ -45,6 +42,7 @@ pub fn is_privileged() -> bool {
 
 /// The same, but otherwise the test is reported as skipped.
 pub fn privileged() -> bool {
+    assert_system_test();
     if !is_privileged() {
         skip(MachineLimit::NotPrivileged);
     }

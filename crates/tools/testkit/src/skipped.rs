@@ -1,8 +1,13 @@
 //! Tests that cannot run on this machine. Each is reported at once, and `cargo test` ends with a
 //! list of them.
 //!
-//! `cargo xtask test` sets the variable `TEST_LEVEL`. With `complete`, which CI uses, a skipped
-//! test fails. With `quick`, every test that needs an installed program is skipped.
+//! `cargo xtask test` sets these variables:
+//!
+//! | variable | effect |
+//! |---|---|
+//! | `TEST_LEVEL=complete` | a skipped test fails, as in CI |
+//! | `TEST_ONLY_RUST=true` | a test fails if it asks for an installed program or for root |
+//! | `TEST_RUN_ID` | several calls of `cargo test` share one list |
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -45,25 +50,23 @@ pub fn skip(limit: MachineLimit) {
 
 /// The same with any reason, for what is not installed or does not start.
 pub(crate) fn note_skipped(reason: &str) {
-    assert!(!has_level("complete"), "no test may be skipped in CI: {reason}");
+    let may_skip = variable("TEST_LEVEL").is_none_or(|level| level != "complete");
+    assert!(may_skip, "no test may be skipped in CI: {reason}");
     note_optional(reason);
 }
 
-/// Fails if this is a quick run. The error is the reason to skip a test.
-pub(crate) fn check_programs_allowed() -> Result<(), String> {
-    if has_level("quick") {
-        Err("a quick run uses no installed programs".to_owned())
-    } else {
-        Ok(())
-    }
+/// Fails a test of plain `cargo test`, which must not depend on what is installed.
+#[track_caller]
+pub(crate) fn assert_system_test() {
+    assert!(
+        variable("TEST_ONLY_RUST").is_none_or(|value| value != "true"),
+        "this test needs more than Rust, so move it to tests/system"
+    );
 }
 
-#[expect(
-    clippy::disallowed_methods,
-    reason = "the level of the tests is not a setting of the program"
-)]
-fn has_level(level: &str) -> bool {
-    std::env::var("TEST_LEVEL").is_ok_and(|value| value == level)
+#[expect(clippy::disallowed_methods, reason = "these variables are settings of the tests")]
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok()
 }
 
 /// Reports that the running test is skipped, because it needs a file that is in no clone and no
@@ -92,19 +95,16 @@ pub fn print_report() {
     let _ = std::io::stdout().write_all(format!("\n{}", report(&text)).as_bytes());
 }
 
-/// The file that all test programs started by the same cargo process share.
+/// The file that all test programs of one run share.
 #[expect(clippy::disallowed_methods, reason = "the runner of the tests sets this variable")]
 fn list() -> PathBuf {
-    #[cfg(unix)]
-    let run = {
+    let run = variable("TEST_RUN_ID").unwrap_or_else(|| {
         // Process IDs repeat, above all in containers. Field 22 is the start time
         // (proc_pid_stat(5)).
         let cargo = std::os::unix::process::parent_id();
         let fields = fs::read_to_string(format!("/proc/{cargo}/stat")).unwrap_or_default();
         format!("{cargo}-{}", fields.split(' ').nth(21).unwrap_or_default())
-    };
-    #[cfg(not(unix))]
-    let run = "tests";
+    });
 
     let folder = std::env::var_os("TEST_RUN_FOLDER").map_or_else(std::env::temp_dir, PathBuf::from);
     folder.join(format!("dynflare-skipped-{run}"))

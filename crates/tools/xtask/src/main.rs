@@ -47,7 +47,7 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   home PROGRAM    measure for an hour what visitors see and how much traffic the daemon causes, \
       and update
                   docs/performance.md
-  install         install what the tests need, so that `cargo test` skips none of them
+  install         install what the system tests need
   live PROGRAM    check the default address services and Cloudflare on the Internet; with
                   LIVE_CLOUDFLARE_TOKEN and LIVE_CLOUDFLARE_NAME, also write a test record
   package KIND PROGRAM DIRECTORY
@@ -84,7 +84,7 @@ const USAGE: &str = "usage: cargo xtask COMMAND
                   measure memory, CPU time and wake-ups over 10,000 rounds, a day, and an idle \
                       minute
   test            install what the tests need, and run all tests and checks, as CI does
-  test quick      run the format check, the lints, and the short tests that need only Rust
+  test quick      run the format check, the lints, and `cargo test`, which needs only Rust
 ";
 
 fn main() -> ExitCode {

@@ -15,87 +15,52 @@ mod failures;
 mod length;
 mod lints;
 mod output;
+mod packages;
 mod slowest;
+mod suites;
 
 use crate::command::is_installed;
 use crate::cross::without_package_variables;
 use crate::files::root;
-use debian::{FILES, PROGRAMS};
 use output::{read_output, show_output};
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use packages::PackageInstaller;
+use std::path::PathBuf;
+use std::process::Command;
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
+use suites::TestSuite;
 
 /// The arguments of `cargo-deny`. The graphs of duplicate dependencies would fill thousands of
 /// lines.
 const DENY: &[&str] =
     &["--workspace", "check", "--hide-inclusion-graph", "bans", "licenses", "sources"];
 
-/// Runs a command that installs packages, and keeps their services stopped and disabled.
-const WITHOUT_SERVICES: &str = include_str!("test/without-services.sh");
+/// Builds the tests of all suites. The pattern also selects the system tests.
+const BUILD: &[&str] = &["test", "--workspace", "--no-run", "--lib", "--bins", "--test=*"];
 
 /// The packages that can replace a part of the C compiler.
 const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
 
-/// Most tests that start machines, containers, browsers or large servers. The harness runs tests in
-/// the order of their names, so these would overload the processors for minutes, and the others,
-/// which mostly wait, would leave them idle. They therefore run next to the others, in a second
-/// process, which should take about as long as the first.
-const HEAVY_TESTS: &[&str] = &[
-    "doctor::",
-    "install::",
-    "kubernetes::",
-    "page::",
-    "rfc2136::",
-    "serve::",
-    "service::",
-    "source::",
-    "tasks::",
-    "update::",
-];
-
-/// The end of the names of the tests that are ignored because they wait for the long run.
-const LONG_RUN_FILTER: &str = "::long_run";
-
-/// How many heavy tests run at once, and how many others.
-const HEAVY_THREADS: usize = 3;
-const OTHER_THREADS: usize = 4;
-
-/// The tests that a quick run leaves out although they need no installed program, because they are
-/// slow.
-const LONG_TESTS: &[&str] = &[
-    // Very large inputs
-    "cli::limits::",
-    "tests::large::",
-    "the_time_grows_only_linearly",
-    // Simulations
-    "tasks::random::",
-    "keeps_all_invariants_for",
-    "homes::month::",
-    // Further builds
-    "install::",
-];
-
 /// Installs what the tests need; the error names what could not be installed.
 pub(crate) fn install() -> Result<(), String> {
-    let missing = install_all();
+    let missing = install_all(PackageInstaller::after_question());
     if missing.is_empty() { Ok(()) } else { Err(missing.join("\n")) }
 }
 
 /// Returns what is still missing.
-fn install_all() -> Vec<String> {
-    [install_packages(|_| true), downloads::download_all()].concat()
+fn install_all(installer: PackageInstaller) -> Vec<String> {
+    [installer.install(|_| true), downloads::download_all()].concat()
 }
 
 /// Runs everything; the error names what failed.
 pub(crate) fn run() -> Result<(), String> {
+    let installer = PackageInstaller::after_question();
     let mut report = Report::default();
 
     // Installing and downloading mostly wait, so the build runs at the same time. Its compiler must
     // not be replaced.
-    report.time("compiler", || install_packages(|package| BUILD_PACKAGES.contains(&package)));
-    let installation = std::thread::spawn(install_all);
+    report.time("compiler", || installer.install(|package| BUILD_PACKAGES.contains(&package)));
+    let installation = std::thread::spawn(move || install_all(installer));
     report.build();
 
     // The lints use the time in which the other steps wait.
@@ -113,17 +78,7 @@ pub(crate) fn run() -> Result<(), String> {
         report.check("dependencies", Command::new(downloads::cargo_deny()).args(DENY));
     }
 
-    let level = if in_ci() { "complete" } else { "" };
-    report.run_all_tests(level);
-    if length::is_long_run() {
-        let mut cargo = test_command(&["--tests"], level, OTHER_THREADS);
-        println!("== tests of the long run");
-        report.check("tests of the long run", cargo.args(["--ignored", LONG_RUN_FILTER]));
-    }
-    if has_api_description() {
-        let mut cargo = test_command(&["--tests"], level, HEAVY_THREADS);
-        report.check("schema tests", cargo.args(["--ignored", "cloudflare::schema::"]));
-    }
+    report.run_all_tests();
 
     for (name, output) in
         report.time("rest of the lints", || checks.join().expect("they do not panic"))
@@ -158,15 +113,6 @@ fn run_checks_in_background() -> Vec<(&'static str, String)> {
     failures
 }
 
-/// `cargo test` with these options. Further arguments go to the harness.
-/// `crates/tools/testkit/src/skipped.rs` describes the levels.
-fn test_command(options: &[&str], level: &str, threads: usize) -> Command {
-    let mut cargo = build_command("cargo");
-    cargo.args(["test", "--workspace", "--no-fail-fast"]).args(options);
-    cargo.args(["--", &format!("--test-threads={threads}")]).env("TEST_LEVEL", level);
-    cargo
-}
-
 /// A command that compiles, in the repository. Huge pages make the compiler faster.
 fn build_command(program: &str) -> Command {
     let mut command = without_package_variables(Command::new(program));
@@ -182,16 +128,15 @@ fn target_folder() -> PathBuf {
     folder.unwrap_or_else(|| root().join("target"))
 }
 
-/// Runs the checks and tests that need only Rust; the error names what failed.
+/// Runs the checks and plain `cargo test`; the error names what failed.
 pub(crate) fn run_quick() -> Result<(), String> {
     let mut report = Report::default();
     for (name, arguments) in lints::enforced_steps() {
         report.run(name, arguments);
     }
-    report.run_tests("quick", LONG_TESTS);
+    report.run_suite(&TestSuite::plain());
 
     report.print();
-    println!("not run: {}", LONG_TESTS.join(" "));
     report.result()
 }
 
@@ -231,53 +176,54 @@ impl Report {
 
     fn build(&mut self) {
         let mut cargo = build_command("cargo");
-        cargo.args(["test", "--workspace", "--no-run"]);
+        cargo.args(BUILD);
         cargo.env("RUSTC_WRAPPER", root().join("crates/tools/xtask/src/test/fixed-address.sh"));
 
-        println!("== build: cargo test --workspace --no-run");
+        println!("== build: cargo {}", BUILD.join(" "));
         self.check("build", &mut cargo);
     }
 
-    /// Runs the heavy tests next to the others, and shows their output afterwards.
-    fn run_all_tests(&mut self, level: &str) {
-        // Each process has its own list of skipped tests.
-        let mut cargo = test_command(&["--tests"], level, HEAVY_THREADS);
-        cargo.args(HEAVY_TESTS).arg("lists_the_skipped_tests");
-
+    /// Runs the system tests next to the other suites, and shows their output afterwards.
+    fn run_all_tests(&mut self) {
+        let system = TestSuite::system();
+        let mut cargo = system.command();
         let (sender, lines) = mpsc::channel();
-        let heavy = std::thread::spawn(move || {
+        let background = std::thread::spawn(move || {
             let start = Instant::now();
             read_output(&mut cargo, |line| drop(sender.send((line.to_owned(), start.elapsed()))))
         });
-        self.run_tests(level, HEAVY_TESTS);
 
-        println!("== heavy tests: {}", HEAVY_TESTS.join(" "));
+        for suite in
+            [TestSuite::plain(), TestSuite::tools(), TestSuite::testkit(), TestSuite::ignored()]
+        {
+            self.run_suite(&suite);
+        }
+
+        println!("== {system}");
         let start = Instant::now();
         for (line, time) in lines {
             println!("{line}");
-            self.test_times.note(&line, time, HEAVY_THREADS);
+            self.test_times.note(&line, time, system.threads);
         }
-        self.times.push(("rest of the heavy tests", start.elapsed()));
+        self.times.push(("rest of the system tests", start.elapsed()));
 
-        if let Err(output) = heavy.join().expect("it does not panic") {
-            self.note_failure("heavy tests", &output);
+        if let Err(output) = background.join().expect("it does not panic") {
+            self.note_failure(system.name, &output);
         }
+        self.run_suite(&TestSuite::skipped());
     }
 
-    fn run_tests(&mut self, level: &str, left_out: &[&str]) {
-        let mut cargo = test_command(&[], level, OTHER_THREADS);
-        cargo.args(left_out.iter().flat_map(|name| ["--skip", name]));
-
-        println!("== tests: cargo test --workspace");
+    fn run_suite(&mut self, suite: &TestSuite) {
+        println!("== {suite}");
         let start = Instant::now();
-        let result = read_output(&mut cargo, |line| {
+        let result = read_output(&mut suite.command(), |line| {
             println!("{line}");
-            self.test_times.note(line, start.elapsed(), OTHER_THREADS);
+            self.test_times.note(line, start.elapsed(), suite.threads);
         });
-        self.times.push(("tests", start.elapsed()));
+        self.times.push((suite.name, start.elapsed()));
 
         if let Err(output) = result {
-            self.note_failure("tests", &output);
+            self.note_failure(suite.name, &output);
         }
     }
 
@@ -310,53 +256,10 @@ impl Report {
     }
 }
 
-/// Installs the wanted packages that are missing, and returns what still cannot run.
-fn install_packages(is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
-    let missing = || -> Vec<&'static str> {
-        let mut packages: Vec<&str> = PROGRAMS
-            .iter()
-            .chain(FILES)
-            .filter(|row| !Path::new(row.0).exists())
-            .map(|row| row.1)
-            .collect();
-        packages.retain(|package| is_wanted(package));
-        packages.sort_unstable();
-        packages.dedup();
-        packages
-    };
-    if !missing().is_empty() && is_installed("apt-get") {
-        let packages = missing();
-        println!("== installing {}", packages.join(" "));
-        let install =
-            ["-c", WITHOUT_SERVICES, "sh", "apt-get", "install", "-y", "--no-install-recommends"];
-        // This fails without root. Missing packages are listed below.
-        let _installed = succeeds("apt-get", &["update", "-qq"])
-            && succeeds("sh", &[&install[..], &packages].concat());
-    }
-    missing()
-        .iter()
-        .map(|package| format!("the tests that need {package} (apt-get install {package})"))
-        .collect()
-}
-
-fn succeeds(program: &str, arguments: &[&str]) -> bool {
-    Command::new(program)
-        .args(arguments)
-        .env("DEBIAN_FRONTEND", "noninteractive")
-        .stdin(Stdio::null())
-        .status()
-        .is_ok_and(|status| status.success())
-}
-
 #[expect(
     clippy::disallowed_methods,
     reason = "`CI` describes the environment and is not a setting of the program"
 )]
 fn in_ci() -> bool {
     std::env::var_os("CI").is_some_and(|value| value == "true")
-}
-
-#[expect(clippy::disallowed_methods, reason = "this variable is a setting of the tests")]
-fn has_api_description() -> bool {
-    std::env::var_os("DYNFLARE_SPECS").is_some()
 }

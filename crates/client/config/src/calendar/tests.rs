@@ -65,6 +65,7 @@ fn a_minute_interval_continues_through_clock_changes() {
 }
 
 #[test]
+#[ignore = "needs the time zones of the system"]
 fn finds_a_time_zone_by_name() {
     if !installed(&["/usr/share/zoneinfo/Europe/Berlin"]) {
         return;

@@ -26,6 +26,7 @@ fn load(text: &str, limit_seconds: i64) -> Result<(Settings, Vec<ConfigNotice>),
 }
 
 #[test]
+#[ignore = "slow"]
 fn loads_32_000_records_quickly() {
     let record = |number| format!("  \"cloudflare:example.org:A:host-{number}\",\n");
     let records = (0..32_000).map(record).collect::<Vec<_>>().concat();
@@ -38,6 +39,7 @@ fn loads_32_000_records_quickly() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn reports_40_000_unknown_keys_quickly() {
     let key = |number| format!("unknown-{number} = {number}\n");
     let keys = (0..20_000).map(key).collect::<Vec<_>>().concat();
@@ -47,6 +49,7 @@ fn reports_40_000_unknown_keys_quickly() {
 
 #[cfg(feature = "serve")]
 #[test]
+#[ignore = "slow"]
 fn loads_10_000_accounts_of_serve_quickly() {
     let account = |number| {
         let hash = format!("sha256:{number:064x}");

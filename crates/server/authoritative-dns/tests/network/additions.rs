@@ -114,11 +114,13 @@ fn takes_all(kind: NameServerKind) {
 }
 
 #[test]
+#[ignore = "needs a real name server"]
 fn bind_accepts_every_record_that_a_key_can_add() {
     takes_all(NameServerKind::Bind);
 }
 
 #[test]
+#[ignore = "needs a real name server"]
 fn knot_accepts_every_record_that_a_key_can_add() {
     takes_all(NameServerKind::Knot);
 }

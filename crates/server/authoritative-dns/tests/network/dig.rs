@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use std::process::Command;
 
 #[test]
+#[ignore = "needs a real DNS client"]
 fn answers_dig_over_ipv4_and_ipv6_udp_and_tcp() {
     if !clients_installed() {
         return;
@@ -31,6 +32,7 @@ fn answers_dig_over_ipv4_and_ipv6_udp_and_tcp() {
 }
 
 #[test]
+#[ignore = "needs a real DNS client"]
 fn dig_repeats_a_truncated_query_over_tcp() {
     if !clients_installed() {
         return;
@@ -43,6 +45,7 @@ fn dig_repeats_a_truncated_query_over_tcp() {
 }
 
 #[test]
+#[ignore = "needs a real DNS client"]
 fn answers_keep_the_case_of_the_query() {
     if !clients_installed() {
         return;
@@ -56,6 +59,7 @@ fn answers_keep_the_case_of_the_query() {
 }
 
 #[test]
+#[ignore = "needs a real DNS client"]
 fn whoami_names_return_the_client_address_uncached() {
     if !clients_installed() {
         return;
@@ -90,6 +94,7 @@ fn whoami_names_return_the_client_address_uncached() {
 }
 
 #[test]
+#[ignore = "needs a real DNS client"]
 fn answers_many_queries_on_one_connection() {
     if !installed(&["kdig"]) {
         return;

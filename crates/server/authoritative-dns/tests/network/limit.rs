@@ -7,6 +7,7 @@ use std::net::UdpSocket;
 use std::time::Duration;
 
 #[test]
+#[ignore = "needs a real DNS client"]
 fn limits_a_flood_over_udp_but_still_answers_over_tcp() {
     let rate = ResponseRateLimits { per_question: 5, exempt: Vec::new() };
     let served = serve(Some(rate), Vec::new());

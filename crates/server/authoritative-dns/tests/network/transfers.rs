@@ -90,26 +90,31 @@ fn follows(kind: NameServerKind, signed: bool) {
 }
 
 #[test]
+#[ignore = "needs a real name server"]
 fn bind_follows_every_change() {
     follows(NameServerKind::Bind, false);
 }
 
 #[test]
+#[ignore = "needs a real name server"]
 fn bind_follows_every_change_signed() {
     follows(NameServerKind::Bind, true);
 }
 
 #[test]
+#[ignore = "needs a real name server"]
 fn knot_follows_every_change() {
     follows(NameServerKind::Knot, false);
 }
 
 #[test]
+#[ignore = "needs a real name server"]
 fn knot_follows_every_change_signed() {
     follows(NameServerKind::Knot, true);
 }
 
 #[test]
+#[ignore = "needs a real DNS client"]
 fn dig_can_transfer_the_zone_with_axfr_and_ixfr() {
     if !dynflare_testkit::nameserver::clients_installed() {
         return;

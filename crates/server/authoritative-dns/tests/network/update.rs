@@ -7,6 +7,7 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 
 #[test]
+#[ignore = "needs a real DNS client"]
 fn nsupdate_changes_a_record_and_dig_sees_it() {
     if !clients_installed() {
         return;
@@ -29,6 +30,7 @@ fn nsupdate_changes_a_record_and_dig_sees_it() {
 }
 
 #[test]
+#[ignore = "needs a real DNS client"]
 fn a_change_by_the_program_is_visible_at_once() {
     if !clients_installed() {
         return;

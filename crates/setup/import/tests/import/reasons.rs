@@ -192,6 +192,7 @@ fn characters_that_are_not_utf8_are_only_accepted_in_comments() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_time_grows_only_linearly_with_the_size_of_the_file() {
     let lines = |line: &dyn Fn(usize) -> String| (0..25_000).map(line).collect::<String>();
     let hosts = lines(&|index| format!("h{index}.example.org\n"));

@@ -220,6 +220,7 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
+    #[ignore = "needs systemd"]
     fn systemd_finds_a_program_with_special_characters_in_its_path() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         for name in ["a b;c", "it's $HOME", "100%n \"x\" \\y"] {

@@ -41,6 +41,7 @@ impl Instance {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn an_update_that_waited_for_the_database_does_not_replace_a_newer_one() {
     let Some(server) = PostgresServer::start() else { return };
     let url = server.add_database("dynflare");
@@ -66,6 +67,7 @@ async fn an_update_that_waited_for_the_database_does_not_replace_a_newer_one() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn another_instance_undoes_a_late_write() {
     let Some(server) = PostgresServer::start() else { return };
     let url = server.add_database("dynflare");
@@ -96,6 +98,7 @@ async fn another_instance_undoes_a_late_write() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn a_wrong_key_only_pauses_its_instance_but_a_rate_limit_pauses_all() {
     let Some(server) = PostgresServer::start() else { return };
     let url = server.add_database("dynflare");
@@ -131,6 +134,7 @@ async fn a_wrong_key_only_pauses_its_instance_but_a_rate_limit_pauses_all() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn a_write_that_one_name_server_denies_is_left_to_another_instance() {
     let Some(server) = PostgresServer::start() else { return };
     let url = server.add_database("dynflare");
