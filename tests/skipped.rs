@@ -1,4 +1,5 @@
-//! Prints the skipped tests. Cargo runs this test program last, because it is the last one by name.
+//! Says which tests have not run. Cargo runs this program after the others in `tests`, because it
+//! is the last one by name.
 
 #[test]
 fn lists_the_skipped_tests() {

@@ -74,3 +74,9 @@ fn the_program_contains_every_message_explained_in_the_guide() {
         assert!(exists, "the program has no message with {fragment:?}");
     }
 }
+
+#[test]
+fn the_example_for_contributors_is_a_real_test() {
+    let test = document("tests/integration/update/first_run.rs");
+    assert!(document("CONTRIBUTING.md").contains(&format!("```rust\n{test}```")));
+}

@@ -2,6 +2,7 @@
 
 mod changes;
 mod crontab;
+mod first_run;
 #[cfg(unix)]
 mod name_only;
 mod options;

@@ -91,8 +91,13 @@ pub fn print_report() {
     let text = fs::read_to_string(&path).unwrap_or_default();
     // The next call reports only what is skipped after this one.
     let _ = fs::remove_file(path);
+
+    let mut summary = format!("\n{}", report(&text));
+    if variable("TEST_RUN_ID").is_none() {
+        summary.push_str("to run the system tests and the ignored tests, too: cargo xtask test\n");
+    }
     // Not `print!`, whose output the test harness hides.
-    let _ = std::io::stdout().write_all(format!("\n{}", report(&text)).as_bytes());
+    let _ = std::io::stdout().write_all(summary.as_bytes());
 }
 
 /// The file that all test programs of one run share.
