@@ -102,6 +102,7 @@ async fn publishes_the_start_and_end_of_a_problem_and_no_unchanged_state() {
     notifier.notify(&[event(HistoryEventDetails::Recovered {
         since: crate::support::notifications::THEN,
         skipped: false,
+        left_alone: false,
     })]);
     crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(expect(2), ["news \"recovered\"".to_owned(), format!("{below}/problem OFF")]);
