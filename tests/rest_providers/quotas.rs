@@ -118,6 +118,7 @@ async fn generate_cron_only_warns_if_its_line_would_exceed_the_quota() {
 }
 
 #[tokio::test]
+#[ignore = "needs the system's resolver"]
 async fn init_and_doctor_name_the_quota_that_a_cron_job_would_exceed() {
     let message = "Internet.bs allows 3000 requests a month, but a cron job";
     let user = User::new(find_fake("internetbs")).await;

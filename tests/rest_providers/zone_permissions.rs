@@ -13,6 +13,7 @@ fn restricted_fakes() -> [&'static dyn Fake; 2] {
 }
 
 #[tokio::test]
+#[ignore = "needs the system's resolver"]
 async fn the_commands_accept_them_if_the_zone_is_named_or_configured() {
     for fake in restricted_fakes() {
         let user = User::new(fake).await;
@@ -41,6 +42,7 @@ async fn login_tests_them_with_a_paused_record() {
 }
 
 #[tokio::test]
+#[ignore = "needs the system's resolver"]
 async fn without_a_zone_the_hint_asks_for_it() {
     for fake in restricted_fakes() {
         let user = User::new(fake).await;
