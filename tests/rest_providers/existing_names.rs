@@ -1,6 +1,7 @@
 //! Turns on discovery in a homelab whose hostnames already exist, and checks what visitors get.
 
 mod adoption;
+mod first_run;
 mod homelab;
 mod random_zones;
 mod reports;

@@ -8,6 +8,7 @@ mod addresses;
 mod admission;
 mod conflicts;
 mod existing_names;
+mod planned_records;
 mod updated_names;
 
 use crate::event::{AppFinding, ProviderFacts, RecordEvent, RecordOutcome};

@@ -101,7 +101,7 @@ impl<'a> ReadableZone<'a> {
 }
 
 /// A record without an identifier and attributes.
-fn plain_record(key: &RrSetKey, content: &str) -> Record {
+pub(super) fn plain_record(key: &RrSetKey, content: &str) -> Record {
     Record {
         id: String::new(),
         key: key.clone(),

@@ -58,7 +58,7 @@ fn conflict_hint(
 ) -> String {
     let mut steps = Vec::new();
     if conflict.may_adopt {
-        steps.push(adoption_step(conflict, addresses));
+        steps.push(adoption_step(record, conflict, addresses));
     }
     steps.push(exclusion_step(record));
 
@@ -72,7 +72,11 @@ fn conflict_hint(
     steps.join("; ")
 }
 
-fn adoption_step(conflict: &NameConflict, addresses: &NameAddresses) -> String {
+fn adoption_step(
+    record: RoundRecord,
+    conflict: &NameConflict,
+    addresses: &NameAddresses,
+) -> String {
     let known = |family| match addresses.of_family(family) {
         AppAddress::Known(values) => values.as_slice(),
         AppAddress::Absent | AppAddress::Unknown => &[],
@@ -87,8 +91,10 @@ fn adoption_step(conflict: &NameConflict, addresses: &NameAddresses) -> String {
 
     let is_proxied = conflict.records.iter().any(|record| record.attributes.proxied == Some(true));
     let proxy = if is_proxied { ", with the proxy on" } else { "" };
+    let has_record = conflict.records[0].key.name == *record.name();
+    let step = if has_record { "set it" } else { "create a record for it, and set it" };
     format!(
-        "if the hostname should lead to this machine, set it to {values} at the provider{proxy}"
+        "if the hostname should lead to this machine, {step} to {values} at the provider{proxy}"
     )
 }
 

@@ -4,6 +4,7 @@
 //! the apps have their records, a check needs nothing but the usual listing.
 
 use crate::round::readable::apps::admission::rules;
+use crate::round::readable::apps::planned_records::PlannedRecords;
 use crate::round::readable::apps::updated_names::is_updated;
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
@@ -88,7 +89,7 @@ impl<'a, 'z> ExistingNames<'a, 'z> {
 
     async fn read_aliases(&mut self, names: BTreeSet<&'a DomainName>) {
         let keys = names.iter().map(|name| alias_key(name)).collect();
-        let Some(listing) = read_if_any(self.zone, keys).await else { return };
+        let Some(listing) = read_if_any(self.zone, &keys).await else { return };
 
         for name in names {
             self.aliases.insert(name, self.zone.records_in(&listing, &[alias_key(name)]));
@@ -101,11 +102,17 @@ impl<'a, 'z> ExistingNames<'a, 'z> {
             Some(wildcard) => [&[alias_key(&wildcard)][..], &address_keys(&wildcard)].concat(),
             None => covering_keys(name, &zone.identity.name),
         };
-        let keys = names.iter().flat_map(|name| keys_above(name)).collect();
-        let Some(listing) = read_if_any(zone, keys).await else { return };
+        let mut keys: BTreeSet<_> = names.iter().flat_map(|name| keys_above(name)).collect();
+        let Some(listing) = read_if_any(zone, &keys).await else { return };
+
+        // A new name between a hostname and its wildcard must not end the wildcard's protection.
+        keys.retain(|key| key.name.is_wildcard());
+        let planned = PlannedRecords::find(zone, &keys).await;
 
         for name in names {
-            let covering = zone.records_in(&listing, &keys_above(name));
+            let keys = keys_above(name);
+            let covering =
+                zone.records_in(&listing, &keys).map(|found| planned.apply(&keys, &found));
             self.wildcards
                 .insert(name, covering.map(|covering| closest_wildcard(zone, name, covering)));
         }
@@ -126,25 +133,29 @@ impl<'a, 'z> ExistingNames<'a, 'z> {
         for wildcard in self.wildcards.values().flatten().flatten() {
             keys.extend(target_keys(wildcard).into_iter().flatten());
         }
-        let Some(listing) = read_if_any(zone, keys).await else { return };
+        let Some(listing) = read_if_any(zone, &keys).await else { return };
+        let planned = PlannedRecords::find(zone, &keys).await;
 
         for result in self.wildcards.values_mut() {
             let Ok(Some(wildcard)) = result else { continue };
             let Some(keys) = target_keys(wildcard) else { continue };
 
             match zone.records_in(&listing, &keys) {
-                Ok(records) => wildcard.target = records,
+                Ok(records) => wildcard.target = planned.apply(&keys, &records),
                 Err(fault) => *result = Err(fault),
             }
         }
     }
 }
 
-async fn read_if_any(zone: &ReadableZone<'_>, keys: BTreeSet<RrSetKey>) -> Option<ExistingRecords> {
+async fn read_if_any(
+    zone: &ReadableZone<'_>,
+    keys: &BTreeSet<RrSetKey>,
+) -> Option<ExistingRecords> {
     if keys.is_empty() {
         return None;
     }
-    Some(zone.read(keys.into_iter().collect()).await)
+    Some(zone.read(keys.iter().cloned().collect()).await)
 }
 
 /// The wildcard among the records above a hostname, unless a closer name hides it.

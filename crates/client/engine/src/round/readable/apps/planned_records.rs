@@ -1,0 +1,79 @@
+//! Adds what the round is about to write to the records above an app.
+//!
+//! A user who starts with `*.example.org?proxied=true` in `records` has no such wildcard at the
+//! provider yet. The sites of the first round would get the public address without the proxy, and
+//! would keep it.
+
+use crate::round::desired::waiting_records::WaitingRecords;
+use crate::round::readable::zone::{ReadableZone, plain_record};
+use crate::round::record::RoundRecord;
+use dynflare_core::desired::DesiredRrSetOutcome;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{Record, RrSetKey};
+use itertools::Itertools;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The address records that the configuration wants for some names.
+pub(super) struct PlannedRecords(BTreeMap<DomainName, Vec<Record>>);
+
+impl PlannedRecords {
+    /// Finds the configured records among these.
+    pub(super) async fn find(zone: &ReadableZone<'_>, keys: &BTreeSet<RrSetKey>) -> Self {
+        let mut configured = RoundRecord::all(zone.context);
+        configured.retain(|record| {
+            record.account == zone.account
+                && !record.template.is_for_service()
+                && record.key().rtype.is_address()
+                && keys.contains(record.key())
+        });
+
+        let mut planned: BTreeMap<DomainName, Vec<Record>> = BTreeMap::new();
+        for record in configured {
+            let attributes = record.template.empty_rrset().attributes;
+            for value in planned_values(record).await {
+                let new =
+                    Record { attributes: attributes.clone(), ..plain_record(record.key(), &value) };
+                planned.entry(record.name().clone()).or_default().push(new);
+            }
+        }
+        Self(planned)
+    }
+
+    /// The records with these keys after the round, given those that exist now.
+    pub(super) fn apply(&self, keys: &[RrSetKey], existing: &[Record]) -> Vec<Record> {
+        let mut all = Vec::new();
+        for name in keys.iter().map(|key| &key.name).dedup() {
+            let planned = self.0.get(name).map_or(&[][..], Vec::as_slice);
+            let gets_proxy = planned.iter().any(|record| record.attributes.proxied == Some(true));
+
+            let mut records = existing.to_vec();
+            records.retain(|record| record.key.name == *name);
+            match records.first_mut() {
+                Some(first) if gets_proxy => first.attributes.proxied = Some(true),
+                Some(_) => {}
+                None => records = planned.to_vec(),
+            }
+            all.extend(records);
+        }
+        all
+    }
+}
+
+/// The addresses that a record will get. It only matters whether they are local, so an empty value
+/// stands for the public address, whose detection can be slow.
+async fn planned_values(record: RoundRecord<'_>) -> Vec<String> {
+    if record.named_source().is_none() {
+        return vec![String::new()];
+    }
+
+    let mut waiting = WaitingRecords::new(&[record]);
+    while let Some(ready) = waiting.next().await {
+        if let Some((_, known)) = ready.first()
+            && let DesiredRrSetOutcome::Desired(desired) =
+                record.template.derive_for_uplinks(&known.addresses)
+        {
+            return desired.values;
+        }
+    }
+    Vec::new()
+}

@@ -1,0 +1,43 @@
+//! What the first run must know although the usual listing does not show it.
+
+use super::homelab::{FIRST, Homelab};
+use super::zone::{HostedZone, PROXIED};
+use crate::store::FakeRecord;
+
+#[tokio::test]
+async fn a_wildcard_protects_its_sites_in_the_run_that_writes_it() {
+    let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    lab.zone.set(&format!("*.direct A {FIRST}"));
+    lab.zone.set("*.alias CNAME home.example.org");
+    let records = [
+        "*.new.example.org?proxied=true",
+        "*.direct.example.org?proxied=true",
+        "home.example.org?proxied=true",
+        "*.lan.example.org?source=192.168.1.2",
+    ];
+    lab.settings = format!("records = {records:?}");
+    lab.set_sites(["app.new", "app.direct", "app.alias", "app.lan"]);
+
+    assert!(lab.run("update --dry-run", 0).await.contains(", 1 hostname left alone\n"));
+    let update = lab.run("update", 0).await;
+    assert_eq!(update.matches("free certificate does not cover this hostname").count(), 3);
+    for host in ["app.new", "app.direct", "app.alias"] {
+        assert_eq!(lab.zone.visit(host), format!("{FIRST}{PROXIED}"), "{host}");
+    }
+    assert_eq!(lab.zone.visit("app.lan"), "192.168.1.2");
+    assert_eq!(lab.run("update", 0).await, "");
+}
+
+#[tokio::test]
+async fn an_alias_of_route_53_is_left_alone_for_both_families() {
+    let mut lab = Homelab::new(HostedZone::at("route53").await).await;
+    lab.domains.push_str("?source=wan");
+    let HostedZone::Rest(server, _) = &lab.zone else { panic!("Route 53 has a REST API") };
+    let alias = FakeRecord { is_foreign: true, ..FakeRecord::address("cdn.example.net") };
+    server.state.lock().expect("the mutex is not poisoned").store.insert(alias);
+    lab.set_sites(["home"]);
+
+    let update = lab.run("update", 0).await;
+    assert!(update.contains("home.example.org at route53: left alone (alias of cdn.example.net"));
+    assert_eq!(lab.zone.visit("home"), "cdn.example.net");
+}
