@@ -15,8 +15,8 @@ enum GroupKey {
     Problem(Box<RecordProblem>, bool),
     /// The description of an incident's start or end.
     Incident(String),
-    /// Why the hostname of an app is adopted or left alone.
-    ExistingName(String),
+    /// An account, and why the hostname of an app is adopted or left alone there.
+    ExistingName(String, String),
     /// The event is alone.
     Single(usize),
 }
@@ -27,7 +27,10 @@ impl GroupKey {
             LogEvent::Record(record) | LogEvent::RepeatedProblem(record) => {
                 RecordProblem::of(record, cleaner)
                     .map(|problem| Self::Problem(Box::new(problem), event.is_repeated_problem()))
-                    .or_else(|| new_hostname_text(record, cleaner).map(Self::ExistingName))
+                    .or_else(|| {
+                        let text = new_hostname_text(record, cleaner)?;
+                        Some(Self::ExistingName(record.account.clone(), text))
+                    })
             }
             // A warning has its own hint.
             LogEvent::Incident(event) if event.record.is_some() && !event.details.is_warning() => {

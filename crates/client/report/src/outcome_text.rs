@@ -27,7 +27,13 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
         return Some(format!("{text}, because {service} no longer requests it"));
     }
     if let Some(AppFinding::InheritedProxy(wildcard)) = record.provider.app_finding() {
-        return Some(format!("{text} for {service}, proxied like {wildcard}"));
+        let subdomain = record.zone.as_ref().and_then(|zone| record.key.name.relative_to(zone));
+        let certificate = if subdomain.is_some_and(|subdomain| subdomain.contains('.')) {
+            " (Cloudflare's free certificate does not cover this hostname)"
+        } else {
+            ""
+        };
+        return Some(format!("{text} for {service}, proxied like {wildcard}{certificate}"));
     }
     Some(format!("{text} for {service}"))
 }

@@ -256,7 +256,7 @@ impl<'a> RoundWriter<'a> {
             let mut problem = RecordProblem::of(record, self.cleaner)?;
             let is_read_error = record.outcome.is_failed()
                 && record.knowledge_origin == KnowledgeOrigin::Provider
-                && record.refusal.conflict_hint.is_none();
+                && record.existing.is_none();
             if self.is_plan && is_read_error {
                 problem.action = "cannot read";
             }
@@ -466,7 +466,6 @@ impl<'a> RoundWriter<'a> {
             (count(OutcomeKind::UpToDate), Style::Good.paint("up to date")),
             (count(OutcomeKind::Outdated), Style::Warning.paint("outdated")),
             (count(OutcomeKind::Skipped), format!("skipped{}", self.missing_families())),
-            (count(OutcomeKind::LeftAlone), "left alone".to_owned()),
             (self.report.paused.len(), "paused".to_owned()),
         ];
 
@@ -477,6 +476,16 @@ impl<'a> RoundWriter<'a> {
                     if counts.is_empty() { pluralize(count, "record") } else { count.to_string() };
                 counts.push(format!("{number} {text}"));
             }
+        }
+
+        // Such a hostname has no records to count.
+        let is_left = |record: &&RecordEvent| {
+            record.outcome.is_left_alone() && hostname_text(record, self.cleaner).is_some()
+        };
+        let left =
+            self.report.records.iter().filter(is_left).unique_by(|record| &record.key.name).count();
+        if left > 0 {
+            counts.push(format!("{} left alone", pluralize(left, "hostname")));
         }
         (!counts.is_empty()).then(|| counts.join(", "))
     }

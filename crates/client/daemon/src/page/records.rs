@@ -63,7 +63,9 @@ pub(super) fn render_names(page: PageContent<'_>) -> Markup {
 /// The hostnames of apps that are left alone. Those with the same reason are folded into one line.
 fn render_left_names(status: &DaemonStatus) -> Markup {
     let records = status.left_records();
-    let groups = group(records.map(|(reason, record)| ((reason, &record.account), &record.name)));
+    let mut groups =
+        group(records.map(|(reason, record)| ((reason, &record.account), &record.name)));
+    groups.sort_by_key(|&((_, account), _)| account);
 
     html! {
         @for (index, ((reason, account), names)) in groups.into_iter().enumerate() {

@@ -44,7 +44,8 @@ fn failure_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
         } else {
             let mut explanation = explain_fault(event, fault, cleaner).cleaned(cleaner);
             explanation.hint.get_or_insert_with(|| fault.class.remedy().into());
-            failed.push(((&event.account, fault.class, explanation), &event.key));
+            let action = if event.existing.is_some() { "update" } else { "read" };
+            failed.push(((&event.account, action, fault.class, explanation), &event.key));
         }
     }
 
@@ -54,8 +55,8 @@ fn failure_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
         let message = format!("the update of {names} at {account} waits: {}", explanation.cause);
         findings.push(Finding::error(Record, message).optional_hint(explanation.hint));
     }
-    for ((account, class, explanation), keys) in group(failed) {
-        let message = format!("cannot read {} at {account}", join_some(&keys));
+    for ((account, action, class, explanation), keys) in group(failed) {
+        let message = format!("cannot {action} {} at {account}", join_some(&keys));
         // Even a temporary failure is an error here, because the records cannot be read now.
         findings.push(match &explanation.short_cause {
             Some(cause) if class == FaultClass::Denied => {

@@ -136,7 +136,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
          Local DNS Records"
     } else if refusal.class == FaultClass::Denied {
         "check the credentials: `password` is an app password, or the password for Pi-hole's web \
-         interface"
+         interface; it must be set unless Pi-hole has no password"
     } else {
         return Some(refusal);
     };
