@@ -27,14 +27,16 @@ mod outcome;
 mod tests;
 
 use crate::address::Family;
+pub use crate::app_rules::{AppRules, ExistingNamePolicy};
 use crate::desired::Ownership;
+pub use crate::left_name::{LeftName, LeftReason};
 use crate::name::DomainName;
 use crate::record::{Record, RecordType, contains_content};
 use alloc::borrow::ToOwned;
 use alloc::vec::Vec;
-pub use facts::{AppAddress, AppNameFacts, AppRules, CoveringWildcard, ExistingNamePolicy};
+pub use facts::{AppAddress, AppNameFacts, CoveringWildcard};
 use facts::{find_local_address, has_proxy};
-pub use outcome::{AppDecision, AppTreatment, LeftName, LeftReason, NameConflict, WildcardProxy};
+pub use outcome::{AppDecision, AppTreatment, NameConflict, WildcardProxy};
 
 /// Porkbun gives each new domain aliases of its parking page, which no user wants to keep.
 const PARKING_DOMAIN: &str = "porkbun.com";

@@ -6,7 +6,7 @@
 //! round decides what to do if a family certainly has no address.
 
 use crate::address::{DetectedAddress, Family};
-use crate::app_names::AppRules;
+use crate::app_rules::{AppRules, ExistingNamePolicy};
 use crate::name::DomainName;
 use crate::quorum::AddressPart;
 use crate::record::{
@@ -116,6 +116,12 @@ pub enum TakeoverPolicy {
     Allowed,
     /// It stays as it is, and no record is added to it.
     Forbidden,
+}
+
+impl From<ExistingNamePolicy> for TakeoverPolicy {
+    fn from(policy: ExistingNamePolicy) -> Self {
+        if policy == ExistingNamePolicy::TakeOver { Self::Allowed } else { Self::Forbidden }
+    }
 }
 
 /// The user's settings for one name and type, independent of the current address.

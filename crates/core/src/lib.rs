@@ -68,6 +68,7 @@ pub mod account_field;
 pub mod address;
 #[doc(hidden)]
 pub mod app_names;
+mod app_rules;
 pub mod breaker;
 pub mod decision;
 pub mod desired;
@@ -84,6 +85,7 @@ pub mod fault;
 pub mod incident;
 pub mod known_zones;
 pub mod lease;
+mod left_name;
 mod map_changes;
 pub mod name;
 pub mod notice;

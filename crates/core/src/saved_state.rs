@@ -5,13 +5,13 @@
 //! state is not essential. Without it, the next round knows less and makes fewer changes, never
 //! more. The caller decides where and in which format it is saved.
 
-use crate::app_names::LeftName;
 use crate::breaker::SourceBreakers;
 use crate::detour::RouteHistory;
 use crate::dns_finding::DnsFinding;
 use crate::dns_state::DnsState;
 use crate::incident::Incidents;
 use crate::known_zones::KnownZones;
+use crate::left_name::LeftName;
 use crate::map_changes::apply_changes;
 use crate::name::DomainName;
 use crate::notice::ShownNotices;

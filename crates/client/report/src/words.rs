@@ -1,9 +1,9 @@
 //! Formats lists, counts and durations, and the values from `dynflare_core` as sentences.
 
-use crate::event::RecordEvent;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
 pub use dynflare_core::quantity::{format_duration, format_wait, pluralize};
 use dynflare_core::record::RecordAttributes;
+use dynflare_engine::event::RecordEvent;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::shell::without_commands;
 use dynflare_net::suggest;

@@ -1,7 +1,8 @@
 //! What the decision about the hostname of an app depends on.
 
 use crate::address::Family;
-use crate::desired::{OwnerMark, Ownership, TakeoverPolicy};
+use crate::app_rules::{AppRules, ExistingNamePolicy};
+use crate::desired::{OwnerMark, Ownership};
 use crate::dns_finding::is_local_address;
 use crate::name::DomainName;
 use crate::record::{AccountRrSetKey, Record, contains_content};
@@ -9,37 +10,6 @@ use crate::saved_state::SavedState;
 use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
-
-/// What an app may do with records that Dynflare has not created.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ExistingNamePolicy {
-    /// It adopts those that already have its address.
-    #[default]
-    Adopt,
-    /// Nothing, because the user has written `take_over = false`.
-    Refuse,
-    /// It replaces their addresses (`take_over = true`).
-    TakeOver,
-}
-
-impl From<ExistingNamePolicy> for TakeoverPolicy {
-    fn from(policy: ExistingNamePolicy) -> Self {
-        if policy == ExistingNamePolicy::TakeOver { Self::Allowed } else { Self::Forbidden }
-    }
-}
-
-/// The settings that only the record of an app has.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct AppRules {
-    /// What the app may do with existing records.
-    pub policy: ExistingNamePolicy,
-    /// The source that a label has chosen.
-    pub source_label: Option<String>,
-    /// Whether records at this account can and may be deleted.
-    pub can_delete: bool,
-    /// Whether discovery is configured with environment variables, which hints must then name.
-    pub is_from_variables: bool,
-}
 
 /// What is known about an app's address of one family.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,11 +1,9 @@
 //! The results of the decision about the hostname of an app.
 
 use crate::address::Family;
+use crate::left_name::LeftName;
 use crate::name::DomainName;
 use crate::record::Record;
-#[cfg(feature = "serde")]
-use crate::serialization::is_default;
-use alloc::string::String;
 use alloc::vec::Vec;
 
 /// What happens to the A or the AAAA record of an app.
@@ -62,63 +60,6 @@ pub enum WildcardProxy {
     Inherited(DomainName),
     /// The hostname leaves the proxy of this wildcard, so its address becomes public.
     Lost(DomainName),
-}
-
-/// Where a hostname leads that Dynflare leaves alone.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct LeftName {
-    /// Why it is left alone.
-    pub reason: LeftReason,
-    /// The target of the alias, or the address.
-    pub target: String,
-    /// The wildcard that answers, if the hostname has no record of its own.
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    pub wildcard: Option<DomainName>,
-    /// Whether the provider's proxy answers for the hostname.
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    pub is_proxied: bool,
-    /// Whether Dynflare updates the alias's target, or else the wildcard. The caller sets this,
-    /// because the target may be an app of the same round.
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    pub is_target_updated: bool,
-}
-
-impl LeftName {
-    /// The result for the family that an adopted hostname does not have.
-    pub const OMITTED_FAMILY: Self = Self {
-        reason: LeftReason::OmittedFamily,
-        target: String::new(),
-        wildcard: None,
-        is_proxied: false,
-        is_target_updated: false,
-    };
-
-    /// The other name whose addresses visitors get.
-    pub fn followed_name(&self) -> Option<DomainName> {
-        match self.reason {
-            LeftReason::Alias => DomainName::parse(&self.target).ok(),
-            _ => self.wildcard.clone(),
-        }
-    }
-}
-
-/// Why Dynflare writes no record for an app.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(
-    feature = "serde",
-    derive(serde::Serialize, serde::Deserialize),
-    serde(rename_all = "kebab-case")
-)]
-pub enum LeftReason {
-    /// The hostname or its wildcard is an alias.
-    Alias,
-    /// The hostname or its wildcard has an address of a LAN or a VPN.
-    LocalAddress,
-    /// The provider cannot have a record below the wildcard.
-    ExclusiveWildcard,
-    /// The hostname is adopted, and only has the other family.
-    OmittedFamily,
 }
 
 /// The records that lead the hostname of an app elsewhere.

@@ -1,7 +1,8 @@
 //! What is stored about the hostnames of apps that existed before: which records are adopted, and
 //! which are left alone.
 
-use crate::app_names::{AppRules, LeftName};
+use crate::app_rules::AppRules;
+use crate::left_name::LeftName;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
 #[cfg(feature = "serde")]
