@@ -115,7 +115,7 @@ impl Fake for Porkbun {
 #[tokio::test]
 async fn names_the_alias_of_a_parked_domain() {
     let world = RunningFake::filled(&Porkbun, |store| {
-        drop(store.add(ZONE, "ALIAS", "pixie.porkbun.com", 600))
+        store.add(ZONE, "ALIAS", "pixie.porkbun.com", 600);
     })
     .await;
     let fault =
