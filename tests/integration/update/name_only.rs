@@ -18,6 +18,7 @@ async fn world() -> Lab {
 async fn run_with(lab: &Lab, addresses: &str, arguments: &[&str]) -> TestOutput {
     let config = format!(
         "version = 1\n\
+         confirm = false\n\
          quorum = 1\n\
          pool = [\"file:{}\"]\n\
          allow = [\"203.0.113.0/24\", \"2001:db8::/32\"]\n\
