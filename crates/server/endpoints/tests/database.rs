@@ -284,7 +284,7 @@ async fn connects_with_a_verified_certificate_or_over_a_unix_socket() {
         "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE usename = 'dynflare'";
     assert_eq!(server.sql("dynflare", uses_tls).trim(), "t");
     let error = store(&connect(&encrypted), &updates).await.expect_err("the authority is unknown");
-    assert!(error.to_string().contains("add its certificate with `ca_file`"), "{error}");
+    assert!(error.to_string().contains("set `ca_file`"), "{error}");
 
     let directory = server.data().display().to_string().replace('/', "%2F");
     let local = url.replace("127.0.0.1", &directory);
