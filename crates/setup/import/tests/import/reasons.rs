@@ -3,7 +3,7 @@
 
 use crate::common::{one, problems, records, try_files};
 use dynflare_import::{ImportFile, ImportOptions, LIMIT, Tool, import};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 #[test]
 fn accepts_comments_in_json() {
@@ -191,6 +191,16 @@ fn characters_that_are_not_utf8_are_only_accepted_in_comments() {
     }
 }
 
+/// The processor time of this thread, which other tests cannot prolong.
+fn processor_time() -> Duration {
+    let status = std::fs::read_to_string("/proc/thread-self/stat").expect("Linux has this file");
+    let after_name = status.rsplit_once(") ").expect("the name is in parentheses").1;
+
+    // `utime`, in hundredths of a second (proc_pid_stat(5)).
+    let ticks: u64 = after_name.split(' ').nth(11).expect("a field").parse().expect("a number");
+    Duration::from_millis(10 * ticks)
+}
+
 #[test]
 #[ignore = "slow"]
 fn the_time_grows_only_linearly_with_the_size_of_the_file() {
@@ -213,13 +223,14 @@ fn the_time_grows_only_linearly_with_the_size_of_the_file() {
         format!("CF_API_TOKEN=t\nDOMAINS=a.example.org\n{variables}"),
         format!("CF_API_TOKEN=t\nDOMAINS=\"a.example.org\n{domains}\"\n"),
     ] {
-        let start = Instant::now();
+        let start = processor_time();
         assert!(one(&text).records > 0);
+        let used = processor_time().saturating_sub(start);
+
         // With quadratic time, each of these takes about a minute.
         assert!(
-            start.elapsed() < Duration::from_secs(30),
-            "{:?} for {}",
-            start.elapsed(),
+            used > Duration::ZERO && used < Duration::from_secs(30),
+            "{used:?} for {}",
             &text[..80]
         );
     }
