@@ -80,7 +80,8 @@ fn the_compose_file_of_the_guide_has_all_settings_of_that_of_a_clone() {
     let of_guide: Vec<&str> = blocks(&guide, "yaml")[0].lines().collect();
     let of_clone = document("compose.yaml").replace("context: .", "context: source");
     for line in of_clone.lines().filter(|line| !line.trim_start().starts_with('#')) {
-        assert!(of_guide.contains(&line) || line.contains("PASSWORD"), "{line}");
+        let is_in_env_file = line.trim() == "environment:" || line.contains("PASSWORD");
+        assert!(of_guide.contains(&line) || is_in_env_file, "{line}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Checks the guides: links have existing targets, and quoted messages exist in the program.
 //! `tests/system/cli/documented` checks commands and configurations.
 
-use crate::examples::document;
+use crate::examples::{blocks, document};
 use crate::{files, root};
 use std::collections::BTreeSet;
 
@@ -31,7 +31,8 @@ fn anchor(heading: &str) -> String {
     heading.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_')).collect()
 }
 
-/// Checks that the target of a link exists, including its heading.
+/// Checks that the target of a link exists, including its heading. A renamed heading can keep its
+/// old anchor in an HTML element, because released binaries link to some headings.
 #[track_caller]
 pub(crate) fn check_link(page: &str, link: &str) {
     let (file, wanted) = link.split_once('#').unwrap_or((link, ""));
@@ -41,7 +42,8 @@ pub(crate) fn check_link(page: &str, link: &str) {
     if !wanted.is_empty() {
         let text = std::fs::read_to_string(&target).expect("a link with an anchor leads to a page");
         let has_heading = text.lines().any(|line| line.starts_with('#') && anchor(line) == wanted);
-        assert!(has_heading, "{} links to {link}, but there is no such heading", page.display());
+        let exists = has_heading || text.contains(&format!("<a id=\"{wanted}\"></a>"));
+        assert!(exists, "{} links to {link}, but there is no such heading", page.display());
     }
 }
 
@@ -79,4 +81,22 @@ fn the_program_contains_every_message_explained_in_the_guide() {
 fn the_example_for_contributors_is_a_real_test() {
     let test = document("tests/integration/update/first_run.rs");
     assert!(document("CONTRIBUTING.md").contains(&format!("```rust\n{test}```")));
+}
+
+#[test]
+fn the_readme_and_the_guide_show_the_same_compose_file() {
+    let readme = document("README.md");
+    let guide = document("docs/guide/containers.md");
+    assert_eq!(blocks(&readme, "yaml")[0], blocks(&guide, "yaml")[0]);
+}
+
+#[test]
+fn the_installation_page_names_the_oldest_supported_rust() {
+    let expected = format!("Rust {} or newer", env!("CARGO_PKG_RUST_VERSION"));
+    assert!(document("docs/guide/installation.md").contains(&expected));
+}
+
+#[test]
+fn the_link_in_the_hints_of_released_binaries_still_works() {
+    check_link("README.md", "docs/reference/rules.md#the-other-family-at-write-only-providers");
 }

@@ -35,13 +35,23 @@ fn block(guide: &'static str, text: &str) -> String {
     blocks.find(|block| block.contains(text)).expect(text).replace('…', TOKEN)
 }
 
+/// The first code span of a guide that starts with this text.
+fn span(guide: &'static str, start: &str) -> &'static str {
+    guide.split('`').find(|span| span.starts_with(start)).expect(start)
+}
+
+/// A guide's `.env` for the web UI.
+fn env_with_password(guide: &'static str) -> String {
+    block(guide, "DYNFLARE_PAGE_PASSWORD=").replace(TOKEN, "correct-horse")
+}
+
 /// The recommended file with a password.
 fn recommended() -> String {
     GENERATED.replace("PASSWORD: \"\"", "PASSWORD: \"correct-horse\"")
 }
 
 fn variables() -> String {
-    format!("      CLOUDFLARE_API_TOKEN: {TOKEN}\n{}", block(GUIDE, "  RECORDS"))
+    format!("      CLOUDFLARE_API_TOKEN: {TOKEN}\n      RECORDS: home.example.org\n")
 }
 
 fn with_variables() -> String {
@@ -302,9 +312,11 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
         "not healthy: no successful check",
     );
 
+    // For `docker run`, the guide says to remove the quotes.
     docker.succeed("docker compose down --volumes");
-    docker.write(".env", &block(GUIDE, "CLOUDFLARE_API_TOKEN="));
-    docker.succeed(&block(GUIDE, "docker run").replace("home.example", "run.example"));
+    let unquoted = block(GUIDE, "RECORDS=").replace('\'', "");
+    docker.write(".env", &unquoted.replace("home.example", "run.example"));
+    docker.succeed(&block(GUIDE, "docker run"));
     host.wait_for_record("run", "11.22.33.46");
 
     names_come_from_labels(&host);
@@ -418,9 +430,9 @@ async fn the_guide_leads_from_an_empty_folder_to_an_updated_name_at_another_port
     host.replace_image_by_clone(clone.split_whitespace().last().expect("a folder"));
 
     let file = block(GUIDE, "services:");
-    let password = block(GUIDE, "DYNFLARE_PAGE_PASSWORD=").replace(TOKEN, "correct-horse");
-    host.docker.write(".env", &password);
-    host.up(&file.replace(":9153", ":8001"));
+    let port = span(GUIDE, "DYNFLARE_LISTEN=");
+    host.docker.write(".env", &format!("{}{port}\n", env_with_password(GUIDE)));
+    host.up(&file);
     host.add_at_port(8001, "home");
     host.wait_for_record("home", "11.22.33.44");
 
@@ -431,16 +443,37 @@ async fn the_guide_leads_from_an_empty_folder_to_an_updated_name_at_another_port
         host.wait_for_log(part);
     }
 
-    host.docker.write(".env", &block(GUIDE, "CLOUDFLARE_API_TOKEN="));
-    let records = block(GUIDE, "  RECORDS").replace("home.example", "variables.example");
-    host.up(&file.replace("      DYNFLARE_LISTEN: \":9153\"\n", &records));
+    let variables = block(GUIDE, "RECORDS=").replace("home.example", "variables.example");
+    host.docker.write(".env", &variables);
+    host.up(&file);
     host.wait_for_record("variables", "11.22.33.44");
+}
 
-    host.docker.succeed("docker compose down --volumes");
-    host.up(&block(README, "services:").replace("home.example", "readme.example"));
-    host.wait_for_record("readme", "11.22.33.44");
-    let log = block(README, "created 203").replace("home.example", "readme.example");
-    host.wait_for_log(log.replace("203.0.113.7", "11.22.33.44").trim());
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_readme_leads_to_the_web_ui_and_variables_only_need_another_env_file() {
+    let Some(host) = Host::new() else { return };
+    let docker = &host.docker;
+    let clone = span(README, "git clone");
+    host.replace_image_by_clone(clone.split_whitespace().last().expect("a folder"));
+    docker.write("compose.yaml", &block(README, "services:"));
+    let up = span(README, "docker compose up");
+
+    docker.write(".env", &env_with_password(README));
+    docker.succeed(up);
+    let (_, port) = span(README, "http://ADDRESS:").rsplit_once(':').expect("a port");
+    host.add_at_port(port.trim_end_matches('/').parse().expect("a number"), "home");
+    host.wait_for_record("home", "11.22.33.44");
+    host.check_own_network_only();
+
+    // Another reader starts with variables, and so has an empty volume.
+    docker.succeed("docker compose down --volumes");
+    docker.write(".env", &block(README, "RECORDS="));
+    docker.succeed(up);
+    host.wait_for_record("www", "11.22.33.44");
+    host.wait_for_record("nas", "11.22.33.44");
+
+    let reply = host.request(&format!("http://{HOME}:{port}"), &[]);
+    assert!(reply.contains("Failed to connect"), "{reply}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
