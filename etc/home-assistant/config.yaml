@@ -1,12 +1,12 @@
 name: Dynflare
-version: "0.8.0"
+version: "0.9.0"
 slug: dynflare
 description: Updates your DNS records when your IP address changes
 url: https://github.com/dynflare/dynflare
 arch:
   - aarch64
   - amd64
-# Docker's own network hides IPv6 addresses and their changes.
+# Lets Dynflare see the host's IPv6 addresses, and notice when they change.
 host_network: true
 webui: http://[HOST]:[PORT:9153]/
 options:

@@ -1,4 +1,4 @@
-# Has no permissions, unless kustomization.yaml adds some.
+# The pod has no permissions in the cluster, unless kustomization.yaml adds some.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -12,7 +12,7 @@ metadata:
   labels:
     app.kubernetes.io/name: dynflare
 spec:
-  # To use two, see kustomization.yaml. Without a lease, both would write the records.
+  # To run two replicas, see kustomization.yaml. Without a lease, both would write the records.
   replicas: 1
   strategy:
     type: Recreate
@@ -36,9 +36,9 @@ spec:
           type: RuntimeDefault
       containers:
         - name: dynflare
-          # Build the image, push it to your registry, and replace this name with its name:
+          # Build the image, push it to your registry, and enter the name of your image here:
           # https://github.com/dynflare/dynflare/blob/main/docs/guide/installation.md#container-image
-          image: ghcr.io/dynflare/dynflare:0.8
+          image: ghcr.io/dynflare/dynflare:0.9
           args: ["run"]
           securityContext:
             allowPrivilegeEscalation: false
@@ -58,7 +58,7 @@ spec:
             periodSeconds: 60
             timeoutSeconds: 10
             failureThreshold: 5
-          # The pod is ready if the last successful check is recent. This never restarts it.
+          # The pod is ready if the last successful update check is recent. This probe never restarts it.
           readinessProbe:
             exec:
               command: ["/usr/bin/dynflare", "status", "--check"]

@@ -6,7 +6,7 @@ metadata:
     app.kubernetes.io/name: dynflare
 spec:
   schedule: "*/5 * * * *"
-  # A check that is still running is not interrupted. The next one is skipped.
+  # An update check that is still running is not interrupted. The next one is skipped.
   concurrencyPolicy: Forbid
   startingDeadlineSeconds: 60
   successfulJobsHistoryLimit: 1
@@ -32,9 +32,9 @@ spec:
               type: RuntimeDefault
           containers:
             - name: dynflare
-              # Build the image, push it to your registry, and replace this name with its name:
+              # Build the image, push it to your registry, and enter the name of your image here:
               # https://github.com/dynflare/dynflare/blob/main/docs/guide/installation.md#container-image
-              image: ghcr.io/dynflare/dynflare:0.8
+              image: ghcr.io/dynflare/dynflare:0.9
               args: ["update"]
               securityContext:
                 allowPrivilegeEscalation: false
@@ -64,7 +64,8 @@ spec:
               secret:
                 secretName: dynflare
                 defaultMode: 0440
-            # The state is lost with the pod. So each run repeats its notifications, and its update at
-            # a write-only provider, which may block you. kustomization.yaml can add a volume claim.
+            # The state file is lost with the pod, so each run repeats its notifications. It also
+            # repeats its update if the provider cannot list its records, which may get you blocked.
+            # To prevent this, add the volume claim in kustomization.yaml.
             - name: state
               emptyDir: {}
