@@ -1,4 +1,4 @@
-//! The table of retries in `docs/reference/retries.md`, applied to the requests that the providers
+//! The rules for retries in `docs/reference/retries.md`, applied to the requests that the providers
 //! have received. It says how long a name may wait, and shares no code with the program.
 
 use super::accounts::{Account, Name};
