@@ -30,7 +30,8 @@ use std::fs;
 use std::os::unix::fs::lchown;
 use std::path::{Path, PathBuf};
 
-/// The first line of a definition, after the line that names its interpreter or format.
+/// The first line of a definition, after the line that names its interpreter or format. It also
+/// identifies the files that earlier releases have installed, so its wording must not change.
 pub(super) const NOTE: &str = "Created by `dynflare service install`, which replaces this file.";
 
 /// How many lines of the log are shown after a failed start.
@@ -160,7 +161,7 @@ impl InstallPlan {
                 files.push(systemd::unit_drop_in(&unit, program));
             }
         } else {
-            let text = definition(init_system, program);
+            let text = definition(init_system.kind, program);
             files.push(FileToWrite::installed(path, text, init_system.definition_mode));
         }
 
@@ -445,7 +446,7 @@ fn plan_program(
     files: &mut Vec<FileToWrite>,
 ) -> Result<&'static str, String> {
     let running = std::env::current_exe()
-        .map_err(|reason| format!("cannot find this program's own file: {reason}"))?;
+        .map_err(|reason| format!("cannot find the path of this binary: {reason}"))?;
     if let Some(installed) = INSTALLED_PROGRAMS.into_iter().find(|path| Path::new(path) == running)
     {
         return Ok(installed);
@@ -458,9 +459,9 @@ fn plan_program(
 }
 
 /// The definition of the service for the program at this path.
-fn definition(init_system: &InitSystem, program: &str) -> String {
-    let (_, text) = init_system.kind.files_for(program).swap_remove(0);
-    match init_system.kind {
+fn definition(kind: DeploymentKind, program: &str) -> String {
+    let (_, text) = kind.files_for(program).swap_remove(0);
+    match kind {
         DeploymentKind::Systemd => {
             format!(
                 "# {NOTE}\n# To change the service, run: systemctl edit dynflare\n#\n{text}\n{}",
@@ -472,3 +473,6 @@ fn definition(init_system: &InitSystem, program: &str) -> String {
         _ => text.replacen('\n', &format!("\n# {NOTE}\n"), 1),
     }
 }
+
+#[cfg(test)]
+mod tests;

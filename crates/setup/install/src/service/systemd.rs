@@ -257,7 +257,7 @@ fn optional_drop_in(path: &str, lines: &[String]) -> Option<FileToWrite> {
     (!lines.is_empty() || Path::new(path).exists()).then(|| drop_in(path, lines))
 }
 
-fn drop_in(path: &str, lines: &[String]) -> FileToWrite {
+pub(super) fn drop_in(path: &str, lines: &[String]) -> FileToWrite {
     FileToWrite::installed(path, format!("# {NOTE}\n[Service]\n{}", lines.concat()), 0o644)
 }
 
