@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs or upgrades Dynflare: downloads the program for this machine, verifies its checksum, and saves it in
+# Installs or upgrades Dynflare: downloads the binary for this machine, verifies its checksum, and saves it in
 # /usr/local/bin, and its licence notices in /usr/local/share/doc. A running service is restarted with it.
 #
 # usage: sudo sh install.sh [URL]
@@ -22,7 +22,7 @@ has() { command -v "$1" > /dev/null; }
 platform() {
 	case "$(uname -s) $(uname -m)" in
 		'Linux x86_64' | 'Linux aarch64' | 'Linux riscv64') echo "$(uname -m)-linux" ;;
-		# The program for ARMv7 needs floating-point registers, which some of these processors do not have.
+		# The binary for ARMv7 needs floating-point registers, which some of these processors do not have.
 		'Linux armv'[78]*) if grep -q vfpv3 /proc/cpuinfo; then echo armv7l-linux; else echo armv6l-linux; fi ;;
 		'Linux armv6'*) echo armv6l-linux ;;
 		'Linux i'?86) if grep -qw sse2 /proc/cpuinfo; then echo i686-linux; fi ;;
@@ -33,7 +33,7 @@ platform() {
 
 download() {
 	if has curl; then curl -fsSL -o "$2" "$url/$1"; else wget -q -O "$2" "$url/$1"; fi ||
-		fail "cannot download $url/$1; nothing was changed" 'check the address and the connection'
+		fail "cannot download $url/$1; nothing was changed" 'check the URL and the connection'
 }
 
 checksum() {
@@ -67,7 +67,7 @@ main() {
 	has sha256sum || has shasum || fail 'found neither sha256sum nor shasum' 'install one of them'
 
 	umask 022
-	# In the same directory, the program can be replaced in one step. /tmp may not allow running programs.
+	# In the same directory, the binary can be replaced in one step. /tmp may not allow running programs.
 	{ mkdir -p $directory && temporary=$(mktemp -d $directory/.dynflare.XXXXXX); } ||
 		fail "cannot write to $directory" 'run this script as root, for example with sudo'
 	trap 'rm -rf "$temporary"' EXIT
@@ -81,7 +81,7 @@ main() {
 
 	# The user has not stopped a service that has failed.
 	if "$new" --json service status > /dev/null 2>&1 || systemctl --quiet is-failed dynflare.service 2> /dev/null; then
-		# This copies the program, and restores the previous one if the service does not start.
+		# This copies the binary, and restores the previous one if the service does not start.
 		"$new" service install || fail "cannot upgrade the service to $version" 'see the messages above'
 		echo "upgraded the service to $version"
 	else

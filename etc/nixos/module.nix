@@ -16,7 +16,7 @@ in
 
     package = lib.mkOption {
       type = lib.types.package;
-      description = "The package with the program and its systemd unit.";
+      description = "The package with the binary and its systemd unit.";
     };
 
     settings = lib.mkOption {

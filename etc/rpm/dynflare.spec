@@ -13,10 +13,10 @@ Requires(preun): systemd
 %global __os_install_post %{nil}
 
 %description
-Detects this machine's public address with several independent services, accepts
-it only if a majority agrees, and updates DNS records at Cloudflare and many
-other providers. Runs from cron or as a service, and can also provide dynamic
-DNS for other machines.
+Detects this machine's public IP address with several IP lookup services,
+accepts it only if a majority agrees, and updates DNS records at Cloudflare
+and many other providers. Runs from cron or as a service, and can also
+provide dynamic DNS for other machines.
 
 %install
 cp -a "{tree}/." "%{buildroot}/"
@@ -33,7 +33,7 @@ fi
 
 %preun
 if [ -d /run/systemd/system ] && [ "$1" -eq 0 ]; then
-    # The service may have its own unit and its own copy of the program, and then needs nothing from the package.
+    # The service may have its own unit and its own copy of the binary, and then needs nothing from the package.
     if [ -e /etc/systemd/system/dynflare.service ] && systemctl show --property=ExecStart dynflare.service | grep -q path=/usr/local/; then
         exit 0
     fi

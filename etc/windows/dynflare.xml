@@ -9,7 +9,7 @@
     <BootTrigger>
       <Enabled>true</Enabled>
     </BootTrigger>
-    <!-- Starts the program again after it has ended. While it runs, IgnoreNew applies. -->
+    <!-- Restarts Dynflare if it has stopped. IgnoreNew prevents a second instance. -->
     <TimeTrigger>
       <Repetition>
         <Interval>PT1M</Interval>

@@ -44,7 +44,7 @@ pub struct ParsedArguments {
     pub invocation: Invocation,
 }
 
-/// Dynamic DNS client that updates records only when several services agree on your IP address
+/// Dynamic DNS client that keeps your hostnames pointing to your current IP address
 #[derive(Debug, Parser)]
 #[command(name = "dynflare", version, max_term_width = 100)]
 #[command(override_usage = "dynflare [OPTIONS] [NAME]...\n       dynflare [OPTIONS] COMMAND")]
@@ -63,13 +63,13 @@ struct CommandLine {
     reason = "there is only one instance, and its size depends on the features"
 )]
 pub enum CliCommand {
-    /// Add names, and update them at once
+    /// Add hostnames, and update their DNS records now
     #[cfg(feature = "setup")]
     #[command(after_help = "Examples:\n  sudo dynflare add nas.example.org\n  sudo dynflare add \
                             'lan.example.org?source=interface:eth0'\n  sudo dynflare add \
                             nas.example.org --provider desec --move")]
     Add(dynflare_dialogues::manage::AddArgs),
-    /// Change the options of a name, or pause it
+    /// Change the options of a hostname, or pause its updates
     #[cfg(feature = "setup")]
     #[command(
         after_help = "Examples:\n  sudo dynflare set nas.example.org proxied=true\n  sudo dynflare \
@@ -77,29 +77,29 @@ pub enum CliCommand {
                       type=A+AAAA"
     )]
     Set(dynflare_dialogues::manage::SetArgs),
-    /// Remove names, with or without their DNS records, or an unused account
+    /// Stop updating hostnames, or remove an unused provider account
     #[cfg(feature = "setup")]
     Remove(dynflare_dialogues::manage::RemoveArgs),
-    /// Replace the token or the password of an account
+    /// Replace the API token or password for a DNS provider
     #[cfg(feature = "setup")]
     Login(dynflare_dialogues::manage::LoginArgs),
-    /// Turn on changes in the browser, with a password
+    /// Turn on the web UI and set its password
     #[cfg(feature = "setup")]
     Page(dynflare_dialogues::manage::page::Args),
-    /// Update the records once (default)
+    /// Update the DNS records once (default)
     Update(crate::cli::update::Args),
-    /// Keep the records up to date until it is stopped; the service runs this
+    /// Run in the foreground, and keep the DNS records up to date
     Run(crate::cli::run::Args),
-    /// Show pending changes without applying them; exit code 4 if there are any
+    /// Show what an update would change (exit code 4 if there are changes)
     Plan,
     /// List the DNS records in your zones
     Records,
-    /// Detect the public IP address and show each service's answer
+    /// Look up your public IP address, and show the answer of each IP lookup service
     Detect(crate::cli::detect::Args),
     /// Check configuration, credentials, records and network, and suggest fixes
     #[cfg(feature = "setup")]
     #[command(
-        after_help = "With a port or a URL, it finds out why visitors cannot connect:\n  sudo \
+        after_help = "To find out why visitors cannot connect, add a port or give a URL:\n  sudo \
                       dynflare doctor home.example.org:443\n  sudo dynflare doctor \
                       home.example.org:51820/udp"
     )]
@@ -108,9 +108,9 @@ pub enum CliCommand {
     #[cfg(feature = "setup")]
     #[command(skip)]
     Reach(ServiceTarget),
-    /// Check the configuration without contacting any service
+    /// Check the configuration for errors, without using the network
     Check,
-    /// List the services that report your address, with their past results
+    /// List the IP lookup services and other sources, with their past results
     Sources,
     /// Add, list, remove and test notifications
     Notify {
@@ -123,9 +123,9 @@ pub enum CliCommand {
         /// Provider ID, such as cloudflare
         id: Option<String>,
     },
-    /// Show your address, and whether the records are up to date
+    /// Show your IP address, and whether your hostnames are up to date
     Status(dynflare_command::status::Args),
-    /// Check now instead of at the next interval, if Dynflare is running
+    /// Tell the running daemon to do an update check now
     Kick,
     /// Show past changes and problems, oldest first
     #[command(after_help = "Examples:\n  dynflare history --since 7d\n  dynflare history --name \
@@ -133,11 +133,11 @@ pub enum CliCommand {
     History(crate::cli::history::Args),
     /// Show the effective settings and where each was set
     Config,
-    /// Convert the configuration of another client
+    /// Convert the configuration of another dynamic DNS client
     #[cfg(feature = "setup")]
     #[command(after_help = "Example:\n  dynflare import /etc/ddclient.conf --output dynflare.toml")]
     Import(dynflare_dialogues::import::ImportArgs),
-    /// Set up a name and the service, with a few questions
+    /// Set up your first hostname and the system service, step by step
     #[cfg(feature = "setup")]
     #[command(after_help = "Example without questions:\n  dynflare init --provider cloudflare \
                             --token-file token --zone example.org --name home")]
@@ -145,7 +145,7 @@ pub enum CliCommand {
     /// Try a simulated update, without an account or Internet access
     #[cfg(feature = "serve")]
     Demo(dynflare_server_commands::demo::Args),
-    /// Run your own dynamic DNS server or address service
+    /// Run your own dynamic DNS server or IP lookup service
     #[cfg(feature = "serve")]
     #[command(
         after_help = "Examples:\n  dynflare serve init dyn.example.org\n  dynflare serve --config \
@@ -183,7 +183,8 @@ pub enum NotifyCommand {
     #[cfg(feature = "setup")]
     #[command(after_help = "Example:\n  sudo dynflare notify add ntfy://A-SECRET-TOPIC")]
     Add {
-        /// A notification URL; every user of this machine can see arguments [default: asks for it]
+        /// Where to send notifications. If the URL is secret, leave it out and Dynflare will ask
+        /// for it, because other users of this machine can see command-line arguments
         url: Option<String>,
     },
     /// List the notification targets
@@ -191,13 +192,13 @@ pub enum NotifyCommand {
     /// Remove notification targets
     #[cfg(feature = "setup")]
     Remove {
-        /// The targets, as `dynflare notify list` shows them
+        /// Targets to remove, as `dynflare notify list` shows them
         #[arg(value_name = "TARGET", required = true)]
         names: Vec<String>,
     },
     /// Send a test message to your notification targets and show the results
     Test {
-        /// Only test these targets
+        /// Only test these notification targets
         names: Vec<String>,
     },
 }
@@ -214,40 +215,43 @@ pub enum NotifyCommand {
     reason = "these comments are help texts, which contain no backticks"
 )]
 struct Global {
-    /// Name to update, or PROVIDER:ZONE:TYPE:NAME[?OPTION=VALUE&…]; may be repeated
+    /// Hostname to update, or a record in the long form PROVIDER:ZONE:TYPE:NAME[?OPTION=VALUE&…];
+    /// may be repeated
     #[arg(short, long, value_name = "RECORD")]
     record: Vec<String>,
-    /// Service to ask for the address: ID, url:… or another kind; may be repeated
+    /// Where to get your IP address, such as ipify, interface:eth0 or url:URL; may be repeated
     #[arg(short, long, value_name = "SOURCE")]
     source: Vec<String>,
-    /// Who may learn your address: open (any service) or provider-only [default: open]
+    /// Who is asked for your IP address: open (any IP lookup service) or provider-only (only your
+    /// DNS provider and your own devices) [default: open]
     #[arg(long, value_name = "MODE")]
     privacy: Option<String>,
-    /// Number of services that are asked for the address [default: 5]
+    /// Number of IP lookup services to ask [default: 5]
     #[arg(long, value_name = "NUMBER")]
     panel: Option<String>,
-    /// Number of these services that must agree [default: more than half of the panel]
+    /// Number of IP lookup services that must agree [default: more than half of those asked]
     #[arg(long, value_name = "NUMBER")]
     quorum: Option<String>,
-    /// How votes are counted: majority or plurality [default: majority]
+    /// Which IP address wins if the answers differ: majority (more than half) or plurality (the
+    /// most frequent) [default: majority]
     #[arg(long, value_name = "RULE")]
     rule: Option<String>,
-    /// Time limit for detecting the address [default: 12s]
+    /// Time limit for detecting your IP address [default: 12s]
     #[arg(long, value_name = "DURATION")]
     deadline: Option<String>,
-    /// Accept addresses in this network although they are not public; may be repeated
+    /// Accept IP addresses in this non-public network, such as 192.168.0.0/16; may be repeated
     #[arg(long, value_name = "PREFIX")]
     allow: Vec<String>,
     /// Reject addresses in this network; may be repeated
     #[arg(long, value_name = "PREFIX")]
     deny: Vec<String>,
-    /// Owner to mark records with, if several instances share a name (Cloudflare)
+    /// Name of this Dynflare instance, if several update the same hostname (Cloudflare only)
     #[arg(long, value_name = "NAME")]
     owner: Option<String>,
-    /// Configuration file, also that of ddclient and other clients
+    /// Configuration file; can also be another client's, such as ddclient.conf
     #[arg(short, long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Directory for state kept between runs
+    /// Directory for the state file and the history
     #[arg(long, value_name = "DIRECTORY")]
     state_dir: Option<String>,
     /// File with additional CA certificates to trust; may be repeated
@@ -256,7 +260,7 @@ struct Global {
     /// Show changes without applying them
     #[arg(long, alias = "dry")]
     dry_run: bool,
-    /// Same as the command records
+    /// List the DNS records, like the records command
     #[arg(short, long)]
     print: bool,
     /// Print JSON
@@ -268,16 +272,18 @@ struct Global {
     /// Show only errors
     #[arg(short, long)]
     quiet: bool,
-    /// Print each request and its reply to standard error, with secrets hidden
+    /// Print each request and its reply to standard error, with secrets hidden; add -v to include
+    /// successful DNS lookups
     #[arg(long)]
     debug: bool,
-    /// Cloudflare API token; better set CLOUDFLARE_API_TOKEN, because every user can see arguments
+    /// Cloudflare API token; setting CLOUDFLARE_API_TOKEN is safer, because other users can see
+    /// command-line arguments
     #[arg(long, value_name = "TOKEN", value_parser = secret, hide_short_help = true)]
     cloudflare_api_token: Option<Secret>,
     /// E-mail address of the Cloudflare account, for a global API key
     #[arg(long, value_name = "ADDRESS", value_parser = secret, hide_short_help = true)]
     cloudflare_email: Option<Secret>,
-    /// Cloudflare global API key; better set CLOUDFLARE_API_KEY
+    /// Cloudflare global API key; setting CLOUDFLARE_API_KEY is safer
     #[arg(long, value_name = "KEY", value_parser = secret, hide_short_help = true)]
     cloudflare_api_key: Option<Secret>,
 }
@@ -361,9 +367,8 @@ pub fn parse_for(
     };
 
     if global.dry_run && always_applies_changes(&command) {
-        let message = "this command has no dry run, and would apply its changes; leave out \
-                       `--dry-run` to apply them, or use `dynflare plan` to see what an update \
-                       would change";
+        let message = "this command has no dry run; leave out `--dry-run` to apply its changes, \
+                       or use `dynflare plan` to see what an update would change";
         return Err(EarlyExit(clap_command().error(ErrorKind::ArgumentConflict, message)));
     }
 
@@ -443,7 +448,9 @@ fn with_service_target(
             // A record for the same name says what its address should be.
             if names.iter().any(|name| full_name(name) != target.name.as_str()) {
                 let note = format!("with a port, `doctor` only checks {}", target.name);
-                notes.push(Problem::note(note).with_hint("check the other names without a port"));
+                notes.push(
+                    Problem::note(note).with_hint("check the other hostnames without a port"),
+                );
             }
             if doctor.router {
                 notes.push(Problem::note("`--router` has no effect with a port"));
@@ -459,13 +466,11 @@ pub fn clap_command() -> clap::Command {
     let names = Arg::new("names")
         .value_name("NAME")
         .num_args(0..)
-        .help("Names to update, such as home.example.org [default: the configured records]");
+        .help("Hostnames, such as home.example.org [default: those in the configuration]");
     CommandLine::command().mut_subcommands(|command| match command.get_name() {
-        "doctor" => command.arg(
-            names
-                .clone()
-                .help("Names to check, NAME:PORT or a URL [default: the configured records]"),
-        ),
+        "doctor" => command.arg(names.clone().help(
+            "Hostnames to check, HOSTNAME:PORT or a URL [default: the configured hostnames]",
+        )),
         name if COMMANDS_WITH_NAMES.contains(&name) => command.arg(names.clone()),
         _ => command,
     })
@@ -516,7 +521,7 @@ fn parse_words(
             Some(first) if !is_command_omitted => {
                 format!("`{first}` and `{word}` are both commands; run one at a time")
             }
-            _ => format!("write the command `{word}` before the names"),
+            _ => format!("write the command `{word}` before the hostnames"),
         };
         return Err(command.error(ErrorKind::UnknownArgument, message));
     }

@@ -97,8 +97,9 @@ pub(super) fn show_status(
     let daemon_config = async {
         if invocation.arguments.values().any(|(key, _)| key == "records") {
             let note = Problem::note("`--record` has no effect on the status of a daemon");
-            invocation
-                .note_ignored_word(&note.with_hint("to select a name, write it after `status`"));
+            invocation.note_ignored_word(
+                &note.with_hint("to select a hostname, write it after `status`"),
+            );
         }
         DaemonConfig::find_in(&state_dirs, config_file.as_deref()).await
     };

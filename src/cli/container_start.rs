@@ -24,7 +24,7 @@ pub(super) fn warn(arguments: &ConfigArguments, environment: &Environment, outpu
         && let Some(path) = denied_path(&directory)
     {
         warn(
-            &format!("Dynflare cannot use {}", directory.display()),
+            &format!("Dynflare cannot use its state directory {}", directory.display()),
             &container.access_hint(&path, &shell::quote_path(&directory)),
         );
     }

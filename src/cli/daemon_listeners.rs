@@ -51,7 +51,7 @@ pub(super) fn open_control_socket(
     let control = match start() {
         Ok(control) => Some(control),
         Err(error @ ControlSocketError::Running { .. }) => {
-            let hint = "stop it, or give each its own `state_dir`";
+            let hint = "stop the other daemon, or give each daemon its own `state_dir`";
             return Err(Problem::error("cannot start").with_cause(error).with_hint(hint));
         }
         Err(error @ (ControlSocketError::TooLong { .. } | ControlSocketError::System { .. })) => {
@@ -133,12 +133,15 @@ impl StatusPageListeners {
             if !address.ip().to_canonical().is_loopback() {
                 let risk = match settings.page_password {
                     Some(_) => {
-                        "are not encrypted: only enter passwords and credentials in a network that \
+                        "does not use HTTPS: only enter passwords and tokens from a network that \
                          you trust"
                     }
-                    None => "have no authentication: anyone who can connect can read them",
+                    None => {
+                        "has no password: anyone who can connect can see your hostnames and IP \
+                         addresses"
+                    }
                 };
-                (self.log)(format!("the status pages at {address} {risk}"));
+                (self.log)(format!("the web UI at {address} {risk}"));
             }
 
             let listener = PageListener {
@@ -162,7 +165,7 @@ impl StatusPageListeners {
                 format!("{}, or make this one available; Dynflare keeps trying", self.remedy);
             let cause = task.error.borrow().clone()?;
             Some(DaemonProblem::new(
-                format!("the page cannot listen on {address}"),
+                format!("the web UI cannot listen on {address}"),
                 cause,
                 Some(&hint),
             ))
@@ -193,10 +196,10 @@ impl PageListener {
         let listener = std::net::TcpListener::bind(self.address)?;
         let server = pages::serve_on_listener(listener, self.data.clone())?;
         let address = link_address(server.address());
-        (self.log)(format!("status pages at http://{address}"));
+        (self.log)(format!("web UI at http://{address}"));
         if container::is_engine_address(address.ip()) {
-            let remedy = "this address seems to belong to the container's own network; in your \
-                          browser, use the address of the host and the published port";
+            let remedy = "this address seems to belong to the container's own network; to open \
+                          the web UI, use the host's IP address and the published port";
             (self.log)(remedy.to_owned());
         }
         Ok(server)

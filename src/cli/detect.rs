@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 /// The options of `dynflare detect`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Args {
-    /// Also ask the router for its address, to detect double NAT
+    /// Also ask your router, to detect CGNAT or double NAT
     #[arg(long)]
     pub router: bool,
 }
@@ -49,7 +49,7 @@ pub(super) async fn run(settings: &Settings, arguments: Args, output: &Output) -
         (reports, named, ask_router(settings, arguments.router, &network).await)
     };
     let (mut reports, named, router) =
-        progress::show_while("asking all services", output, tasks).await;
+        progress::show_while("looking up your IP address", output, tasks).await;
     let connection = detect_nat(&reports, router.as_ref().and_then(|report| report.reported)).await;
     reports.extend(named);
 
@@ -137,7 +137,7 @@ fn router_failure(report: &RouterReport, output: &Output) -> String {
         format!("{}: {}", protocol.as_str(), fault_cause(fault, &output.cleaner))
     };
     let failures = report.faults.iter().map(failure).join("; ");
-    format!("router: {gateway} does not report its external address ({failures})")
+    format!("router: {gateway} does not report its external IP address ({failures})")
 }
 
 fn router_value(report: &RouterReport, output: &Output) -> Value {

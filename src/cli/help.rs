@@ -8,13 +8,13 @@ use std::fmt::Write as _;
 /// The examples of `dynflare --help` and of the manual page.
 pub(super) const EXAMPLES: &str = if cfg!(feature = "setup") {
     "Examples:
-  dynflare init home.example.org       set up a name and the service
-  sudo dynflare add nas.example.org    add another name
-  sudo dynflare status                 show your address and the records
-  CLOUDFLARE_API_TOKEN=… dynflare home.example.org    update a name once"
+  dynflare init home.example.org       set up a hostname and the system service
+  sudo dynflare add nas.example.org    add another hostname
+  sudo dynflare status                 show your IP address and your hostnames
+  CLOUDFLARE_API_TOKEN=… dynflare home.example.org    update a hostname once"
 } else {
     "Examples:
-  CLOUDFLARE_API_TOKEN=… dynflare home.example.org        update a name once
+  CLOUDFLARE_API_TOKEN=… dynflare home.example.org        update a hostname once
   CLOUDFLARE_API_TOKEN=… dynflare run home.example.org    keep it up to date"
 };
 

@@ -24,13 +24,13 @@ use std::path::Path;
 /// The options of `dynflare history`.
 #[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct Args {
-    /// Only show events of these names
+    /// Only show events for these hostnames
     #[arg(value_name = "NAME")]
     pub only: Vec<String>,
     /// Only show events since this time: 2h, 7d, 2026-11-23, "2026-11-23 05:49"
     #[arg(long, value_name = "TIME")]
     pub since: Option<String>,
-    /// Only show events of this record: NAME or NAME:TYPE; may be repeated
+    /// Only show events for this record: HOSTNAME or HOSTNAME:TYPE; may be repeated
     #[arg(long = "name", value_name = "NAME")]
     pub names: Vec<String>,
 }
@@ -51,7 +51,7 @@ pub(super) async fn run(arguments: &Args, settings: &Settings, output: &Output) 
 
     let folders = StateDirs::of(&settings.state_dir);
     let Some(folder) = newest_folder(&folders) else {
-        let hint = "set `state_dir` or the variable HOME";
+        let hint = "set `state_dir` or the environment variable HOME";
         let problem = Problem::error("cannot show the history")
             .with_cause("no state directory is set")
             .with_hint(hint);

@@ -9,7 +9,7 @@ use itertools::Itertools;
 
 /// What a user may have wanted: the command, the option, and the hint.
 const HINTS: [(&str, &str, &str); 4] = [
-    ("history", "--record", "to select a name, write it after `history`"),
+    ("history", "--record", "to select a hostname, write it after `history`"),
     ("import", "--config", "to name the new file, use `--output`"),
     ("serve init", "--config", "to choose the directory of the files, use `--into`"),
     ("service logs", "--json", "`dynflare history --json` prints the changes and problems"),
@@ -76,7 +76,7 @@ fn unused_vote(arguments: &ConfigArguments, settings: &Settings) -> Option<Strin
 
     let given = VOTE.iter().filter(|(key, _)| arguments.values().any(|(given, _)| given == *key));
     let options = given.map(|(_, option)| *option).collect_vec();
-    Some(format!("{}, because each name has its own `source`", without_effect(&options)?))
+    Some(format!("{}, because each hostname has its own `source`", without_effect(&options)?))
 }
 
 fn unused_credentials(arguments: &ConfigArguments, settings: &Settings) -> Option<String> {
@@ -84,7 +84,7 @@ fn unused_credentials(arguments: &ConfigArguments, settings: &Settings) -> Optio
     let account = cloudflare::INFO.id;
 
     let reason = match settings.accounts.get(account) {
-        None => format!("no name uses the account `{account}`"),
+        None => format!("no hostname uses the account `{account}`"),
         Some(AccountSettings::Cloudflare(used)) => {
             let CloudflareCredential::Token(_) = used.credential else { return None };
             options.retain(|option| *option != "--cloudflare-api-token");

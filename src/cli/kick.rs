@@ -29,11 +29,11 @@ pub(super) async fn run(folders: &StateDirs, config_file: Option<&Path>, output:
     let usual_hint = if folders.have_installed_service() {
         STOPPED_SERVICE_HINT
     } else {
-        "start the daemon with `dynflare run`, or check once with `dynflare update`"
+        "start the daemon with `dynflare run`, or update the records once with `dynflare update`"
     };
     let hint = folders.service_hint("kick").unwrap_or_else(|| usual_hint.to_owned());
     output.fail(
-        &Problem::error("cannot start a check").with_cause(reason).with_hint(hint),
+        &Problem::error("cannot start an update check").with_cause(reason).with_hint(hint),
         Exit::Failed,
     )
 }

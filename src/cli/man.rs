@@ -5,9 +5,9 @@ use clap_mangen::Man;
 use clap_mangen::roff::{Roff, roman};
 use dynflare_command::exit;
 
-const DESCRIPTION: &str = "Dynflare updates DNS records when the public address of this machine \
-                           changes. Without a command, it checks the address and the records once. \
-                           The settings are in ~/.config/dynflare/dynflare.toml or \
+const DESCRIPTION: &str = "Dynflare updates DNS records when the public IP address of this \
+                           machine changes. Without a command, it checks the address and the \
+                           records once. The settings are in ~/.config/dynflare/dynflare.toml or \
                            /etc/dynflare/dynflare.toml, and `dynflare init` creates this file.";
 
 /// The page in roff.

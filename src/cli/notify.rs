@@ -74,7 +74,7 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
     let known = settings.notify.keys().map(String::as_str).collect_vec();
     let unknown_error = |name: &String| {
         Diagnostic::without_location(format!("unknown notification target `{name}`"))
-            .with_hint(format!("the configured targets are {}", known.join(", ")))
+            .with_hint(format!("the configured notification targets are {}", known.join(", ")))
             .with_suggestion(name, known.iter().copied())
     };
     let unknown = names.iter().filter(|name| !settings.notify.contains_key(*name));

@@ -99,15 +99,15 @@ fn page(info: &ProviderInfo, output: &Output) {
     let variables = info.variables();
     if !variables.is_empty() {
         output.line(
-            "  environment variables (add _FILE to the name to set a file instead, or use keys in \
-             [providers.NAME]):",
+            "  environment variables (append _FILE to a variable's name to read its value from a \
+             file):",
         );
     }
     for (variable, meaning) in variables {
         output.line(&format!("    {variable}: {meaning}"));
     }
 
-    output.line("  configuration");
+    output.line("  example configuration file:");
     for line in info.example_configuration().lines() {
         output.line(format!("    {line}").trim_end());
     }

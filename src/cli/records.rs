@@ -209,7 +209,8 @@ fn print(listing: &Listing, output: &Output) {
         print_rows(rows, output);
     }
     for (account, rows) in &listing.published {
-        output.line(&format!("{account} cannot list records; these values were sent last:"));
+        output
+            .line(&format!("{account} cannot list its records; Dynflare last sent these values:"));
         print_rows(rows, output);
     }
 }

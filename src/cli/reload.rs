@@ -38,9 +38,9 @@ impl DaemonLimits {
         settings.page_password = None;
         settings.general.listen.value.clear();
         Some(
-            "the page is off, because Dynflare runs as root; remove what needs root, and restart \
-             it"
-            .to_owned(),
+            "the web UI is off, because Dynflare runs as root; remove the settings that need \
+             root, and restart Dynflare"
+                .to_owned(),
         )
     }
 }
@@ -71,7 +71,7 @@ impl ConfigReloader {
         let missing_access =
             sandbox.and_then(|sandbox| sandbox.missing_access(&settings, &self.environment));
         let for_page =
-            has_lost_config_dir(&settings).then(|| "saving changes on the page".to_owned());
+            has_lost_config_dir(&settings).then(|| "saving changes in the web UI".to_owned());
         if let Some(purpose) = missing_access.or(for_page) {
             let reason = format!("{purpose} needs more access than the sandbox allows");
             notices.push(format!("{reason}; {}", config::Installation::current().restart_hint()));

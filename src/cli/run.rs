@@ -34,8 +34,9 @@ const TRIGGER_QUEUE: usize = 64;
 /// The options of `dynflare run`.
 #[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct Args {
-    /// Serve the status page, /healthz, /metrics and /status on this address; may be repeated. A
-    /// port alone, such as :8001, only moves the page that a password opens [default: off]
+    /// Serve the web UI, /healthz, /metrics and /status on this address; may be repeated. If you
+    /// have set a password for the web UI, use :PORT to change only its port [default: :9153 with a
+    /// password, otherwise off]
     #[arg(long, value_name = "ADDRESS:PORT")]
     pub listen: Vec<String>,
     /// If started as root, continue as this user, unless the configuration needs root
@@ -196,9 +197,9 @@ fn open_inherited_listeners(
             InheritedSocket::Tcp(_) => {
                 "only a socket named `status` is used (FileDescriptorName=)".to_owned()
             }
-            InheritedSocket::Udp(_) => "the status pages need a TCP socket".to_owned(),
+            InheritedSocket::Udp(_) => "the web UI needs a TCP socket".to_owned(),
             #[cfg(unix)]
-            InheritedSocket::Unix(_) => "the status pages need a TCP socket".to_owned(),
+            InheritedSocket::Unix(_) => "the web UI needs a TCP socket".to_owned(),
         };
         log_notice(format!("cannot use the socket `{name}` from the service manager: {reason}"));
     }

@@ -60,10 +60,10 @@ fn print_json(settings: &Settings, breakers: &SourceBreakers, now: u64, output: 
 
 fn print_text(settings: &Settings, breakers: &SourceBreakers, now: u64, output: &Output) {
     let introduction = match settings.rules.panel_size() {
-        1 => "each check asks one service from this pool".to_owned(),
+        1 => "Dynflare asks one of these sources for your IP address".to_owned(),
         size => format!(
-            "each check asks {size} services of different operators, chosen at random from this \
-             pool; {} must agree",
+            "Dynflare asks {size} of these sources for your IP address, and {} must agree; they \
+             are chosen at random, and no two are run by the same organization",
             settings.rules.quorum()
         ),
     };
@@ -74,20 +74,20 @@ fn print_text(settings: &Settings, breakers: &SourceBreakers, now: u64, output: 
 
     let others = other_sources(settings).map(|row| row.id).join(", ");
     if !others.is_empty() {
-        let text = format!("available, but not in the pool: {others}");
+        let text = format!("available, but not used: {others}");
         output.line(&wrap_text_to_terminal(&text));
     }
 }
 
 const HEADINGS: [&str; 10] = [
     "  source",
-    "operator",
+    "run by",
     "kind",
     "country",
-    "votes",
-    "family",
+    "counted",
+    "IP version",
     "last success",
-    "dissents",
+    "disagreed",
     "state",
     "privacy",
 ];

@@ -8,7 +8,7 @@ replicas: 1
 discovery: false
 
 image:
-  # Build the image, and replace this name with its name:
+  # Build the image, and enter the name of your image here:
   # https://github.com/dynflare/dynflare/blob/main/docs/guide/installation.md#container-image
   repository: ghcr.io/dynflare/dynflare
   # If empty, the chart's appVersion
@@ -33,10 +33,10 @@ secrets: {}
 # Use the host's network, to see its IPv6 addresses (the namespace must allow this)
 hostNetwork: false
 
-# The volume claim for saved state. If empty, the state is lost with the pod.
-# A cron job needs one for write-only providers, such as No-IP and Duck DNS. Otherwise each run sends
-# an update, and the provider may block you. To use the claim `dynflare`, create it in the namespace
-# of the release: kubectl apply -f etc/kubernetes/cronjob/claim.yaml
+# The volume claim for the state directory. If empty, the state file is lost with the pod.
+# A cron job needs one for providers that cannot list their records, such as No-IP and Duck DNS.
+# Otherwise each run sends an update, and the provider may block you. To use the claim `dynflare`,
+# create it in the namespace of the release: kubectl apply -f etc/kubernetes/cronjob/claim.yaml
 existingClaim: ""
 
 resources:

@@ -1,13 +1,13 @@
 configuration:
   names:
-    name: Names
-    description: The names to update, such as home.example.org
+    name: Hostnames
+    description: The hostnames to update, such as home.example.org
   cloudflare_api_token:
     name: Cloudflare API token
     description: A token with the permission to edit the DNS records of the zone. Leave this empty for other providers.
   page_password:
-    name: Password for the page
-    description: Turns on the page at port 9153, where you can add and change names. It needs at least 8 characters.
+    name: Password for the web UI
+    description: Turns on the web UI on port 9153, where you can add and change hostnames. The password needs at least 8 characters.
   env:
     name: Other settings
-    description: Variables, such as DYNFLARE_INTERVAL=5m or the credentials of another provider
+    description: Environment variables, such as DYNFLARE_INTERVAL=5m or the credentials of another provider

@@ -1,4 +1,4 @@
-# Lets Dynflare read the names of Ingresses, routes, Gateways and Services.
+# Lets Dynflare read the hostnames of Ingresses, routes, Gateways and Services.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -6,8 +6,8 @@ namespace: dynflare
 resources:
   - namespace.yaml
   - deployment.yaml
-# For two replicas, remove the # before the last three of these lines. If one fails, the other one continues.
-# To create records for Ingresses, routes and Services, remove it before all four.
+# For a second replica that takes over if the first fails, uncomment lease.yaml, patches and replicas.yaml.
+# To create records for Ingresses, routes and Services, uncomment all four lines.
 #  - discovery.yaml
 #  - lease.yaml
 #patches:

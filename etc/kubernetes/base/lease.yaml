@@ -1,4 +1,4 @@
-# Lets the replicas agree on the one that updates the records, and store what the next one must know.
+# Lets the replicas elect a leader, which updates the records and saves its state in the Lease.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,4 +1,4 @@
-# A volume for the state. If the cluster has no default storage class, add `storageClassName`.
+# A volume for the state directory. If the cluster has no default storage class, add `storageClassName`.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -4,7 +4,8 @@ kind: Kustomization
 resources:
   - ../base
   - cronjob.yaml
-# Write-only providers, such as No-IP and Duck DNS, and [notify] need a volume claim for the state.
+# You need a volume claim for the state directory if you use notifications, or a provider that cannot
+# list its records, such as No-IP or Duck DNS.
 # To add one, remove the # before both lines with claim.yaml.
 #  - claim.yaml
 namespace: dynflare

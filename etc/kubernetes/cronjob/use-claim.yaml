@@ -1,4 +1,4 @@
-# Keeps the state in the volume of claim.yaml.
+# Keeps the state directory in the volume of claim.yaml.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -24,7 +24,7 @@ pub(super) fn error(name: &str, path: &str) -> Option<String> {
         "for a configuration, use `--config`"
     };
     Some(format!(
-        "`{}` looks like a path, not a DNS name; {advice}",
+        "`{}` looks like a path, not a hostname; {advice}",
         Cleaner::default().excerpt(name)
     ))
 }

@@ -83,7 +83,7 @@ impl GivenWords {
             notes.push(Problem::note(format!("`{}` before the command is ignored", option.name)));
         }
         if ["verbose", "quiet"].iter().all(|id| used.iter().any(|option| option.id == *id)) {
-            notes.push(Problem::note("`--verbose` has no effect beside `--quiet`"));
+            notes.push(Problem::note("`--verbose` has no effect together with `--quiet`"));
         }
         notes
     }

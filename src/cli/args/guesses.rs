@@ -112,14 +112,14 @@ fn command_message(word: &str, path: &str, root: &Command, has_similar: bool) ->
         && root.find_subcommand(word).is_none()
     {
         return Some(format!(
-            "this program was built without `{word}`; use a build with the feature `{feature}`"
+            "this binary was built without `{word}`; use a build with the feature `{feature}`"
         ));
     }
 
     let may_be_short_name = path.is_empty() && !has_similar && !word.contains('/');
     may_be_short_name.then(|| {
         format!(
-            "there is no command `{word}`; to update a name, write it completely, such as \
+            "there is no command `{word}`; to update a hostname, write it in full, such as \
              home.example.org"
         )
     })
@@ -133,15 +133,20 @@ fn command_advice(word: &str, path: &str) -> Option<&'static str> {
 
     Some(match word {
         "list" | "ls" | "show" => {
-            "`dynflare status` lists your names, and `dynflare records` all records of your zones"
+            "`dynflare status` lists your hostnames, and `dynflare records` lists all DNS \
+             records in your zones"
         }
-        "ip" | "myip" | "address" => "`dynflare detect` shows your public address",
+        "ip" | "myip" | "address" => "`dynflare detect` shows your public IP address",
         "test" | "validate" | "verify" | "lint" | "configtest" => {
-            "`dynflare check` checks the configuration, and `dynflare plan` also your accounts"
+            "`dynflare check` checks the configuration, and `dynflare plan` shows what an update \
+             would change"
         }
         "daemon" | "watch" => KEEP_RUNNING,
         "once" | "sync" | "refresh" | "apply" => UPDATE_ONCE,
-        "reload" => "Dynflare loads a changed configuration by itself; `dynflare kick` checks now",
+        "reload" => {
+            "Dynflare loads a changed configuration by itself; `dynflare kick` starts an update \
+             check now"
+        }
         "version" => "run `dynflare --version`",
         _ if cfg!(not(feature = "setup")) => return None,
         "log" | "logs" => "run `sudo dynflare service logs`, or `dynflare history` for the changes",
@@ -159,7 +164,7 @@ fn command_advice(word: &str, path: &str) -> Option<&'static str> {
             "`sudo dynflare service uninstall` removes the service, and keeps its configuration"
         }
         "uninstall" => "run `sudo dynflare service uninstall`",
-        "upgrade" => "install the new program, and then run `sudo dynflare service install`",
+        "upgrade" => "install the new binary, and then run `sudo dynflare service install`",
         "token" | "auth" | "logout" => "`dynflare login` replaces the credentials of an account",
         "web" | "ui" | "gui" => "run `dynflare page`",
         _ => return None,
@@ -175,9 +180,9 @@ fn option_advice(option: &str, path: &str, root: &Command) -> Option<String> {
     match name {
         "once" | "oneshot" | "1" if updates_names => Some(UPDATE_ONCE.to_owned()),
         "daemon" | "foreground" if updates_names => Some(KEEP_RUNNING.to_owned()),
-        "log" | "log-level" | "loglevel" | "trace" => {
-            Some("`--debug` shows each request and its reply, and `-v` more details".to_owned())
-        }
+        "log" | "log-level" | "loglevel" | "trace" => Some(
+            "`--debug` shows each request and its reply, and `-v` shows more details".to_owned(),
+        ),
         "ip" | "myip" | "address" => record_option_advice("source=ADDRESS", path),
         "interface" => record_option_advice("source=interface:eth0", path),
         "4" | "ipv4" => type_advice("A", path),
@@ -199,9 +204,9 @@ fn option_advice(option: &str, path: &str, root: &Command) -> Option<String> {
 /// How this command takes an option of a record, if it does.
 fn record_option_advice(option: &str, path: &str) -> Option<String> {
     if matches!(path, "add" | "set") {
-        return Some(format!("write `{option}` after the name"));
+        return Some(format!("write `{option}` after the hostname"));
     }
-    WITH_RECORD_OPTIONS.contains(&path).then(|| format!("write the name as 'NAME?{option}'"))
+    WITH_RECORD_OPTIONS.contains(&path).then(|| format!("write the hostname as 'NAME?{option}'"))
 }
 
 /// How this command is limited to one type, if it can be.
@@ -209,9 +214,9 @@ fn type_advice(rtype: &str, path: &str) -> Option<String> {
     match path {
         "add" | "init" => Some(format!("use `--type {rtype}`")),
         "set" => record_option_advice(&format!("type={rtype}"), path),
-        "status" | "history" | "remove" => Some(format!("write the name as `NAME:{rtype}`")),
+        "status" | "history" | "remove" => Some(format!("write the hostname as `NAME:{rtype}`")),
         "" | "update" | "plan" | "run" => Some(format!(
-            "write a configured name as `NAME:{rtype}`, and any other as \
+            "write a configured hostname as `NAME:{rtype}`, and any other as \
              `PROVIDER:auto:{rtype}:NAME`"
         )),
         _ => None,

@@ -237,10 +237,10 @@ fn a_typo_is_an_error_with_a_suggestion() {
         ("plna", "unrecognized subcommand 'plna'\n\n  tip: a similar subcommand exists: 'plan'"),
         (
             "home",
-            "there is no command `home`; to update a name, write it completely, such as \
+            "there is no command `home`; to update a hostname, write it in full, such as \
              home.example.org",
         ),
-        ("home.example.org plan", "write the command `plan` before the names"),
+        ("home.example.org plan", "write the command `plan` before the hostnames"),
         ("home.example.org --pannel 3", "unexpected argument '--pannel' found"),
         ("notify home.example.org", "unrecognized subcommand 'home.example.org'"),
         ("-v -q", "cannot be used with"),
@@ -286,7 +286,7 @@ fn the_help_for_new_users_leaves_out_what_they_do_not_need() {
             assert!(!help.contains(word), "{word}: {help}");
         }
     }
-    assert!(stop("doctor --help").text(ColourMode::Never).contains("Names to check"));
+    assert!(stop("doctor --help").text(ColourMode::Never).contains("Hostnames to check"));
 }
 
 #[test]
@@ -329,7 +329,7 @@ fn names_the_feature_that_a_missing_command_needs() {
         let is_built = built.contains(&(*feature, true));
         assert_eq!(clap_command().find_subcommand(command).is_some(), is_built, "{command}");
         let refusal = format!(
-            "this program was built without `{command}`; use a build with the feature `{feature}`"
+            "this binary was built without `{command}`; use a build with the feature `{feature}`"
         );
         let sentence = stop(&format!("{command} --no-such-argument")).sentence();
         assert_eq!(sentence == refusal, !is_built, "{command}: {sentence}");

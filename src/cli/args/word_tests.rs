@@ -79,7 +79,7 @@ fn one_note_names_all_unused_options() {
     for (line, expected) in [
         ("--owner a kick -s ipify", "note: `--source` and `--owner` have no effect on `kick`"),
         ("import a --deny 1 --privacy 1", "`--privacy` and `--deny` have no effect on `import`"),
-        ("history -r a.example.org", "hint: to select a name, write it after `history`"),
+        ("history -r a.example.org", "hint: to select a hostname, write it after `history`"),
         ("serve init a.example.org -c a", "use `--into`"),
         ("service logs --json", "`--json` has no effect on `service logs`"),
         ("service uninstall -c a", "`--config` has no effect on `service uninstall`"),
@@ -95,7 +95,7 @@ fn one_note_names_all_unused_options() {
 fn a_word_that_loses_against_another_one_gets_a_note() {
     for (line, expected) in [
         ("-c a check -c b", "`--config` before the command is ignored"),
-        ("-q plan -v", "`--verbose` has no effect beside `--quiet`"),
+        ("-q plan -v", "`--verbose` has no effect together with `--quiet`"),
         ("demo --once --at 127.0.0.1:1", "`--at` has no effect"),
         ("generate compose --program a", "`--program` has no effect"),
         ("doctor a.example.org:443 b.example.org", "only checks a.example.org"),
@@ -210,8 +210,8 @@ fn a_guess_gets_the_right_tip() {
         ("daemon", "`dynflare run`"),
         ("reload", "by itself"),
         ("run --once", "`dynflare update`"),
-        ("add nas.example.org --proxied", "write `proxied=true` after the name"),
-        ("set nas.example.org --ttl 60", "write `ttl=…` after the name"),
+        ("add nas.example.org --proxied", "write `proxied=true` after the hostname"),
+        ("set nas.example.org --ttl 60", "write `ttl=…` after the hostname"),
         ("update home.example.org --ip 192.0.2.1", "'NAME?source=ADDRESS'"),
         ("home.example.org --ip=192.0.2.1", "'NAME?source=ADDRESS'"),
         ("run --interval 5m", "set `interval` in the configuration, or DYNFLARE_INTERVAL"),

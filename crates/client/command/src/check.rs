@@ -85,10 +85,13 @@ fn summary(settings: &Settings) -> String {
         return serve;
     }
     let names = settings.all_records().unique_by(|record| record.name()).count();
-    let names =
-        if names < records { format!(" ({})", pluralize(names, "name")) } else { String::new() };
+    let names = if names < records {
+        format!(" ({})", pluralize(names, "hostname"))
+    } else {
+        String::new()
+    };
     let discovery = settings.discovery.as_ref().map_or_else(String::new, |discovery| {
-        format!(" and the names of services in {}", discovery.domain_names().join(", "))
+        format!(" and the hostnames of apps in {}", discovery.domain_names().join(", "))
     });
     format!(
         ": {}{names}{discovery} at {}; {}{serve}",
@@ -102,19 +105,23 @@ fn summary(settings: &Settings) -> String {
 fn vote_summary(settings: &Settings) -> String {
     let (services, quorum) = (settings.pool.value.len(), settings.rules.quorum());
     let vote = if quorum == 1 {
-        "one source decides about the address, so a wrong answer can be published".to_owned()
+        "a single source can decide your IP address, so a wrong answer could be published"
+            .to_owned()
     } else {
         let asked = settings.rules.panel_size().min(services);
         format!(
-            "each check asks {asked} of {}, and {quorum} must agree",
-            pluralize(services, "service")
+            "Dynflare asks {asked} of {} for your IP address, and {quorum} must agree",
+            pluralize(services, "source")
         )
     };
 
     match settings.all_records().filter(|record| record.source.is_some()).count() {
         0 => vote,
         named => {
-            format!("{vote}; one source decides about {} with `source`", pluralize(named, "record"))
+            format!(
+                "{vote}; for {} with the option `source`, only that source is asked",
+                pluralize(named, "record")
+            )
         }
     }
 }

@@ -105,12 +105,12 @@ impl DaemonConfig {
         let (message, hint) = match self {
             Self::NoDaemon | Self::Unknown(_) | Self::Silent(_) => return None,
             Self::OtherFile(Some(path)) => (
-                format!("{daemon} has another configuration: {}", path.display()),
+                format!("{daemon} uses a different configuration file: {}", path.display()),
                 "to use that one, give this command the same `--config`".to_owned(),
             ),
             Self::OtherFile(None) => (
                 format!("{daemon} was started without a configuration file"),
-                format!("{restart}, or give this command the same variables"),
+                format!("{restart}, or give this command the same environment variables"),
             ),
             Self::Outdated => (
                 format!("{daemon} has not loaded the current configuration"),
@@ -122,8 +122,8 @@ impl DaemonConfig {
                 ),
                 hint.clone().unwrap_or_else(|| {
                     format!(
-                        "correct this; {daemon} can have other variables and rights than this \
-                         command"
+                        "correct this; {daemon} may have different environment variables and \
+                         permissions than this command"
                     )
                 }),
             ),
@@ -132,10 +132,10 @@ impl DaemonConfig {
             }
             Self::Active(config) => (
                 format!(
-                    "{daemon} takes its names from {}, not from the file",
+                    "{daemon} takes its hostnames from {}, not from the configuration file",
                     config.records_override.as_ref()?
                 ),
-                format!("to use the names in the file, start {daemon} without it"),
+                format!("to use the hostnames in the file, start {daemon} without that setting"),
             ),
         };
         let cleaner = Cleaner::default();
@@ -166,7 +166,8 @@ async fn request_report(state_dir: &Path, mode: ReloadMode) -> Result<ConfigRepo
 
     let request =
         if mode == ReloadMode::Reload { ControlRequest::Reload } else { ControlRequest::Config };
-    let other_version = || DaemonConfig::Unknown("it has another version; restart it".to_owned());
+    let other_version =
+        || DaemonConfig::Unknown("it runs a different version of Dynflare; restart it".to_owned());
     match ask(state_dir, request).await {
         Ok(value) => serde_json::from_value(value).map_err(|_| other_version()),
         Err(ControlRequestError::Refused(_)) => Err(other_version()),

@@ -27,18 +27,18 @@ pub enum Exit {
 pub const MEANINGS: &[(Exit, &str)] = &[
     (
         Exit::Success,
-        "success: the records have the current address; warnings do not change the exit code",
+        "success: the records have the current IP address; warnings do not change the exit code",
     ),
     (
         Exit::Failed,
-        "a record failed, and repeating the command will not help; `doctor`: there are errors, or \
-         a link to the app is broken; `import`: the result is invalid or incomplete",
+        "a record failed, and repeating the command will not help; `doctor`: there are errors, \
+         or a step of the connection test failed; `import`: the result is invalid or incomplete",
     ),
     (Exit::Usage, "the command line or the configuration is invalid"),
     (
         Exit::NotAgreed,
-        "the sources did not agree on an address, and nothing was written; `detect`: no address \
-         was found, or none of a family that a record requires",
+        "the sources did not agree on an IP address, and nothing was written; `detect`: no \
+         address was found, or none of the IP version that a record requires",
     ),
     (Exit::Pending, "`plan`: there are pending changes"),
     (Exit::Warnings, "`doctor`: there are warnings, but no errors"),

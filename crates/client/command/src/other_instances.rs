@@ -52,7 +52,7 @@ impl OtherInstance {
             return self.removal.clone();
         }
         format!(
-            "to move this to the service, run `sudo dynflare add {}`; then {}",
+            "to let the service take over, run `sudo dynflare add {}`; then {}",
             self.own_names.iter().map(|name| quote(name)).join(" "),
             self.removal
         )
@@ -108,8 +108,10 @@ pub fn find(command_names: &[String], service_names: &[String]) -> Vec<OtherInst
             names_any(&fs::read_to_string(config).unwrap_or_default(), service_names)
         };
         if is_enabled && configs.iter().any(has_same_name) {
-            let removal =
-                format!("run `sudo systemctl disable --now {client}`, unless it has other names");
+            let removal = format!(
+                "run `sudo systemctl disable --now {client}`, unless you need it for other \
+                 hostnames"
+            );
             instances.push(OtherInstance {
                 name: format!("the service {client}"),
                 removal,

@@ -34,12 +34,13 @@ use std::path::{Path, PathBuf};
 pub const STOPPED_SERVICE_HINT: &str = "`sudo dynflare service logs` shows the reason, and `sudo \
                                         dynflare service install` starts it again";
 
-const WITHOUT_DAEMON: &str = "without a daemon, checks come from cron or by hand";
+const WITHOUT_DAEMON: &str = "without a daemon, records are only updated when you or a cron job \
+                              run Dynflare";
 
 /// The options of `dynflare status`.
 #[derive(clap::Args, Debug, Default, PartialEq, Eq)]
 pub struct Args {
-    /// Only show these names
+    /// Only show these hostnames
     #[arg(value_name = "NAME", conflicts_with_all = ["check", "alive"])]
     pub names: Vec<String>,
     /// Only report whether Dynflare is healthy (exit code 0) or not (1)
@@ -95,15 +96,15 @@ pub fn missing_name_hint<'r>(
 ) -> String {
     let (same, others): (Vec<_>, Vec<_>) = records.partition(|record| record.name == selector.name);
     if !same.is_empty() {
-        return format!("the records of this name are {}", join_and(&same));
+        return format!("the records of this hostname are {}", join_and(&same));
     }
     match nearest(&selector.name, others.iter().map(|record| record.name.as_str())) {
         Some(name) => format!("did you mean `{name}`?"),
         None if !selector.name.contains('.') => {
-            "`dynflare status` lists the complete names".to_owned()
+            "`dynflare status` lists the full hostnames".to_owned()
         }
         None => format!(
-            "`dynflare status` lists the names, and `dynflare add {}` adds this one",
+            "`dynflare status` lists your hostnames, and `dynflare add {}` adds this one",
             quote(&selector.name)
         ),
     }
@@ -179,10 +180,10 @@ pub async fn run(
         Err(reasons) => reasons,
     };
     let no_directory =
-        || "no state directory is set: set `state_dir` or the variable HOME".to_owned();
+        || "no state directory is set: set `state_dir` or the environment variable HOME".to_owned();
     let has_hidden_daemon = folders.hide_running_service();
     let reason = if has_hidden_daemon {
-        "the service is running, but only root can ask it".to_owned()
+        "the service is running, but only root can read its status".to_owned()
     } else {
         reasons.first().cloned().unwrap_or_else(no_directory)
     };
@@ -434,8 +435,12 @@ async fn find_daemon(folders: &StateDirs) -> Result<(DaemonStatus, &Path), Vec<S
 pub async fn query_status(folder: &Path) -> Result<DaemonStatus, String> {
     use dynflare_daemon::status_server::control::{ControlRequest, ask};
     let value = ask(folder, ControlRequest::Status).await.map_err(|error| error.to_string())?;
-    let version_error =
-        |error| format!("cannot read the status, because the daemon has another version: {error}");
+    let version_error = |error| {
+        format!(
+            "cannot read the status, because the daemon runs a different version of Dynflare: \
+             {error}"
+        )
+    };
     serde_json::from_value(value).map_err(version_error)
 }
 
@@ -443,8 +448,7 @@ pub async fn query_status(folder: &Path) -> Result<DaemonStatus, String> {
 #[cfg(not(unix))]
 pub async fn query_status(_: &Path) -> Result<DaemonStatus, String> {
     std::future::ready(Err(
-        "this system has no control socket; set `listen` and open the status page instead"
-            .to_owned(),
+        "this system has no control socket; set `listen` and open the web UI instead".to_owned(),
     ))
     .await
 }

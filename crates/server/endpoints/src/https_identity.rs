@@ -80,8 +80,10 @@ fn order_certificate(
     options: &ServerOptions,
     event_sink: &ServerEventSink,
 ) -> Result<ManagedCertificate, ServerStartError> {
-    let name =
-        inputs.name.clone().ok_or("a certificate requires the name of the server".to_owned())?;
+    let name = inputs
+        .name
+        .clone()
+        .ok_or("a certificate requires the hostname of the server".to_owned())?;
     let directory = options.directory.as_ref();
     let directory = directory.ok_or(ServerStartError::with_hint(
         "there is no directory for the certificate",

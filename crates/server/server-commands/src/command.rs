@@ -30,7 +30,7 @@ pub struct Args {
     /// What to do instead of serving
     #[command(subcommand)]
     pub command: Option<ServeCommand>,
-    /// Only return each client's address (/, /ip, /json, /trace); needs no configuration file
+    /// Run only an IP lookup service (at /, /ip, /json and /trace); needs no configuration file
     #[arg(long)]
     pub echo: bool,
     /// Address to listen on; may be repeated [default: port 8053 of 127.0.0.1 and ::1]
@@ -42,11 +42,11 @@ pub struct Args {
     /// Private key of the certificate (PEM)
     #[arg(long, value_name = "FILE", requires_all = ["echo", "tls_cert"])]
     pub tls_key: Option<PathBuf>,
-    /// Network of reverse proxies that may report the client's address; may be repeated
+    /// Network of reverse proxies that may report the client's IP address; may be repeated
     #[arg(long, requires = "echo", value_name = "PREFIX")]
     pub trusted_proxy: Vec<String>,
-    /// How proxies report it: x-forwarded-for, forwarded, cf-connecting-ip or proxy-protocol
-    /// [default: x-forwarded-for]
+    /// How reverse proxies report the client's IP address: x-forwarded-for, forwarded,
+    /// cf-connecting-ip or proxy-protocol [default: x-forwarded-for]
     #[arg(
         long,
         value_name = "METHOD",
@@ -54,11 +54,12 @@ pub struct Args {
         value_parser = parse_forwarding_method
     )]
     pub client_from: Option<ForwardingMethod>,
-    /// Key for signing answers, as a reference: file:PATH, env:NAME, credential:NAME or cmd:PROGRAM
+    /// Where to read the key for signing answers: file:PATH, env:NAME, credential:NAME or
+    /// cmd:PROGRAM
     #[arg(long, requires = "echo", value_name = "REFERENCE", conflicts_with = "new_key")]
     pub key: Option<String>,
-    /// Connect back to clients that test a port with dynflare doctor NAME:PORT; needs a key of the
-    /// kind hmac-sha256
+    /// Let clients test their open ports from outside with dynflare doctor HOSTNAME:PORT; needs an
+    /// hmac-sha256 key
     #[arg(long, requires_all = ["echo", "key"])]
     pub connect_back: bool,
     /// Create a signing key and print it with its settings: ed25519 or hmac-sha256
@@ -75,7 +76,7 @@ pub struct Args {
 /// The commands of `dynflare serve`.
 #[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
 pub enum ServeCommand {
-    /// Create an account for updates, or list the accounts
+    /// Add, list and remove the accounts that may send updates
     Account {
         /// What to do
         #[command(subcommand)]

@@ -57,10 +57,10 @@ pub struct Args {
     /// Exit after the first update
     #[arg(long)]
     pub once: bool,
-    /// Change the simulated public address of a running demo
+    /// Change the simulated IP address of a running demo
     #[arg(long, value_name = "ADDRESS", requires = "at", conflicts_with = "once")]
     pub move_to: Option<Ipv4Addr>,
-    /// Address that the running demo prints
+    /// Address and port of the running demo, for --move-to
     #[arg(long, value_name = "ADDRESS:PORT", requires = "move_to")]
     pub at: Option<SocketAddr>,
 }
@@ -249,9 +249,9 @@ async fn show(arguments: &Args, output: &Output) -> io::Result<Exit> {
         return Ok(exit);
     }
     text_output.blocks(&[Block::Text(
-        "Everything runs on this machine: a name server for example.org that accepts signed \
-         updates, and five services that report your public address. Two of them report the same \
-         wrong address.\n"
+        "This demo runs entirely on this machine, with a name server for example.org and five \
+         simulated IP lookup services. Two of them report the same wrong IP address, and \
+         Dynflare follows the majority.\n"
             .to_owned(),
     )]);
     let before = demo.published_values().await?.join(" ");
@@ -307,7 +307,7 @@ async fn run_interactively(
 ) -> io::Result<Exit> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let address = listener.local_addr()?;
-    output.line("\nChange the simulated public address and watch DNS follow:");
+    output.line("\nChange the simulated public IP address and watch DNS follow:");
     output.line("  Enter             use the next address");
     output.line("  ADDRESS, Enter    use this address");
     output.line("  q, Enter          quit");
@@ -360,7 +360,7 @@ async fn run_interactively(
         // The wrong address must differ from the new one.
         *demo.false_address.0.lock() =
             if address == FALSE_ADDRESS { OLD_ADDRESS } else { FALSE_ADDRESS };
-        output.line(&format!("\nthe public address is now {address}\n"));
+        output.line(&format!("\nthe public IP address is now {address}\n"));
         exit = step(demo, arguments, output).await?;
     }
 }

@@ -30,7 +30,7 @@ pub struct Args {
     /// systemd, openrc, procd, launchd, windows, cron, compose or kubernetes
     #[arg(value_name = "KIND", value_parser = DeploymentKind::from_argument)]
     pub(crate) kind: DeploymentKind,
-    /// Path of the dynflare program in the files [default: the running one]
+    /// Path of the dynflare binary to use in the files [default: this binary]
     #[arg(long, value_name = "PATH")]
     pub program: Option<String>,
     /// Write the files to this directory; existing files are never overwritten
@@ -43,7 +43,7 @@ impl Args {
     pub fn ignored_words(&self) -> Vec<String> {
         let has_image = matches!(self.kind, DeploymentKind::Compose | DeploymentKind::Kubernetes);
         if has_image && self.program.is_some() {
-            vec!["`--program` has no effect, because the image contains its own program".to_owned()]
+            vec!["`--program` has no effect, because the image contains its own binary".to_owned()]
         } else {
             Vec::new()
         }
@@ -96,7 +96,7 @@ pub fn run(
     if let Some(command) = kind.install_command(&program) {
         output.error(&format!(
             "warning: the service cannot run {program}, because systemd hides home and temporary \
-             directories from it\n  hint: install the program, as root: `{command}`"
+             directories from it\n  hint: install the binary, as root: `{command}`"
         ));
     }
 
@@ -174,7 +174,10 @@ fn warn_about_missing_variables(environment: &Environment, output: &Output) {
     names.retain(|name| !matches!(*name, "DYNFLARE_CONFIG" | "SSL_CERT_FILE"));
 
     if !names.is_empty() {
-        let title = format!("cron does not get the variables of your shell: {}", names.join(", "));
+        let title = format!(
+            "cron does not get the environment variables of your shell: {}",
+            names.join(", ")
+        );
         let hint = "write their values into the configuration, or above the line in the crontab";
         output.problem(&Problem::warning(title).with_hint(hint));
     }

@@ -46,16 +46,16 @@ pub enum ServiceCommand {
                       dynflare service install home.example.org"
     )]
     Install {
-        /// Names to update, such as home.example.org [default: the configured records]
+        /// Hostnames to update, such as home.example.org [default: those in the configuration]
         #[arg(value_name = "NAME")]
         names: Vec<String>,
-        /// Do not ask before an existing record gets another address
+        /// Do not ask before changing the IP address of an existing record
         #[arg(short, long)]
         yes: bool,
     },
-    /// Stop and remove the service; configuration and state are kept
+    /// Stop and remove the service, but keep its configuration and data
     Uninstall {
-        /// Also delete configuration, secrets and state that the installation has created
+        /// Also delete the configuration, secrets and state directory that the installation created
         #[arg(long)]
         purge: bool,
     },
@@ -70,9 +70,9 @@ pub enum ServiceCommand {
     Repair,
     /// Show whether the service is running, and the status of the records
     Status,
-    /// Show the latest messages of the service
+    /// Show the latest lines of the service's log
     Logs {
-        /// Also wait for new messages
+        /// Keep showing new lines as they are logged
         #[arg(short, long)]
         follow: bool,
     },
@@ -207,7 +207,7 @@ pub fn run(
     change_config: ConfigChanger<'_>,
 ) -> Exit {
     if Installation::current().container().is_some() {
-        let problem = Problem::error("a container has no service")
+        let problem = Problem::error("there is no system service inside a container")
             .with_hint("on the host, use `docker restart`, `docker logs` and `docker rm`");
         return output.fail(&problem, Exit::Failed);
     }

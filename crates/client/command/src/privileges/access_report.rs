@@ -74,13 +74,14 @@ impl AccessReport {
     pub(crate) fn blocks(&self) -> Vec<Block> {
         let sandbox = match self.reason {
             Some(reason) => format!(
-                "the sandbox is off: {reason}; a single run needs this, but is not limited to it:"
+                "the sandbox is off: {reason}; a single update needs the following access, but \
+                 is not limited to it:"
             ),
-            None if self.limits_sockets => "the kernel limits a single run to this; in this \
-                sandbox, no program can be started:"
+            None if self.limits_sockets => "a single update runs in a sandbox, where it cannot \
+                                            start programs and can only use these paths:"
                 .to_owned(),
-            None => "the kernel limits a single run to these files, but not to these sockets; in \
-                     this sandbox, no program can be started:"
+            None => "a single update runs in a sandbox, where it cannot start programs and can \
+                     only use these files (sockets are not restricted):"
                 .to_owned(),
         };
         let local = self.local.iter().map(|group| {
@@ -93,8 +94,7 @@ impl AccessReport {
             Block::Text(sandbox),
             Block::Table(vec!["access", "for", "paths"], local.collect()),
             Block::Text(
-                "single runs and the daemon may contact these hosts; the kernel does not limit \
-                 them:"
+                "Dynflare may contact these hosts (the sandbox does not block other hosts):"
                     .to_owned(),
             ),
             Block::Table(vec!["for", "they learn", "hosts"], contacts.collect()),

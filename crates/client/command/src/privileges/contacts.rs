@@ -39,20 +39,20 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
         of_daemon.push(Resource::host(router::DEFAULT_HOST));
     }
     of_daemon.retain(|resource| !sources.contains(resource));
-    add("address detection", "your address", sources);
-    add("address detection, only by the daemon", "your address", of_daemon);
+    add("address detection", "your IP address", sources);
+    add("address detection, only by the daemon", "your IP address", of_daemon);
     let mut proxies = Vec::new();
     for (name, account) in &settings.accounts {
         let hosts = account.hosts().into_iter().map(Resource::Host).collect();
         add(
             &format!("account {name}"),
-            "your address, your records and the account's credentials",
+            "your IP address, your records and the account's credentials",
             hosts,
         );
         proxies.extend(settings.proxies.for_account(name).proxies().map(Resource::proxy));
     }
     for (name, target) in &settings.notify {
-        let learns = "your address, the messages and the target's credentials";
+        let learns = "your IP address, the messages and the target's credentials";
         add(
             &format!("notification target {name}"),
             learns,
@@ -63,16 +63,17 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
     }
     add(
         "proxy",
-        "your address, the hosts of accounts and targets, and all that is sent without TLS",
+        "your IP address, the hosts of accounts and notification targets, and all that is sent \
+         without TLS",
         proxies,
     );
     let platforms = settings.platforms().iter().flat_map(PlatformSettings::resources).collect();
-    add("`[discovery]`", "that its services are listed", platforms);
+    add("`[discovery]`", "that Dynflare is looking for apps", platforms);
     if general.lease.value.is_some() {
         let server = vec![Resource::host("the API server of the cluster")];
         add(
             "`lease`, only by the daemon",
-            "the saved state, with your address and your records",
+            "the saved state, with your IP address and your records",
             server,
         );
     }
@@ -81,12 +82,12 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
         || settings.discovery.is_some()
     {
         let servers = vec![Resource::host("the name servers of your zones")];
-        add("`confirm`", "your address and your names", servers);
+        add("`confirm`", "your IP address and your hostnames", servers);
     }
     let mut resolvers = resolv_conf::name_servers().into_iter().map(Resource::Host).collect_vec();
     if resolvers.is_empty() {
         resolvers.push(Resource::host("the system's resolver"));
     }
-    add("name lookups", "your address, your names and the names of these hosts", resolvers);
+    add("name lookups", "your IP address, your hostnames and the names of these hosts", resolvers);
     groups
 }

@@ -244,7 +244,7 @@ impl SandboxPolicy {
             .or(new_file.flatten().as_deref())
             .filter(|path| settings.page_password.is_some() || is_service(path))
         {
-            self.allow(PathAccess::Write, path, "saving changes in the browser");
+            self.allow(PathAccess::Write, path, "saving changes in the web UI");
         }
 
         self.allow(PathAccess::Read, Path::new(RESOLV_CONF), "name lookups");

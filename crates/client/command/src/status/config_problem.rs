@@ -36,8 +36,9 @@ pub(super) fn find(
     if last_change(file)? <= last_run? {
         return None;
     }
-    let title = "the changed configuration only works with further variables or options";
-    let hint = format!("unless your crontab has them, {advice}");
+    let title = "the changed configuration only works with additional environment variables or \
+                 arguments";
+    let hint = format!("unless your cron job sets them, {advice}");
     Some(DaemonProblem {
         is_warning: true,
         ..DaemonProblem::new(title, error.sentence(), Some(&hint))
@@ -69,7 +70,9 @@ pub(super) fn find_missing_secret(
         let error = &files.iter().find(is_needed)?.error;
         Some(DaemonProblem::new(title, error.sentence(), error.hint()))
     };
-    if let Some(problem) = problem(SecretsToRead::ReadRecords, "the file of a secret is missing") {
+    if let Some(problem) =
+        problem(SecretsToRead::ReadRecords, "a file with a token or password is missing")
+    {
         return Some(DaemonProblem { is_failure: true, ..problem });
     }
 

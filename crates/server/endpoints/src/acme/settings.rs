@@ -50,8 +50,8 @@ impl AcmeSettings {
         let name = &self.name;
         if name.is_wildcard() {
             return Err(format!(
-                "wildcards such as `{name}` are not supported; list each name, or use certificate \
-                 files"
+                "wildcards such as `{name}` are not supported; list each hostname, or use \
+                 certificate files"
             ));
         }
         if !is_hostname(name) {

@@ -133,7 +133,7 @@ fn failure_reason(outcome: &UpdateOutcome) -> Option<String> {
     match outcome {
         UpdateOutcome::Unchanged | UpdateOutcome::Changed => None,
         UpdateOutcome::Refused(UpdateRefusal::NoZone) => {
-            Some("no zone contains the name".to_owned())
+            Some("no zone contains the hostname".to_owned())
         }
         UpdateOutcome::Refused(
             UpdateRefusal::Foreign(reason) | UpdateRefusal::Rejected(reason),

@@ -43,15 +43,15 @@ pub struct AddAccountArgs {
     /// Name of the account, which is the user name for the client
     #[arg(value_parser = parse_account_name)]
     pub name: String,
-    /// Name that the account may update, such as home.dyn.example.org, *.lab.dyn.example.org, or
-    /// home in the served zone; may be repeated [default: the name of the account in that zone]
+    /// Hostname that the account may update, such as home, home.dyn.example.org or
+    /// *.lab.dyn.example.org; may be repeated [default: ACCOUNT.ZONE]
     #[arg(long = "host", value_name = "NAME")]
     pub hosts: Vec<String>,
     /// Create a token for a Dynflare client instead of a password
     #[arg(long)]
     pub token: bool,
-    /// Name of the server, for the client's settings [default: from the configuration, or the
-    /// placeholder SERVER]
+    /// Hostname of this server, to show in the client's settings [default: from the configuration,
+    /// or the placeholder SERVER]
     #[arg(long, value_name = "NAME")]
     pub server: Option<String>,
 }
@@ -82,7 +82,7 @@ pub(super) fn generate(
     kind: SecretKind,
 ) -> Result<GeneratedAccount, String> {
     let parse = |host: &String| {
-        host.parse().map_err(|error| format!("`{host}` is not a valid name: {error}"))
+        host.parse().map_err(|error| format!("`{host}` is not a valid hostname: {error}"))
     };
     let names = hosts.iter().map(parse).try_collect()?;
     let no_randomness = |error| format!("the system provides no random numbers: {error}");
@@ -125,8 +125,8 @@ fn find_zone(zones: &[DomainName], server: Option<&str>) -> Option<DomainName> {
 }
 
 /// The hint if the zone of a name is unknown.
-const HOST_HINT: &str = "set a full name such as `--host nas.dyn.example.org`, or the server's \
-                         configuration with `--config FILE`";
+const HOST_HINT: &str = "set a full hostname such as `--host nas.dyn.example.org`, or the \
+                         server's configuration with `--config FILE`";
 
 /// The name in `NAME?host_id=ID`.
 fn without_host_id(host: &str) -> &str {
@@ -140,7 +140,7 @@ fn host_names(
 ) -> Result<Vec<String>, String> {
     let hosts = match arguments.hosts.as_slice() {
         [] if arguments.name.contains('.') => {
-            return Err("the name that the account may update is missing".to_owned());
+            return Err("the hostname that the account may update is missing".to_owned());
         }
         [] => slice::from_ref(&arguments.name),
         hosts => hosts,
@@ -151,7 +151,7 @@ fn host_names(
             _ if name.contains('.') => Ok(host.clone()),
             Some(zone) => DomainName::parse_in(name, zone)
                 .map(|complete| format!("{complete}{}", &host[name.len()..]))
-                .map_err(|error| format!("`{name}` is not a valid name: {error}")),
+                .map_err(|error| format!("`{name}` is not a valid hostname: {error}")),
             None => Err(format!("the zone of `{name}` is unknown")),
         }
     };
@@ -224,8 +224,9 @@ pub(super) async fn create(
             arguments.name
         )),
         OutputFormat::Text => output.line(&format!(
-            "# for the configuration of `dynflare serve`; the account may update these names\n{}\n\
-             # the {kind_name}, which is not shown again\n{secret}\n\n{instructions}",
+            "# for the configuration of `dynflare serve`; the account may update these \
+             hostnames\n{}\n# the {kind_name}, which is not shown \
+             again\n{secret}\n\n{instructions}",
             account.file
         )),
     }

@@ -125,7 +125,7 @@ fn new_key(scheme: SigningKeyKind, output: &Output) -> Result<(), Problem> {
     let (name, comment) = match scheme {
         SigningKeyKind::Ed25519 => ("public_key", "the public key, which is not secret"),
         SigningKeyKind::HmacSha256 => {
-            ("key", "the same secret; better a reference such as \"file:PATH\"")
+            ("key", "the same secret; it is safer to read it from a file with \"file:PATH\"")
         }
     };
     let (server, client) = (keys.server.expose(), keys.client.expose());

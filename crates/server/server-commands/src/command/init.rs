@@ -29,7 +29,7 @@ use toml_edit::Value;
 pub struct Args {
     /// Zone to serve, such as dyn.example.org
     pub name: String,
-    /// Public address of the server; may be repeated [default: the public addresses of this
+    /// Public IP address of the server; may be repeated [default: the public addresses of this
     /// machine]
     #[arg(long, value_name = "ADDRESS")]
     pub address: Vec<IpAddr>,
@@ -41,7 +41,7 @@ pub struct Args {
         value_parser = account::parse_account_name
     )]
     pub account: String,
-    /// First name in the zone, which that account may update
+    /// Subdomain that the first account may update
     #[arg(long, value_name = "NAME", default_value = "home")]
     pub host: String,
     /// Your e-mail address for the certificate authority
@@ -190,7 +190,7 @@ fn configuration(new_server: &NewServer, arguments: &Args, account: &ConfigEdito
     file.add_table(&["serve"]);
     file.set(&["serve", "name"], zone.as_str());
     file.set(&["serve", "addresses"], addresses.iter().map(ToString::to_string).collect::<Value>());
-    file.comment(&["serve", "addresses"], "The public addresses of this server.");
+    file.comment(&["serve", "addresses"], "The public IP addresses of this server.");
     file.set(&["serve", "listen"], Value::from_iter(["[::]:443", "[::]:80"]));
     file.set(&["serve", "dns"], dns.iter().map(ToString::to_string).collect::<Value>());
     file.set(&["serve", "status"], Value::from_iter(["127.0.0.1:9354"]));

@@ -39,7 +39,7 @@ impl WriteOutcome {
     /// The outcome of an update that is no longer permitted.
     pub(super) fn no_permission() -> Self {
         let reason =
-            "the account was removed, has new credentials, or may no longer update this name";
+            "the account was removed, has new credentials, or may no longer update this hostname";
         Self::Refused(UpdateRefusal::Rejected(reason.to_owned()))
     }
 }

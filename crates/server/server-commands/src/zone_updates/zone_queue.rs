@@ -345,8 +345,8 @@ impl Worker {
                     .or_insert_with(|| self.room_below(&context, parent));
                 let Some(less) = remaining.checked_sub(1) else {
                     let reason = format!(
-                        "there are already {MAX_NAMES_BELOW} names below {parent}, which is the \
-                         limit"
+                        "there are already {MAX_NAMES_BELOW} hostnames below {parent}, which is \
+                         the limit"
                     );
                     self.answers
                         .push((sender, UpdateOutcome::Refused(UpdateRefusal::Rejected(reason))));

@@ -78,9 +78,9 @@ pub fn next_steps(
             let config = absolute_path(config);
             format!(
                 "To run it at system start, as administrator:\n  icacls \"{}\" /grant \
-                 \"*S-1-5-19:(OI)(CI)RX\"\n  schtasks /Create /TN Dynflare /XML \"{}\"\n\
-                 The task runs as Local Service. The first command lets it read the configuration. \
-                 It must also be able to read the program.",
+                 \"*S-1-5-19:(OI)(CI)RX\"\n  schtasks /Create /TN Dynflare /XML \"{}\"\nThe task \
+                 runs as Local Service. The first command lets it read the configuration. It \
+                 must also be able to read the binary.",
                 config.parent().unwrap_or(&config).display(),
                 absolute_path(&folder.join("dynflare.xml")).display()
             )
@@ -92,13 +92,13 @@ fn compose_steps(folder: &Path, content: DeploymentContent<'_>) -> String {
     let build = format!("Build the image ({IMAGE_GUIDE}).");
     let configure = match content {
         DeploymentContent::Examples { .. } => format!(
-            "In {}, set DYNFLARE_PAGE_PASSWORD. You add your names on the page.",
+            "In {}, set DYNFLARE_PAGE_PASSWORD. You will add your hostnames in the web UI.",
             quote_file(folder, "compose.yaml")
         ),
         DeploymentContent::Complete(_) => format!(
-            "As root, give the configuration to the container: chown -R 65532:65532 {}\n     \
-             If the engine runs without root, put `podman unshare` or Docker's `rootlesskit` in \
-             front instead.",
+            "As root, let the container's user own the configuration: chown -R 65532:65532 \
+             {}\n     With rootless Podman or Docker, run it as your own user, with `podman \
+             unshare` or `rootlesskit` in front.",
             quote_file(folder, "config")
         ),
     };
@@ -109,12 +109,12 @@ fn compose_steps(folder: &Path, content: DeploymentContent<'_>) -> String {
 
 fn kubernetes_steps(folder: &Path, content: DeploymentContent<'_>) -> String {
     let mut steps = vec![format!(
-        "Build the image and push it to your registry ({IMAGE_GUIDE}). In {}, replace the name \
-         after `image:` with its name.",
+        "Build the image and push it to your registry ({IMAGE_GUIDE}). In {}, set `image:` to \
+         the name of your image.",
         quote_file(folder, "deployment.yaml")
     )];
     if let DeploymentContent::Examples { .. } = content {
-        steps.push(format!("Write your records into {}.", quote_file(folder, "dynflare.toml")));
+        steps.push(format!("Write your hostnames into {}.", quote_file(folder, "dynflare.toml")));
         steps.push(format!("Write the token into {}.", quote_file(folder, EXAMPLE_SECRET)));
     }
     steps.push(format!("kubectl apply -k {}", quote_folder(folder)));

@@ -203,9 +203,9 @@ fn describe_unwritable_state(init_system: &InitSystem, settings: &Settings) -> O
     }
 
     Some(format!(
-        "the service cannot save its state in {}; remove `state_dir` from {SERVICE_CONFIG}, or \
-         give that directory to the user `dynflare`, and allow it with `ReadWritePaths=` in `sudo \
-         systemctl edit dynflare`",
+        "the service cannot save its state file in {}; remove `state_dir` from {SERVICE_CONFIG}, \
+         or give that directory to the user `dynflare`, and allow it with `ReadWritePaths=` in \
+         `sudo systemctl edit dynflare`",
         directory.display()
     ))
 }

@@ -64,7 +64,7 @@ pub(super) fn undo_instructions(done: &[InstallStep], earlier: EarlierFiles) -> 
             "correct the cause, and run `sudo dynflare service install`"
         }
         EarlierFiles::Service => {
-            "to undo this, run `service install` with the previous version of the program"
+            "to undo this, run `service install` with the previous version of the binary"
         }
         _ if has_changed_config => {
             "to remove the service and keep its configuration, run `sudo dynflare service \
@@ -90,7 +90,7 @@ mod tests {
             (Replaced(SERVICE_CONFIG.into()), EarlierFiles::Data, "service uninstall`"),
             (Replaced(SERVICE_CONFIG.into()), EarlierFiles::Nothing, "service uninstall`"),
             (Replaced(SERVICE_CONFIG.into()), EarlierFiles::Service, "service install`"),
-            (Replaced("/b".into()), EarlierFiles::Service, "previous version of the program"),
+            (Replaced("/b".into()), EarlierFiles::Service, "previous version of the binary"),
         ] {
             let text = undo_instructions(&[Created("/a".into()), step], earlier);
             assert!(

@@ -20,7 +20,7 @@ use dynflare_messages::problem::Problem;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 
-const NO_PAGE: &str = "cannot turn on changes in the browser";
+const NO_PAGE: &str = "cannot turn on the web UI";
 
 const NOT_RUNNING: &str =
     "the service is not running; start it with `sudo dynflare service install`";
@@ -33,7 +33,7 @@ pub fn apply_saved_config(
 ) -> Option<String> {
     let init_system = InitSystem::find()?;
     if init_system.state_dir().symlink_metadata().is_err() {
-        let note = "to keep the names up to date, run `sudo dynflare service install`";
+        let note = "to keep your hostnames up to date, run `sudo dynflare service install`";
         return draft.is_new().then(|| note.to_owned());
     }
     if !draft.is_of_service() {
@@ -103,7 +103,7 @@ pub fn check_page_is_possible(draft: &ConfigDraft) -> Result<(), EditError> {
 /// Lets the installed service change its configuration, after the page was turned on.
 pub fn let_page_save(draft: &ConfigDraft) -> Result<(), EditError> {
     let incomplete = |problem: Problem| {
-        EditError::Incomplete(vec![problem.with_line("the page is on, but cannot save changes")])
+        EditError::Incomplete(vec![problem.with_line("the web UI is on, but cannot save changes")])
     };
     if let Some(user) = draft.service_user().filter(|user| user.owns(Path::new(SERVICE_STATE_DIR)))
     {

@@ -45,7 +45,9 @@ pub(super) fn check_chosen_config(
         "to delete the files of the service, unset DYNFLARE_CONFIG"
     };
     Err(Problem::error(format!("cannot purge {}", path.display()))
-        .with_cause(format!("`--purge` only deletes the service's own {SERVICE_CONFIG} and state"))
+        .with_cause(format!(
+            "`--purge` only deletes the service's own {SERVICE_CONFIG} and state directory"
+        ))
         .with_hint(hint)
         .with_line("nothing was changed"))
 }
@@ -186,7 +188,9 @@ fn describe_kept_files(
     let mut notes = Vec::new();
     if !own.is_empty() {
         let paths = own.join(" and ");
-        notes.push(format!("kept {paths}; to delete configuration and state, add `--purge`"));
+        notes.push(format!(
+            "kept {paths}; to delete the configuration and the state directory, add `--purge`"
+        ));
     }
     if !foreign.is_empty() {
         notes.push(format!("kept {}, which `service install` did not create", join_and(&foreign)));
