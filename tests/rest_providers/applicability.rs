@@ -77,6 +77,10 @@ table! {
         |fake| info(fake).capabilities.multiple_values,
         except [];
 
+    changes_the_ttl_together_with_the_address:
+        |fake| info(fake).supports(AttributeKind::Ttl),
+        except [adguard_home dreamhost lightsail netcup opnsense pihole zoneeu];
+
     // They have no pages, and their fakes derive the version of the zone from its records.
     counts_a_record_that_is_listed_twice_once:
         |fake| !matches!(fake.id(), "cpanel" | "externaldns"),

@@ -152,6 +152,17 @@ pub(crate) async fn respects_the_minimum_ttl_of_the_provider(fake: This) {
     assert!(usual >= least && world.records(NAME, "A").iter().all(|record| record.ttl >= least));
 }
 
+pub(crate) async fn changes_the_ttl_together_with_the_address(fake: This) {
+    let world = RunningFake::filled(fake, |store| {
+        store.add(NAME, "A", "192.0.2.1", 7200);
+    })
+    .await;
+
+    world.put(&key(NAME, A), &["192.0.2.2"], 3600).await.expect("the record is changed");
+    let records = world.records(NAME, "A").into_iter().map(|record| (record.value, record.ttl));
+    assert_eq!(records.collect::<Vec<_>>(), [("192.0.2.2".to_owned(), 3600)]);
+}
+
 pub(crate) async fn reads_all_pages_of_long_lists(fake: This) {
     let world = RunningFake::filled(fake, |store| {
         for number in 0..230 {
