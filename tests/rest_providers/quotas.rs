@@ -69,10 +69,30 @@ async fn a_large_zone_is_read_completely_but_not_for_a_single_record() {
     }
 }
 
+#[tokio::test]
+async fn two_hostnames_in_a_large_zone_at_godaddy_need_two_requests() {
+    let names = hostnames(250);
+    let world = RunningFake::filled(find_fake("godaddy"), |store| {
+        for name in &names {
+            store.add(name, "A", "192.0.2.1", 3600);
+        }
+    })
+    .await;
+    let zone = world.zone().await;
+
+    let keys = [0, 249].map(|index| key(&names[index], RecordType::A));
+    let responses = SharedResponses::new(&keys);
+    for key in &keys {
+        let set = world.adapter.get_shared(&zone, key, &responses).await.expect("a listing");
+        assert_eq!(set.values, ["192.0.2.1"], "{key}");
+    }
+    assert_eq!(requests(&world), 2);
+}
+
 #[tokio::test(start_paused = true)]
 async fn the_estimates_agree_with_the_requests_of_a_run() {
     for row in rest::ROWS.iter().filter(|row| row.info.quota.is_some()) {
-        for count in [1, 4] {
+        for count in [1, 2, 4] {
             let case = format!("{count} at {}", row.info.id);
             let rounds = ZoneRounds::new(find_fake(row.info.id), count, count).await;
             let estimate = row.estimate_requests(rounds.keys.iter().map(|key| (None, key)));
@@ -95,6 +115,7 @@ async fn generate_cron_only_warns_if_its_line_would_exceed_the_quota() {
     let two_zones = ["easydns:example.org:A:home", "easydns:example.net:A:home"].map(String::from);
     for (id, records, expected) in [
         ("desec", hostnames(30), None),
+        ("godaddy", hostnames(2), None),
         ("godaddy", hostnames(4), None),
         ("godaddy", hostnames(30), Some("GoDaddy allows 20000 requests a month")),
         ("easydns", two_zones[..1].to_vec(), None),

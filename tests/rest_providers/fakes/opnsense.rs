@@ -125,6 +125,7 @@ impl Fake for OpnSense {
             }
             ("POST", ["settings", "delHostOverride", id]) => {
                 let result = if store.remove(id) { "deleted" } else { "not found" };
+                assert!(can_unbound_start(store), "the deletion stops Unbound");
                 with(200, &json!({ "result": result }))
             }
             ("POST", ["service", "reconfigure"]) => with(200, &json!({ "status": "ok" })),

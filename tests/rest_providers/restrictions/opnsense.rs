@@ -8,6 +8,7 @@ use dynflare_core::record::RecordType::{A, Aaaa};
 use serde_json::json;
 
 const ORDERS: [[&str; 2]; 2] = [[WILDCARD, HOST], [HOST, WILDCARD]];
+const INNER_WILDCARD: &str = "*.nas.example.org";
 const STOPS_UNBOUND: &str = "would stop Unbound";
 const BOTH_ARE_NEW: &str = "both this wildcard and nas.example.org";
 
@@ -149,6 +150,8 @@ async fn overrides_that_unbound_accepts_are_created() {
         (vec![disabled(HOST)], vec![WILDCARD]),
         (vec![], vec![WILDCARD, "example.org", "*.apps.example.org"]),
         (vec![existing("*.s.example.org")], vec![HOST]),
+        (vec![existing(WILDCARD), existing(INNER_WILDCARD)], vec![HOST]),
+        (vec![existing(HOST), existing(INNER_WILDCARD)], vec![WILDCARD]),
         (vec![ipv6, existing("tv.lan.example.org")], vec![WILDCARD, "nas.lan.example.org"]),
     ] {
         let lan = firewall(&records).await;
@@ -159,4 +162,29 @@ async fn overrides_that_unbound_accepts_are_created() {
             assert_eq!(lan.world.values(name, "A"), [NEW], "{name}");
         }
     }
+}
+
+#[tokio::test]
+async fn the_last_override_of_an_inner_wildcard_stays_while_the_host_at_its_top_needs_it() {
+    let lan = firewall(&[WILDCARD, INNER_WILDCARD, HOST].map(existing)).await;
+    let [ipv4, ipv6] = [A, Aaaa].map(|rtype| key(INNER_WILDCARD, rtype));
+
+    lan.world.change(&ipv4, &[NEW]).await.expect("it follows the address");
+    lan.world.change(&ipv6, &["fd00::2"]).await.expect("it gets a second override");
+    lan.world.change(&ipv4, &[]).await.expect("the second override keeps the zone");
+
+    let fault = lan.world.change(&ipv6, &[]).await.expect_err("the host needs the zone");
+    assert!(fault.what.contains(STOPS_UNBOUND), "{fault}");
+
+    lan.world.change(&key(HOST, A), &[]).await.expect("nothing needs the host");
+    lan.world.change(&ipv6, &[]).await.expect("nothing needs the zone");
+    assert_eq!(lan.names(), [WILDCARD]);
+}
+
+#[tokio::test]
+async fn the_top_of_an_inner_wildcard_does_not_prove_that_its_neighbours_are_allowed() {
+    let lan = firewall(&[WILDCARD, "*.a.b.example.org", "a.b.example.org"].map(existing)).await;
+    lan.configure(&["c.b.example.org"]);
+
+    lan.assert_fails("update", STOPS_UNBOUND).await;
 }

@@ -3,8 +3,9 @@
 
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
+use dynflare_core::plan::RrSetReplacement;
 
-/// What prevents a record from getting values. Its values can always be read and deleted.
+/// What prevents certain changes of a record. Its values can always be read.
 #[derive(Clone, Debug)]
 pub enum RecordRestriction {
     /// The wildcard with this name answers for the hostname, and allows no exception.
@@ -13,6 +14,8 @@ pub enum RecordRestriction {
     Conflict(Fault),
     /// The record is a new wildcard. It can be created, but no hostname below it can afterwards.
     ExcludesHostnames,
+    /// Other records depend on this one. It can get new values, but cannot be deleted.
+    Required(Fault),
 }
 
 impl RecordRestriction {
@@ -20,7 +23,17 @@ impl RecordRestriction {
     pub fn into_fault(self) -> Option<Fault> {
         match self {
             Self::BelowWildcard(_, fault) | Self::Conflict(fault) => Some(fault),
-            Self::ExcludesHostnames => None,
+            Self::ExcludesHostnames | Self::Required(_) => None,
+        }
+    }
+
+    /// Why this write must not be sent. `None` if it may.
+    pub(crate) fn into_fault_for(self, step: &RrSetReplacement) -> Option<Fault> {
+        let adds_value = step.values.iter().any(|value| !step.expect.values.contains(value));
+        match self {
+            Self::Required(fault) if step.values.is_empty() => Some(fault),
+            _ if adds_value => self.into_fault(),
+            _ => None,
         }
     }
 }

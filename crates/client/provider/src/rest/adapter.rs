@@ -75,7 +75,7 @@ impl RestAdapter {
         shared: Option<&SharedResponses>,
     ) -> Result<ReadOutcome, Fault> {
         let row = self.client.row;
-        let listing = shared.map(|shared| shared.scope);
+        let listing = shared.map(|shared| shared.scope.in_run(self.zones.is_complete()));
         let query = RecordQuery { listing, ..self.query(zone, key) };
         let request = |page: Option<&str>| (row.list_records)(&RecordQuery { page, ..query });
         let read = |response: &ApiResponse, page: Option<&str>| {
@@ -345,8 +345,8 @@ impl RrSetAdapter for RestAdapter {
         if let Some(obstacle) = client.api.extras.zone_obstacle(&other_data) {
             return Err(obstacle);
         }
-        if let Some(fault) = self.restriction(query.key).and_then(RecordRestriction::into_fault)
-            && step.values.iter().any(|value| !step.expect.values.contains(value))
+        if let Some(restriction) = self.restriction(query.key)
+            && let Some(fault) = restriction.into_fault_for(step)
         {
             return Err(fault);
         }

@@ -58,7 +58,10 @@ impl<'a> RecordQuery<'a> {
     /// The relative name, unless the listing has other names, too. An API with a quota uses this
     /// filter and [`Self::type_filter`], so that the whole listing shares one request.
     pub(super) fn name_filter(&self, apex: &'a str) -> Option<&'a str> {
-        (self.listing != Some(ListingScope::Zone)).then(|| self.relative_name(apex))
+        match self.listing {
+            Some(ListingScope::TwoNames | ListingScope::Zone) => None,
+            Some(ListingScope::RrSet | ListingScope::Name) | None => Some(self.relative_name(apex)),
+        }
     }
 
     /// The type, unless the listing has other RRsets, too.

@@ -32,7 +32,10 @@ impl RestProvider {
         records: impl IntoIterator<Item = (Option<&'r DomainName>, &'r RrSetKey)>,
     ) -> RequestEstimate {
         let mut estimate = RequestEstimate::default();
-        for (configured, keys) in records.into_iter().into_group_map() {
+        let by_configured_zone = records.into_iter().into_group_map();
+        let has_listed_zones = by_configured_zone.contains_key(&None);
+
+        for (configured, keys) in by_configured_zone {
             if let Some(list) = self.zones
                 && (configured.is_none() || !matches!(list.search, ZoneSearch::ByName))
             {
@@ -41,7 +44,8 @@ impl RestProvider {
 
             let zone_of = |key: &RrSetKey| configured.cloned().unwrap_or_else(|| likely_zone(key));
             for (zone, keys) in keys.into_iter().cloned().into_group_map_by(zone_of) {
-                self.add_zone_requests(&mut estimate, &ProviderZone::named(&zone), &keys);
+                let scope = ListingScope::of(&keys).in_run(has_listed_zones);
+                self.add_zone_requests(&mut estimate, &ProviderZone::named(&zone), &keys, scope);
             }
         }
         estimate
@@ -52,10 +56,10 @@ impl RestProvider {
         estimate: &mut RequestEstimate,
         zone: &ProviderZone,
         keys: &[RrSetKey],
+        scope: ListingScope,
     ) {
         let account = &ProviderAccount { provider: self.info, base: None, fields: [].into() };
-        let listing = Some(ListingScope::of(keys));
-        let query = |key| RecordQuery { account, zone, key, page: None, listing };
+        let query = |key| RecordQuery { account, zone, key, page: None, listing: Some(scope) };
 
         let reads = keys.iter().map(|key| (self.list_records)(&query(key)));
         estimate.reads += reads.map(|read| (read.target(), read.payload())).unique().count();

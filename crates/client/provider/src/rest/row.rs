@@ -9,6 +9,8 @@
 //! Record data always has the format of the API, which the row declares
 //! ([`data_format`](crate::rest::data_format)). Its functions neither add nor remove quotes or
 //! trailing dots.
+//!
+//! Add a field to the row only if three providers need it. Rarer steps are methods of `ApiExtras`.
 
 use crate::info::ProviderInfo;
 use crate::rest::auth::{ApiAuth, ApiLogin, Session, SigningContext};

@@ -18,18 +18,27 @@ type SharedResult = Arc<OnceCell<Result<Arc<ApiResponse>, Fault>>>;
 pub(super) enum ListingScope {
     RrSet,
     Name,
+    /// Two names, in a run that needs no request to find their zone.
+    TwoNames,
     Zone,
 }
 
 impl ListingScope {
     pub(super) fn of(keys: &[RrSetKey]) -> Self {
         if keys.iter().all_equal() {
-            Self::RrSet
-        } else if keys.iter().map(|key| &key.name).all_equal() {
-            Self::Name
-        } else {
-            Self::Zone
+            return Self::RrSet;
         }
+
+        match keys.iter().map(|key| &key.name).unique().count() {
+            1 => Self::Name,
+            2 => Self::TwoNames,
+            _ => Self::Zone,
+        }
+    }
+
+    /// The scope for a run that may already have spent a request on the list of zones.
+    pub(super) fn in_run(self, has_listed_zones: bool) -> Self {
+        if self == Self::TwoNames && has_listed_zones { Self::Zone } else { self }
     }
 }
 

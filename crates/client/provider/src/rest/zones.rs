@@ -38,6 +38,11 @@ impl RestZoneCache {
         }
     }
 
+    /// Whether all zones of the account have been listed.
+    pub(super) fn is_complete(&self) -> bool {
+        self.known.lock().is_complete
+    }
+
     fn note_zones(&self, listed: &[ProviderZone]) {
         let mut known = self.known.lock();
         known.zones.retain(|zone| !listed.iter().any(|other| other.name == zone.name));

@@ -8,6 +8,7 @@
 //! stopped using it: <https://github.com/godaddy/cli/pull/143>.
 
 use crate::rest::prelude::*;
+use crate::rest::shared_responses::ListingScope;
 use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -191,9 +192,16 @@ fn next_link(response: &ApiResponse) -> Option<String> {
 /// <https://github.com/godaddy/cli/blob/20d16a9/rust/src/dns/conflicts.rs> and
 /// <https://github.com/godaddy/cli/blob/167b266/rust/src/dns/list.rs>.
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
+    // The quota allows a cron job two requests for each run. They are always enough for two names,
+    // but not for the pages of a large zone.
+    let name = match query.listing {
+        Some(ListingScope::TwoNames) => Some(query.relative_name("@")),
+        _ => query.name_filter("@"),
+    };
+
     ApiRequest::get(records_path(query.zone))
         .optional_query("type", query.type_filter())
-        .optional_query("name", query.name_filter("@"))
+        .optional_query("name", name)
         .query("pageSize", RECORDS)
         .query("page", page_number(query.page))
 }

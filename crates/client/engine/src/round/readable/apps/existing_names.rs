@@ -183,7 +183,9 @@ fn exclusive_wildcard(zone: &ReadableZone, name: &DomainName) -> Option<DomainNa
     let adapter = zone.rrset_adapter()?;
     address_keys(name).iter().find_map(|key| match adapter.restriction(key)? {
         RecordRestriction::BelowWildcard(wildcard, _) => Some(wildcard),
-        RecordRestriction::Conflict(_) | RecordRestriction::ExcludesHostnames => None,
+        RecordRestriction::Conflict(_)
+        | RecordRestriction::ExcludesHostnames
+        | RecordRestriction::Required(_) => None,
     })
 }
 

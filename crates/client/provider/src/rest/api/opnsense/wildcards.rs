@@ -4,8 +4,10 @@
 //! (<https://github.com/opnsense/core/issues/8051>).
 //!
 //! This module prevents the second override of such a pair. A wildcard below another one is a zone
-//! of its own, and does no harm.
+//! of its own, and does no harm. As long as `*.lab.example.org` exists, `lab.example.org` is the
+//! top of that zone, and may have an override, too.
 
+use crate::rest::api::opnsense::read_records;
 use crate::rest::prelude::*;
 use crate::{RecordRestriction, is_below_wildcard};
 
@@ -14,23 +16,56 @@ pub(super) fn restriction(
     response: &ApiResponse,
 ) -> Option<RecordRestriction> {
     let name = &query.key.name;
-    let existing = enabled_names(response);
-    // A further address for an existing name creates no new pair.
-    if existing.contains(name) {
-        return None;
-    }
-
     let (wildcards, hosts): (Vec<_>, Vec<_>) =
-        existing.into_iter().partition(DomainName::is_wildcard);
-    if name.is_wildcard() {
-        Some(for_new_wildcard(name, &hosts))
+        enabled_names(response).into_iter().partition(DomainName::is_wildcard);
+
+    // A further address for an existing name creates no new pair.
+    if hosts.contains(name) {
+        None
+    } else if wildcards.contains(name) {
+        for_existing_wildcard(query, response, &wildcards, &hosts)
+    } else if name.is_wildcard() {
+        Some(for_new_wildcard(name, &wildcards, &hosts))
     } else {
         for_new_host(name, &wildcards, &hosts)
     }
 }
 
-fn for_new_wildcard(name: &DomainName, hosts: &[DomainName]) -> RecordRestriction {
-    let Some(host) = hosts.iter().find(|host| is_below_wildcard(host, name)) else {
+/// Without its last override, the zone of a wildcard disappears, and the host at the top of that
+/// zone would be below an outer wildcard.
+fn for_existing_wildcard(
+    query: &RecordQuery<'_>,
+    response: &ApiResponse,
+    wildcards: &[DomainName],
+    hosts: &[DomainName],
+) -> Option<RecordRestriction> {
+    let name = &query.key.name;
+    let top = name.parent().filter(|top| hosts.contains(top))?;
+    let outer = wildcards.iter().find(|wildcard| is_below_wildcard(&top, wildcard))?;
+
+    let records = read_records(query, response).ok()?;
+    let of_this_type = records.iter().filter(|one| one.state == RecordWritability::Active).count();
+    let of_all_types = wildcards.iter().filter(|wildcard| *wildcard == name).count();
+    if of_all_types > of_this_type {
+        return None;
+    }
+
+    let cause = format!("without {name}, the override for {top} below {outer} would stop Unbound");
+    let hint = format!("delete the override for {top} first");
+    Some(RecordRestriction::Required(Fault::invalid(cause).with_hint(hint)))
+}
+
+fn is_top_of_zone(host: &DomainName, wildcards: &[DomainName]) -> bool {
+    wildcards.iter().any(|wildcard| wildcard.parent().as_ref() == Some(host))
+}
+
+fn for_new_wildcard(
+    name: &DomainName,
+    wildcards: &[DomainName],
+    hosts: &[DomainName],
+) -> RecordRestriction {
+    let mut below = hosts.iter().filter(|host| is_below_wildcard(host, name));
+    let Some(host) = below.find(|host| !is_top_of_zone(host, wildcards)) else {
         return RecordRestriction::ExcludesHostnames;
     };
 
@@ -46,21 +81,32 @@ fn for_new_host(
     wildcards: &[DomainName],
     hosts: &[DomainName],
 ) -> Option<RecordRestriction> {
+    if is_top_of_zone(name, wildcards) {
+        return None;
+    }
+
     let above = wildcards.iter().filter(|wildcard| is_below_wildcard(name, wildcard));
     let wildcard = above.max_by_key(|wildcard| wildcard.as_str().len())?;
 
     // The firewall's own domain, such as lan.example.org, is a separate zone, which may have hosts.
     // The API does not show that domain, but Unbound would not run with hosts in any other.
     let domain = name.parent();
-    if domain != wildcard.parent() && hosts.iter().any(|host| host.parent() == domain) {
+    let may_be_own_domain = domain != wildcard.parent();
+    let mut neighbours = hosts.iter().filter(|host| host.parent() == domain);
+    if may_be_own_domain && neighbours.any(|host| !is_top_of_zone(host, wildcards)) {
         return None;
     }
 
     let cause = format!(
         "OPNsense has the wildcard {wildcard}, and an override below it would stop Unbound"
     );
-    let hint = "leave this hostname out, because the wildcard already answers for it; if it needs \
-                another address, replace the wildcard with single overrides";
+    let mut hint = String::from(
+        "leave this hostname out, because the wildcard already answers for it; if it needs another \
+         address, replace the wildcard with single overrides",
+    );
+    if may_be_own_domain {
+        hint.push_str("; in the firewall's own domain, you can create the first override by hand");
+    }
     let fault = Fault::invalid(cause).with_hint(hint);
     Some(RecordRestriction::BelowWildcard(wildcard.clone(), fault))
 }
