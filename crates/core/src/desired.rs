@@ -90,7 +90,7 @@ impl AgreedAddresses {
 fn of_family(family: Family, known: DetectedAddress) -> DetectedAddress {
     match known {
         DetectedAddress::Address(address) if Family::of(address) != family => {
-            DetectedAddress::Unknown("the address belongs to the other address family".to_owned())
+            DetectedAddress::Unknown("the address has the wrong IP version".to_owned())
         }
         DetectedAddress::Address(_) | DetectedAddress::NoAddress | DetectedAddress::Unknown(_) => {
             known
@@ -160,7 +160,7 @@ impl fmt::Display for RecordTemplateError {
             Self::NotAnAddress(_) => {
                 f.write_str("the content is not a valid address for this record type")
             }
-            Self::OnlyOne(_) => f.write_str("a name can have only one record of this kind"),
+            Self::OnlyOne(_) => f.write_str("a hostname can have only one record of this kind"),
             Self::HostsUnused => {
                 f.write_str("a host id is set, but the content does not use {ipv6}")
             }

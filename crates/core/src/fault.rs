@@ -86,7 +86,7 @@ impl FaultClass {
                 "check the spelling of the zone, and whether the credentials have access to it"
             }
             Self::NoSuchName => {
-                "check the spelling of the name, or create it at the provider first"
+                "check the spelling of the hostname, or create it at the provider first"
             }
             Self::Invalid => "check whether the provider supports the record and its options",
             Self::RateLimited => {
@@ -95,12 +95,13 @@ impl FaultClass {
             }
             Self::Barred => "ask the provider how to lift the block",
             Self::Unavailable => {
-                "try again later; if the problem persists, look for a firewall or a proxy"
+                "try again later; if this continues, check whether a firewall or proxy blocks the \
+                 connection"
             }
-            Self::Unconfirmed => "run it again; the records are read before anything is sent",
+            Self::Unconfirmed => "try again; Dynflare first checks whether the update was applied",
             Self::Unexpected => {
-                "wait a while; if the problem persists, look for a proxy, or report it with the \
-                 output of `--debug`"
+                "wait a while; if this continues, run Dynflare with `--debug` and report the \
+                 output"
             }
         }
     }

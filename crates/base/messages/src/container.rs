@@ -130,8 +130,9 @@ pub fn machine() -> &'static str {
 /// How to begin without any settings, if the page has this port.
 pub fn first_step(port: u16) -> String {
     format!(
-        "set the variable DYNFLARE_PAGE_PASSWORD, and add your names in a browser at port {port}; \
-         or set RECORDS and the credentials of your provider, such as CLOUDFLARE_API_TOKEN"
+        "set the environment variable DYNFLARE_PAGE_PASSWORD, and add your hostnames in the web UI \
+         on port {port}; or set RECORDS and the credentials of your provider, such as \
+         CLOUDFLARE_API_TOKEN"
     )
 }
 

@@ -197,7 +197,7 @@ fn read(
         AnswerFormat::JsonUnless(pointer, flag) => {
             let document = json(text)?;
             if document.pointer(flag) == Some(&Value::Bool(true)) {
-                return Err(unexpected("the request came through the operator's own VPN"));
+                return Err(unexpected("the request came through this service's own VPN"));
             }
             one_address(field(&document, pointer)?, family)
         }

@@ -223,7 +223,7 @@ fn no_address_fault(selection: &AddressSelection, family: Family) -> Fault {
             .with_hint("to allow temporary addresses, append `?temporary=allow` to this source");
     }
     let router_hint = (family == Family::V4)
-        .then(|| "behind NAT, use the router or an external service as the source".to_owned());
+        .then(|| "behind NAT, use the router or an IP lookup service as the source".to_owned());
     let allow_hint = unselected.iter().find_map(|(InterfaceAddress { address, .. }, reason)| {
         let UnselectedReason::Refused(AddressRefusal::Special(special)) = reason else {
             return None;

@@ -28,8 +28,8 @@ pub(super) fn refusal_fault(address: IpAddr, refusal: AddressRefusal) -> Fault {
             WARP_HINT.to_owned()
         }
         AddressRefusal::Special(special) if special.purpose == "Cloudflare" => {
-            "the service sees a proxy of Cloudflare instead of this machine: turn off that proxy, \
-             or use other services"
+            "the IP lookup service sees a proxy of Cloudflare instead of this machine: turn off \
+             that proxy, or use other services"
                 .to_owned()
         }
         AddressRefusal::Special(special) => {

@@ -76,8 +76,11 @@ impl fmt::Display for PoolError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::TooFew { usable, quorum } => {
-                let operators = if *usable == 1 { "operator" } else { "operators" };
-                write!(f, "only {usable} usable {operators} for a quorum of {quorum}")
+                let sources = if *usable == 1 { "source" } else { "sources" };
+                write!(
+                    f,
+                    "only {usable} independent {sources} can be asked, but {quorum} must agree"
+                )
             }
         }
     }
@@ -375,7 +378,10 @@ mod tests {
         let refused = Pool::new(two_operators, &[], &QuorumRules::default())
             .expect_err("the pool is refused");
         assert_eq!(refused, PoolError::TooFew { usable: 2, quorum: 3 });
-        assert_eq!(refused.to_string(), "only 2 usable operators for a quorum of 3");
+        assert_eq!(
+            refused.to_string(),
+            "only 2 independent sources can be asked, but 3 must agree"
+        );
     }
 
     #[test]

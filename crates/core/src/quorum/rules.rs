@@ -74,7 +74,7 @@ pub enum QuorumRulesError {
 impl fmt::Display for QuorumRulesError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NoPanel => f.write_str("the panel must have at least 1 operator"),
+            Self::NoPanel => f.write_str("the panel must have at least 1 source"),
             Self::NoQuorum => f.write_str("the quorum must be at least 1"),
             Self::AbovePanel { quorum, panel } => {
                 write!(f, "a quorum of {quorum} cannot be reached by a panel of {panel}")

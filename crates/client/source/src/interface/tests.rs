@@ -106,8 +106,8 @@ fn a_private_ipv4_address_does_not_mean_that_there_is_no_address() {
         "lan0 has no IPv4 address to publish: 192.168.77.50: private use (RFC 1918) \
          (192.168.0.0/16)"
     );
-    let hint = "behind NAT, use the router or an external service as the source; \
-                to publish 192.168.77.50 anyway, use `--allow 192.168.0.0/16`, \
-                or set `allow = [\"192.168.0.0/16\"]` in the configuration file";
+    let hint = "behind NAT, use the router or an IP lookup service as the source; to publish \
+         192.168.77.50 anyway, use `--allow 192.168.0.0/16`, or set `allow = [\"192.168.0.0/16\"]` \
+         in the configuration file";
     assert_eq!(fault.hint.as_deref(), Some(hint));
 }

@@ -34,7 +34,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         v4: Some("https://connectivity.cloudflareclient.com/cdn-cgi/trace"),
         v6: Some("https://connectivity.cloudflareclient.com/cdn-cgi/trace"),
         kind: TRACE_PAGE,
-        note: "same as cloudflare, under another host name",
+        note: "same as cloudflare, under another hostname",
         in_default_pool: true,
         ..CLOUDFLARE
     },
@@ -70,7 +70,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         v4: Some("https://www.cloudflare.com/cdn-cgi/trace"),
         v6: Some("https://www.cloudflare.com/cdn-cgi/trace"),
         kind: TRACE_PAGE,
-        note: "same as cloudflare, under another host name",
+        note: "same as cloudflare, under another hostname",
         in_default_pool: true,
         ..CLOUDFLARE
     },
@@ -123,7 +123,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         v4: Some("https://ipv4.icanhazip.com/"),
         v6: Some("https://ipv6.icanhazip.com/"),
         kind: PLAIN_TEXT,
-        note: "run by Cloudflare since 2021, shares its vote with cloudflare",
+        note: "run by Cloudflare since 2021, so it counts as the same service as cloudflare",
         in_default_pool: false,
         ..CLOUDFLARE
     },
