@@ -7,6 +7,7 @@ mod first_run;
 mod name_only;
 mod options;
 mod original_program;
+mod outdated_hints;
 mod ownership;
 #[cfg(unix)]
 mod paused;

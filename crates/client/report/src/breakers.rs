@@ -21,7 +21,7 @@ pub fn describe_breaker(breaker: &SourceBreaker, now: u64) -> String {
         BreakerState::Open(until) => {
             (format!("paused for {}", format_wait(until.saturating_sub(now))), ": ")
         }
-        BreakerState::OnTrial => ("on trial after a pause".to_owned(), ": "),
+        BreakerState::OnTrial => ("being retried after a pause".to_owned(), ": "),
         BreakerState::Closed => ("active".to_owned(), ", "),
     };
     [state].into_iter().chain(reason(breaker)).join(separator)
@@ -91,7 +91,7 @@ mod tests {
             (
                 &[SourceRequestOutcome::Failed; 3],
                 300,
-                "on trial after a pause: 3 failures in a row",
+                "being retried after a pause: 3 failures in a row",
             ),
             (
                 &[SourceRequestOutcome::AskedForRest(90)],

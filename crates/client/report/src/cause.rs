@@ -3,7 +3,7 @@
 use crate::detection::{DetectionReport, TemporaryAddress};
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::fault_text::explain_fault;
-use crate::network_state::{NetworkState, explain_dead_line};
+use crate::network_state::{NetworkState, explain_dead_line, host_network_hint, no_connection};
 use crate::words::{
     format_wait, join_and, join_some, note, pluralize, refusal_cause, refusal_hint, values,
 };
@@ -11,6 +11,7 @@ use dynflare_core::address::Family;
 use dynflare_core::detour::{Detour, DetourDecision};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::quorum::{AddressRefusal, QuorumOutcome};
+use dynflare_core::record::RecordType;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety::SafetyRefusal;
 use dynflare_messages::clean::Cleaner;
@@ -21,6 +22,8 @@ use dynflare_messages::record::Ipv6Remedy;
 use dynflare_messages::shell::quote;
 use dynflare_net::is_unanswered_lookup;
 use itertools::Itertools;
+
+const DELETE_RECORD: &str = "delete the record at the provider";
 
 /// Explains why a record is not up to date, for the status report and notifications. `None` if it
 /// is.
@@ -75,7 +78,7 @@ pub fn guard_cause(refusal: &SafetyRefusal, event: &RecordEvent) -> Explanation 
             "change `deny` if you want to publish this address".to_owned(),
         ),
         SafetyRefusal::Address { address, why: AddressRefusal::Special(special) } => (
-            format!("{address} cannot be the public address of this machine: {special}"),
+            format!("{address} cannot be the public IP address of this machine: {special}"),
             "add its network to `allow` if you want to publish it anyway".to_owned(),
         ),
         SafetyRefusal::Deletions { count, limit } => (
@@ -83,7 +86,7 @@ pub fn guard_cause(refusal: &SafetyRefusal, event: &RecordEvent) -> Explanation 
             "check the changes with `dynflare plan`, then raise `max_deletions`".to_owned(),
         ),
         SafetyRefusal::Flapping { value, wait: seconds } => (
-            format!("the address alternates: {value} was replaced only recently"),
+            format!("the IP address has changed back to {value}, which was replaced only recently"),
             format!(
                 "if the address stays the same, it is published in {} (`flap_window`){}",
                 format_wait(*seconds),
@@ -127,8 +130,8 @@ pub fn absence_reason(record: &RecordEvent, family: Family) -> String {
         format!("no source in `pool` supports {family}")
     } else if let Some(dead_line) = find_dead_line(record, family) {
         dead_line.cause
-    } else if of_family.any(|detection| detection.detection.has_no_route()) {
-        format!("no {family} route")
+    } else if let Some(report) = of_family.find(|report| report.detection.has_no_route()) {
+        no_connection(report)
     } else {
         no_address(None, family)
     }
@@ -157,17 +160,47 @@ pub fn left_over_reason(
     cleaner: &Cleaner,
 ) -> Explanation {
     let left_over = values(left_over, cleaner);
-    let deletion = format!("if {family} does not come back, delete the record at the provider");
     if let Some(Explanation { cause, hint, .. }) = find_dead_line(record, family) {
+        let deletion = format!("if {family} does not come back, {DELETE_RECORD}");
         let hint = hint.map(|hint| hint.and(deletion));
         let cause = format!("{left_over} could not be confirmed: {cause}");
         return Explanation { cause, short_cause: None, hint };
     }
 
-    let cause = format!("{left_over} is outdated: {}", absence_reason(record, family));
-    match container::family_hint(family).filter(|_| record.entry.named_source.is_none()) {
-        Some(hint) => Explanation::new(cause, Hint::from(hint).with_detail(deletion)),
-        None => Explanation::new(cause, deletion),
+    let verb = if record.is_address() { "points to" } else { "contains" };
+    let reason = absence_reason(record, family);
+    let cause = format!("the record still {verb} {left_over}, but {reason}");
+    Explanation::new(cause, outdated_hint(record, family))
+}
+
+/// What to do about a record that keeps an address of a family that is gone.
+pub(crate) fn outdated_hint(record: &RecordEvent, family: Family) -> Hint {
+    let step = step_to_drop_family(record, family);
+
+    // The record's own source, such as a fixed IPv4 address, need not depend on the network.
+    if record.entry.named_source.is_some() {
+        return format!("if that is intended, {step}").into();
+    }
+
+    let advice = format!("if {family} does not come back, {step}");
+    match host_network_hint(family) {
+        Some(hint) => Hint::from(hint).with_detail(advice),
+        None => advice.into(),
+    }
+}
+
+/// How to stop publishing a family. That depends on where the record is configured.
+fn step_to_drop_family(record: &RecordEvent, family: Family) -> String {
+    let other = family.other();
+
+    if let Some(Ipv6Remedy::ChangeVariable(step)) = &record.entry.ipv6_remedy {
+        format!("{step} to publish only {other}, and {DELETE_RECORD}")
+    } else if record.entry.is_in_file && record.is_address() {
+        let name = quote(record.key.name.as_str());
+        let rtype = RecordType::from(other);
+        format!("run `dynflare set {name} type={rtype}` to publish only {other}")
+    } else {
+        DELETE_RECORD.to_owned()
     }
 }
 
@@ -176,12 +209,12 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
     // The record's own address is known, but that of the other family is also needed.
     if record.desired.is_some() {
         let hint = format!(
-            "if the name should have no {family} address, configure only `{}`",
+            "if the hostname should have no {family} address, configure only `{}`",
             record.key.rtype
         );
         let cause = format!(
-            "an update at this provider replaces both addresses of the name, and the {family} \
-             address is unknown"
+            "an update at this provider replaces both IP addresses of the hostname, and the \
+             {family} address is unknown"
         );
         return Explanation::new(cause, hint);
     }
@@ -204,12 +237,12 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
     }
     let causes = of_family().map(|detection| disagreement(detection, cleaner)).collect_vec();
     let cause = if causes.is_empty() {
-        "an internal error interrupted the address detection".to_owned()
+        "an internal error interrupted the IP address lookup".to_owned()
     } else {
         causes.join("; ")
     };
     let hint = of_family().find_map(|detection| detection_hint(detection));
-    let command = "run `dynflare detect -v` to see the answer of each service";
+    let command = "run `dynflare detect -v` to see the answer of each IP lookup service";
     let hint = hint.unwrap_or_else(|| Hint::command(command, HintAction::ShowAnswers));
 
     let short_cause = of_family().next().map(|detection| short_disagreement(detection));
@@ -228,7 +261,7 @@ fn with_ipv6_remedy(mut explanation: Explanation, record: &RecordEvent) -> Expla
             HintAction::set(name, "type", "A+AAAA"),
         ),
         Some(Ipv6Remedy::JoinEntriesOfEachName) if is_absent => {
-            "to make IPv6 optional, run `dynflare set NAME type=A+AAAA` for each name".into()
+            "to make IPv6 optional, run `dynflare set NAME type=A+AAAA` for each hostname".into()
         }
         Some(Ipv6Remedy::ChangeVariable(step)) => format!("to publish only IPv4, {step}").into(),
         _ => return explanation,
@@ -263,9 +296,11 @@ pub fn short_disagreement(detection: &DetectionReport) -> String {
             format!("the source `{source}` failed: {}", fault.what)
         }
         (source, _, QuorumOutcome::Agreed(_)) => no_address(source.as_deref(), family),
-        (_, _, QuorumOutcome::Split) => format!("the services disagree about the {family} address"),
-        _ if detection.is_silent() => format!("no service reported an {family} address"),
-        _ => format!("too few independent services reported the {family} address"),
+        (_, _, QuorumOutcome::Split) => {
+            format!("the IP lookup services disagree about the {family} address")
+        }
+        _ if detection.is_silent() => format!("no IP lookup service reported an {family} address"),
+        _ => format!("too few independent IP lookup services reported the {family} address"),
     }
 }
 
@@ -281,14 +316,15 @@ pub fn hold_reason(report: &DetectionReport) -> Option<Explanation> {
                  blocks it"
             ),
             format!(
-                "turn off the VPN; if {family} should count as missing, set `allow_vpn = true`"
+                "turn off the VPN; to continue without {family} instead, set `allow_vpn = true`"
             ),
         ));
     }
     let subject = report
         .address()
         .map_or_else(|| format!("the {family} network"), |address| address.to_string());
-    let hint = format!("{remedy}, or set `allow_vpn = true` if visitors should come through it");
+    let hint =
+        format!("{remedy}, or set `allow_vpn = true` if visitors should connect to that address");
     Some(explain_detour(&subject, detour, hint))
 }
 
@@ -311,11 +347,12 @@ pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
     }
     if report.has_two_lines {
         let cause = format!(
-            "the services disagree about {subject}, as behind a router with two lines; the \
-             published one stays while it works"
+            "the IP lookup services disagree about {subject}, so your router may have two Internet \
+             connections; the published address stays as long as it works"
         );
-        let command = "if it has only one, `dynflare detect -v` shows which services are wrong";
-        let hint = Hint::from("let the router use only one line for this machine")
+        let command =
+            "if it has only one, `dynflare detect -v` shows which IP lookup services are wrong";
+        let hint = Hint::from("make the router use only one connection for this machine")
             .and_command(command, HintAction::ShowAnswers);
         return Some(Explanation::new(cause, hint));
     }
@@ -334,8 +371,8 @@ fn several_networks(report: &DetectionReport) -> Option<Explanation> {
     let interface = report.other_network.as_ref()?;
     Some(Explanation::new(
         format!(
-            "`host_id` cannot follow a new prefix, because `{interface}` has another one than the \
-             connection to the Internet"
+            "`host_id` cannot follow a new prefix, because `{interface}` and the Internet \
+             connection have different prefixes"
         ),
         "add `&source=interface:NAME` to the record, with the interface of the devices' network",
     ))
@@ -350,8 +387,8 @@ fn explain_detour(subject: &str, detour: &Detour, hint: String) -> Explanation {
         ),
         Detour::TransparentProxy(block) => Explanation::new(
             format!(
-                "{subject} probably belongs to a transparent proxy, because services are reached \
-                 at addresses in {block}"
+                "{subject} probably belongs to a transparent proxy, because IP lookup services are \
+                 reached at addresses in {block}"
             ),
             hint,
         ),
@@ -362,7 +399,7 @@ fn detour_remedy(detour: &Detour) -> &'static str {
     match detour {
         Detour::Vpn(_) => "turn off the VPN",
         Detour::TransparentProxy(_) => {
-            "exclude this machine from the proxy and from its name server"
+            "exclude this machine from the proxy and from its DNS server"
         }
     }
 }
@@ -400,14 +437,15 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<Hint> {
 
     let names = join_some(&failures.iter().map(|(source, _)| source.id.as_str()).collect_vec());
     if detection.is_silent() {
-        let detail = format!("if your network blocks {names}, add other services to `pool`");
+        let detail =
+            format!("if your network blocks {names}, add other IP lookup services to `pool`");
         return Some(Hint::from("check the Internet connection").with_detail(detail));
     }
     let voters = detection.opinions().first().map_or(0, |(_, operators)| operators.len());
     let setting = if (2..verdict.quorum).contains(&voters) {
         format!("set `quorum = {voters}`")
     } else {
-        "add other services to `pool`".to_owned()
+        "add other IP lookup services to `pool`".to_owned()
     };
     Some(format!("allow {names} in your firewall, or {setting}").into())
 }
@@ -442,24 +480,28 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
     let (problem, opinions) = match verdict.outcome {
         QuorumOutcome::Agreed(_) => return no_address(detection.named_source.as_deref(), family),
         QuorumOutcome::Split => {
-            (format!("the services disagree about the {family} address"), voters)
+            (format!("the IP lookup services disagree about the {family} address"), voters)
         }
-        QuorumOutcome::TooFew if verdict.ballots.len() >= verdict.quorum => {
-            (format!("all services that reported the {family} address belong together"), voters)
-        }
+        QuorumOutcome::TooFew if verdict.ballots.len() >= verdict.quorum => (
+            format!(
+                "the sources that reported the {family} address are not independent of each other"
+            ),
+            voters,
+        ),
         QuorumOutcome::TooFew => {
-            (format!("too few services reported the {family} address"), voters)
+            (format!("too few IP lookup services reported the {family} address"), voters)
         }
-        QuorumOutcome::Unknown if !witnesses.is_empty() => {
-            (format!("only sources without a vote reported the {family} address"), witnesses)
-        }
+        QuorumOutcome::Unknown if !witnesses.is_empty() => (
+            format!("the {family} address was only reported by sources whose answers do not count"),
+            witnesses,
+        ),
         QuorumOutcome::Unknown => {
             let failed = failures.first().map(|(source, fault)| {
                 let count = pluralize(failures.len(), "service");
                 format!("; {count} failed ({}: {})", source.id, fault_cause(fault, cleaner))
             });
             return format!(
-                "no service reported an {family} address{}",
+                "no IP lookup service reported an {family} address{}",
                 failed.unwrap_or_default()
             );
         }

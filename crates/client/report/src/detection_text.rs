@@ -30,7 +30,7 @@ fn result_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
         return format!("{label}: none ({})", cleaner.clean(&why_not_agreed(report, cleaner)));
     }
     if report.has_no_local_route() {
-        return format!("{label}: none (no {family} route)");
+        return format!("{label}: none (no {family} connection)");
     }
     if report.verdict().outcome == QuorumOutcome::Agreed(Opinion::NoAddress) {
         return format!("{label}: none (this machine has no {family} address)");
@@ -101,7 +101,7 @@ pub(crate) fn answer_text(outcome: &SourceOutcome<'_>, cleaner: &Cleaner) -> Str
     match outcome {
         SourceOutcome::Answered(opinion) => opinion.to_string(),
         SourceOutcome::Failed(fault) => fault_cause(fault, cleaner),
-        SourceOutcome::NotNeeded => "no longer needed".to_owned(),
+        SourceOutcome::NotNeeded => "answer not needed".to_owned(),
     }
 }
 
@@ -123,6 +123,6 @@ pub fn answer_blocks(reports: &[&DetectionReport], cleaner: &Cleaner) -> Vec<Blo
     }
     let notes = reports.iter().flat_map(|report| report.notes());
     let notes = notes.map(|note| format!("note: {}", cleaner.excerpt(&note))).join("\n");
-    let table = Block::table(vec!["family", "service", "operator", "time", "answer"], rows);
+    let table = Block::table(vec!["IP version", "source", "run by", "time", "answer"], rows);
     table.into_iter().chain((!notes.is_empty()).then_some(Block::Text(notes))).collect()
 }

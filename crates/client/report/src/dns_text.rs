@@ -44,7 +44,7 @@ pub fn explain_difference(
     if record.repeat_obstacle == Some(RepeatObstacle::UnsavedState) {
         explanation = Explanation::new(
             format!("the name servers return {found} instead of {expected}"),
-            "make `state_dir` writable, because this update is not repeated without a saved state",
+            "make `state_dir` writable, because this update is not repeated without a state file",
         );
     }
     Some(explanation)
@@ -66,14 +66,14 @@ fn explain_error(
     // Another client can overwrite each repeat before it is seen, but it deletes no record.
     let (culprit, action) = if error.values.is_empty() {
         (
-            "the domain or name has expired, or was deleted at the provider",
-            Hint::from("renew the domain, or restore the name at your DNS provider"),
+            "the domain or hostname has expired, or was deleted at the provider",
+            Hint::from("renew the domain, or restore the hostname at your DNS provider"),
         )
     } else {
         (
-            "the domain or name may have expired",
+            "the domain or hostname may have expired",
             Hint::from("renew it if it has expired").with_detail(
-                "if it has not expired, stop other devices that update the name, such as your \
+                "if it has not expired, stop other devices that update the hostname, such as your \
                  router, or wait for slow name servers",
             ),
         )
@@ -98,14 +98,14 @@ fn explain_warning(
         DnsWarningKind::NeverSeen => Explanation::new(
             format!(
                 "the public name servers return {found} instead of {expected}, and Dynflare has \
-                 not seen your address there yet"
+                 not seen your IP address there yet"
             ),
             Hint::from(format!(
-                "check that the name exists at the provider, and that the domain uses its name \
+                "check that the hostname exists at the provider, and that the domain uses its name \
                  servers; {force}"
             ))
             .and_command(
-                format!("if public DNS should not show this name, {stop_comparing}"),
+                format!("if public DNS should not show this hostname, {stop_comparing}"),
                 HintAction::set(name, "confirm", "false"),
             ),
         ),
@@ -114,7 +114,8 @@ fn explain_warning(
                 "the public name servers have your IPv4 address, but no AAAA record with {expected}"
             ),
             Hint::from(format!(
-                "add an AAAA record at the provider, because some ignore IPv6 without one; {force}"
+                "add an AAAA record at the provider, because some providers ignore IPv6 without \
+                 one; {force}"
             ))
             .and_command(
                 format!("to publish only IPv4, {}", set_command(name, "type", "A")),
@@ -127,8 +128,8 @@ fn explain_warning(
         ),
         DnsWarningKind::UnknownAge => Explanation::new(
             format!(
-                "a name server returns {found} instead of {expected}, and no saved state shows \
-                 when the record was changed"
+                "a name server returns {found} instead of {expected}, and the state file does not \
+                 show when the record was changed"
             ),
             format!(
                 "wait if the change is recent; otherwise, {CHECK_DOMAIN}; if public DNS should not \
@@ -176,7 +177,7 @@ pub fn repeat_obstacle_text(obstacle: RepeatObstacle) -> String {
             format_wait(seconds)
         ),
         RepeatObstacle::UnsavedState => {
-            "not sent again, because the state cannot be saved; make `state_dir` writable"
+            "not sent again, because the state file cannot be saved; make `state_dir` writable"
                 .to_owned()
         }
     }
@@ -200,14 +201,14 @@ pub fn remark(finding: &DnsFinding, cleaner: &Cleaner) -> Option<String> {
 
     let reason = match reason {
         DnsObstacle::NotAsked => return None,
-        DnsObstacle::Proxy => "the proxy hides the address",
-        DnsObstacle::Alias => "the name is an alias",
-        DnsObstacle::NotPublic => "it does not show this record",
+        DnsObstacle::Proxy => "the proxy hides the IP address",
+        DnsObstacle::Alias => "the hostname is an alias",
+        DnsObstacle::NotPublic => "the record is not in public DNS",
         DnsObstacle::LocalAnswer => "your network answers instead of the name servers",
         DnsObstacle::NoServers => "the name servers were not found",
         DnsObstacle::Silence => "no answer from the name servers",
     };
-    Some(format!("according to the provider; DNS cannot tell ({reason})"))
+    Some(format!("according to the provider; cannot be verified in DNS ({reason})"))
 }
 
 /// The values in an answer.

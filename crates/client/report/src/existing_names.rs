@@ -18,7 +18,8 @@ pub fn left_reason(left: &LeftName, cleaner: &Cleaner) -> String {
 
     match (left.reason, &left.wildcard) {
         (LeftReason::OmittedFamily, _) => {
-            "Dynflare adds no record to a hostname that it has adopted".to_owned()
+            "the hostname already existed without this record, so Dynflare does not add it"
+                .to_owned()
         }
         (LeftReason::Alias, None) => format!("alias of {target}, which Dynflare {updates}"),
         (LeftReason::Alias, Some(wildcard)) => {

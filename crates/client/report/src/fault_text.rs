@@ -96,11 +96,11 @@ fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
 /// The hint for a new AAAA record that the provider refuses.
 fn ipv6_hint(event: &RecordEvent, fault: &Fault) -> Hint {
     let name = event.key.name.as_str();
-    let command = format!("run `dynflare set {} type=A` if you need no IPv6", quote(name));
+    let command = format!("run `dynflare set {} type=A` if you do not need IPv6", quote(name));
 
     let mut advice =
-        "otherwise, check the credentials, and that the provider has an AAAA record for this name \
-         that you may update"
+        "otherwise, check the credentials, and that the provider has an AAAA record for this \
+         hostname that you may update"
             .to_owned();
     if event.provider.is_suspended() {
         advice = format!("{advice}; then {RETRY}");
@@ -136,7 +136,7 @@ pub fn credential_hint(advice: Hint, account: &str, source: &CredentialSource) -
 /// The hint for a fault that ends by itself. `next` is the time of the next attempt, such as
 /// `in 2 minutes`.
 pub fn waiting_hint(next: Option<&str>) -> Hint {
-    format!("wait; Dynflare tries again {}", next.unwrap_or("in its next check")).into()
+    format!("wait; Dynflare tries again {}", next.unwrap_or("in its next update check")).into()
 }
 
 #[cfg(test)]

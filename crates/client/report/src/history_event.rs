@@ -200,13 +200,20 @@ impl HistoryEventDetails {
             }
             Self::Refused { cause, .. } => format!("not updated: {cause}"),
             Self::Recovered { since, left_alone: true, .. } => {
-                format!("left alone after failing for {}: it needs no update", duration(since))
+                format!(
+                    "no longer failing after {}: left alone, because it needs no update",
+                    duration(since)
+                )
             }
             Self::Recovered { since, skipped: false, .. } => {
                 format!("up to date again after {}", duration(since))
             }
             Self::Recovered { since, skipped: true, .. } => {
-                format!("skipped after failing for {}: there is no address for it", duration(since))
+                format!(
+                    "no longer failing after {}: skipped, because there is no IP address to \
+                     publish",
+                    duration(since)
+                )
             }
             Self::Config { cause } => {
                 format!(

@@ -187,12 +187,11 @@ impl NatReport {
         Some(match self.reachability {
             Reachability::Public | Reachability::None => return None,
             Reachability::BehindNat => {
-                "to reach services on this machine from outside, forward their ports on the router"
+                "to reach apps on this machine from outside, forward their ports on the router"
             }
             Reachability::Translated => {
-                "to reach services on this machine from outside, forward their ports on the \
-                 router; that does not help if you share the public address with others, which \
-                 `--router` can detect"
+                "to reach apps on this machine from outside, forward their ports on the router; \
+                 that does not help behind CGNAT, which `--router` can detect"
             }
             Reachability::DoubleNat => {
                 "forward the ports on both routers, or switch one of them to bridge mode; if the \
@@ -208,11 +207,10 @@ impl NatReport {
             }
             Reachability::VpnOrProxy => {
                 "exclude Dynflare from the VPN or proxy (for example with an uplink for the \
-                 interface), so that the services see your own address"
+                 interface), so that IP lookup services see your own address"
             }
             Reachability::Unknown => {
-                "check for a firewall, or whether your Internet provider supports this address \
-                 family"
+                "check for a firewall, or whether your Internet provider supports this IP version"
             }
         })
     }
@@ -235,14 +233,14 @@ impl NatReport {
                 describe(*router)
             ),
             Reachability::CarrierGrade => format!(
-                "carrier-grade NAT: this machine cannot be reached from outside over {family}, \
-                 because the Internet provider assigned the shared address {}",
+                "carrier-grade NAT (CGNAT): this machine cannot be reached from outside over \
+                 {family}, because the Internet provider assigned the shared address {}",
                 describe(own_address(AddressScope::Carrier))
             ),
             Reachability::NoPublicAddress => {
                 format!(
                     "the router has no public {family} address of its own, probably because of \
-                     carrier-grade NAT"
+                     carrier-grade NAT (CGNAT)"
                 )
             }
             Reachability::VpnOrProxy => {
@@ -250,7 +248,7 @@ impl NatReport {
                 let own =
                     own.map(|own| format!(", but the connection has {own}")).unwrap_or_default();
                 format!(
-                    "probably through a VPN or proxy: external services see {}{own}",
+                    "probably through a VPN or proxy: IP lookup services see {}{own}",
                     describe(*public)
                 )
             }
@@ -378,8 +376,8 @@ mod tests {
         let report = report("100.64.9.2", &["192.168.77.50/24"], "203.0.113.200");
         assert_eq!(
             report.to_string(),
-            "IPv4: carrier-grade NAT: this machine cannot be reached from outside over IPv4, \
-             because the Internet provider assigned the shared address 100.64.9.2"
+            "IPv4: carrier-grade NAT (CGNAT): this machine cannot be reached from outside over \
+             IPv4, because the Internet provider assigned the shared address 100.64.9.2"
         );
         let advice = "ask your Internet provider for a public IPv4 address, publish AAAA records, \
                       or use a tunnel";

@@ -1,4 +1,4 @@
-//! What the address services show about this machine's network. This tells a fault of the network
+//! What the IP lookup services show about this machine's network. This tells a fault of the network
 //! from one of a provider, without a further request.
 
 use crate::detection::{DetectionReport, LocalRoute, SourceOutcome, SourceReport};
@@ -7,7 +7,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_messages::container;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
-use dynflare_net::local_address::is_in_local_network;
+use dynflare_net::local_address::{for_both_families, is_in_local_network};
 use dynflare_net::resource::Resource;
 use dynflare_net::{OWN_NAME_SERVERS, is_unanswered_lookup, name_server_list};
 use std::net::IpAddr;
@@ -84,12 +84,12 @@ impl NetworkState {
         let (cause, hint) = match self {
             Self::BindingFailed => return explain_binding_failure(report),
             Self::NoRoute => {
-                (format!("{subject} has no {family} connection"), missing_family_hint(family))
+                (no_connection(report), missing_family_hint(family))
             }
             Self::Offline => (
                 format!("{subject} cannot reach the Internet over {family}"),
                 Hint::from(CHECK_CONNECTION).with_detail(
-                    "if a firewall blocks the address services, allow those that `dynflare check \
+                    "if a firewall blocks the IP lookup services, allow those that `dynflare check \
                      -v` lists",
                 ),
             ),
@@ -127,6 +127,11 @@ pub fn explain_dead_line(report: &DetectionReport) -> Option<Explanation> {
     state.explain(report)
 }
 
+/// Says that a detection has found no route to the Internet.
+pub(crate) fn no_connection(report: &DetectionReport) -> String {
+    format!("{} has no {} connection", subject(report), report.family())
+}
+
 /// Whose connection a detection has used. Other uplinks may work, so it is not the machine's then.
 fn subject(report: &DetectionReport) -> String {
     match &report.uplink {
@@ -148,11 +153,24 @@ fn explain_binding_failure(report: &DetectionReport) -> Option<Explanation> {
 
 /// What to do if a record needs a family that this machine lacks.
 pub fn missing_family_hint(family: Family) -> Hint {
-    let other_way = format!("or do not use {family} for this name");
-    match container::family_hint(family) {
-        Some(hint) => Hint::from(hint).with_detail(other_way),
-        None => format!("check the {family} connection of this machine, {other_way}").into(),
+    let other_way = format!("or do not use {family} for this hostname");
+    if let Some(hint) = host_network_hint(family) {
+        return Hint::from(hint).with_detail(other_way);
     }
+
+    let hint = Hint::from(format!("check the {family} connection of this machine, {other_way}"));
+    match container::family_hint(family) {
+        Some(step) => hint.with_detail(format!("if the container has its own network, {step}")),
+        None => hint,
+    }
+}
+
+/// The advice to use the host's network, if a container seems to lack a family because it has a
+/// network of its own. Only the outgoing address shows that: the host has `docker0`, too.
+pub fn host_network_hint(family: Family) -> Option<&'static str> {
+    let hint = container::family_hint(family)?;
+    let [ipv4, _] = for_both_families();
+    container::is_engine_address(ipv4?).then_some(hint)
 }
 
 /// Whether a server has sent no reply at all.

@@ -55,7 +55,7 @@ fn plain_outcome(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
             left_over_reason(record, *family, left_over, cleaner).cause
         }
         RecordOutcome::Grace(family, seconds) => format!(
-            "{}; the record is deleted in {} unless one appears",
+            "{}; the record will be deleted in {} unless an address appears",
             no_address(record.entry.named_source.as_deref(), *family),
             format_wait(*seconds)
         ),

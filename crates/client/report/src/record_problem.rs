@@ -12,7 +12,7 @@ use itertools::Itertools;
 use std::fmt::Display;
 
 /// The end of an error about a record for which nothing more is sent.
-pub(crate) const WAITS_FOR_USER: &str = "no further attempt until you act";
+pub(crate) const WAITS_FOR_USER: &str = "no further attempt until you fix this";
 
 /// Why a record was not updated.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -83,11 +83,13 @@ impl RecordProblem {
         let state = match (self.state, records.len()) {
             (FailureEffect::Unchanged, 1) => "the record was not changed",
             (FailureEffect::Unchanged, _) => "the records were not changed",
-            (FailureEffect::NothingSent, _) => "no update has been sent since",
+            (FailureEffect::NothingSent, _) => "no update has been sent since this error",
             (FailureEffect::PartlyUpdated, _) => {
-                "some changes were made; the next check makes the others"
+                "some changes were made; the next update check makes the others"
             }
-            (FailureEffect::Unknown, _) => "the next check shows whether the update was applied",
+            (FailureEffect::Unknown, _) => {
+                "the next update check shows whether the update was applied"
+            }
             (FailureEffect::SentAgain, _) => "the update will be sent again if necessary",
         };
         let end = [state].into_iter().chain(self.next_attempt.as_deref()).join("; ");

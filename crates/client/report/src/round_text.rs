@@ -340,11 +340,17 @@ impl<'a> RoundWriter<'a> {
             OutcomeKind::of(record) == OutcomeKind::Outdated
                 && self.detail >= min_detail(&record.outcome)
         };
-        let outdated = self.report.records.iter().filter(is_outdated).filter_map(|record| {
-            let hint =
-                explain_outcome(record, self.cleaner).and_then(|explanation| explanation.hint);
-            Some(((outcome_text(record, self.cleaner)?, hint), record.identity()))
-        });
+        let outdated = self.report.records.iter().filter(is_outdated);
+        let outdated =
+            outdated.filter_map(|record| Some((outcome_text(record, self.cleaner)?, record)));
+
+        // A hint can contain the hostname, so records with the same cause share the first one.
+        let mut blocks = Vec::new();
+        for (cause, records) in group(outdated) {
+            let hint = explain_outcome(records[0], self.cleaner).and_then(|reason| reason.hint);
+            let records = records.iter().map(|record| record.identity()).collect_vec();
+            blocks.push(Block::Problem(record_warning(&self.names(&records), &cause, hint)));
+        }
 
         // An adopted record may differ from its options on purpose.
         let is_due = |record: &&RecordEvent| {
@@ -356,8 +362,7 @@ impl<'a> RoundWriter<'a> {
             warnings.map(|warning| ((warning.cause, warning.hint), record.identity()))
         });
 
-        let mut blocks = Vec::new();
-        for ((cause, hint), records) in group(outdated.chain(others)) {
+        for ((cause, hint), records) in group(others) {
             blocks.push(Block::Problem(record_warning(&self.names(&records), &cause, hint)));
         }
         blocks

@@ -203,7 +203,7 @@ impl DaemonStatus {
         }
         let failing = match self.count_names(&[RecordCondition::Failing]) {
             0 => String::new(),
-            failing => format!("; {} failing", words::pluralize(failing, "name")),
+            failing => format!("; {} failing", words::pluralize(failing, "hostname")),
         };
         Err(format!("{}{failing}", self.last_success(now)))
     }

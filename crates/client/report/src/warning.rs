@@ -1,13 +1,13 @@
 //! Warnings about records whose update did not fail. Every command, the status page, the history
 //! and the notifications show them in these words.
 
-use crate::cause::{absence_reason, address_warning};
+use crate::cause::{absence_reason, address_warning, outdated_hint};
 use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::words::{join_and, options_cause};
 use dynflare_core::address::Family;
 use dynflare_core::plan::PlanNote;
-use dynflare_core::record::{RecordAttributes, RecordType};
+use dynflare_core::record::RecordAttributes;
 use dynflare_core::record_notation::split_options;
 use dynflare_core::safety;
 use dynflare_core::saved_state::{PastChange, RecordWarning};
@@ -15,7 +15,6 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
-use dynflare_messages::record::Ipv6Remedy;
 use dynflare_messages::shell;
 use itertools::Itertools;
 
@@ -56,7 +55,8 @@ fn differences(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> {
 fn non_address_warning(value: &str, cleaner: &Cleaner) -> Explanation {
     let value = cleaner.excerpt(value);
     let cause = format!(
-        "the value \"{value}\" is not an address, so it is kept; visitors may reach another server"
+        "the value \"{value}\" is not an IP address, so it is left unchanged; visitors may reach \
+         another server"
     );
     Explanation::new(cause, "delete this value at the provider")
 }
@@ -80,13 +80,15 @@ fn address_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> 
 /// The warning about a new name below a proxied wildcard.
 fn revealed_address_warning(event: &RecordEvent) -> Option<Explanation> {
     let wildcard = event.provider.proxied_wildcard()?;
-    let cause =
-        format!("the name leaves Cloudflare's proxy for {wildcard}, so its address becomes public");
+    let cause = format!(
+        "unlike {wildcard}, this hostname does not use Cloudflare's proxy, so its IP address \
+             becomes public"
+    );
     let step = match &event.entry.service {
         Some(_) => option_step_for_app("proxied"),
-        None => "give the name the option `proxied=true`".to_owned(),
+        None => "give the hostname the option `proxied=true`".to_owned(),
     };
-    Some(Explanation::new(cause, format!("to keep it hidden, {step}")))
+    Some(Explanation::new(cause, format!("to keep the IP address hidden, {step}")))
 }
 
 /// How to turn on an option for the name of an app. The sites of a reverse proxy have no labels.
@@ -103,33 +105,19 @@ pub fn outdated_warning(event: &RecordEvent, family: Family) -> Explanation {
     let reason = absence_reason(event, family);
     let cause = format!("the published {family} address is probably outdated: {reason}");
 
-    let other = family.other();
-    let step = if event.entry.service.is_some() || !event.is_address() {
-        "delete the record at the provider".to_owned()
-    } else if let Some(Ipv6Remedy::ChangeVariable(step)) = &event.entry.ipv6_remedy {
-        format!("{step} to publish only {other}, and delete the record at the provider")
-    } else {
-        let name = shell::quote(event.key.name.as_str());
-        format!(
-            "run `dynflare set {name} type={}` to publish only {other}",
-            RecordType::from(other)
-        )
-    };
-    Explanation::new(cause, format!("if {family} does not come back, {step}"))
+    Explanation::new(cause, outdated_hint(event, family))
 }
 
 /// The warning about a record that had to be corrected more than once in the last hour.
 pub fn correction_warning(recent: &[PastChange], now: u64) -> Option<RecordWarning> {
-    safety::corrections(recent, now).nth(1).map(|_| {
-        RecordWarning {
-        cause: "the record has lost its value more than once within an hour".to_owned(),
+    safety::corrections(recent, now).nth(1).map(|_| RecordWarning {
+        cause: "the record had to be corrected more than once within an hour".to_owned(),
         hint: Some(
-            "stop other clients that update it, such as the router; if there is none, the provider \
-             does not apply updates"
+            "stop other clients that update it, such as the router; if there are none, the \
+             provider is not applying the updates"
                 .to_owned(),
         ),
         differs: false,
-    }
     })
 }
 
@@ -165,8 +153,8 @@ fn difference(event: &RecordEvent, note: &PlanNote, cleaner: &Cleaner) -> Option
         }
         PlanNote::NotCreated(value) => (
             format!(
-                "{} is no longer needed, but it is kept, because there is no proof that Dynflare \
-                 created it",
+                "{} is no longer needed, but Dynflare does not delete it, because someone else may \
+                 have created it",
                 cleaner.excerpt(&value.content)
             ),
             "delete it at the provider".into(),

@@ -117,26 +117,26 @@ pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
         }
         PlanNote::Unmarked(observed) => format!(
             "the comment of {} does not mark it as managed by Dynflare, so it is not recognized if \
-             the saved state is lost; add `dynflare` to the comment (`dynflare:OWNER` if `owner` \
-             is set)",
+             the state file is lost; add `dynflare` to the comment (`dynflare:OWNER` if `owner` is \
+             set)",
             content(observed)
         ),
         PlanNote::NotCreated(observed) => format!(
-            "{} is no longer needed, but it is kept, because there is no proof that Dynflare \
-             created it; delete it at the provider if you do not need it",
+            "{} is no longer needed, but Dynflare does not delete it, because someone else may \
+             have created it; delete it at the provider if you do not need it",
             content(observed)
         ),
         PlanNote::Left(observed, UnmanagedReason::OtherOwner) => format!(
-            "the existing record {} is kept, because it belongs to another owner",
+            "the existing record {} is left unchanged, because it belongs to another owner",
             content(observed)
         ),
         PlanNote::Left(observed, UnmanagedReason::Unmarked) => format!(
-            "the existing record {} is kept, because Dynflare does not manage it",
+            "the existing record {} is left unchanged, because Dynflare does not manage it",
             content(observed)
         ),
         PlanNote::Replaces(family) => format!(
-            "each update is for the whole name, so the provider may delete an {family} \
-             address that Dynflare does not update"
+            "if the hostname also has an {family} address, the provider may delete it, because \
+             each update replaces all addresses"
         ),
         PlanNote::Delegated(part) => format!(
             "the zone delegates {part} to other name servers, so this record has no effect; update \
@@ -147,7 +147,7 @@ pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
         }
         PlanNote::Overwritten { in_dns, .. } => format!(
             "the name servers return {}, so the last update was lost, or another client may update \
-             the same name",
+             the same hostname",
             values(in_dns, cleaner),
         ),
         PlanNote::Drift { wanted, there, .. } => options_cause(wanted, there, cleaner),
@@ -201,7 +201,7 @@ pub fn refusal_cause(refusal: &PlanRefusal, cleaner: &Cleaner) -> String {
             format!("the record exists, and Dynflare did not create it: {}", list(observed))
         }
         PlanRefusal::Cname(observed) => {
-            format!("the name is an alias (CNAME) of {}", content(observed))
+            format!("the hostname is an alias (CNAME) of {}", content(observed))
         }
         PlanRefusal::OnlyOne(observed) => {
             format!(
@@ -233,7 +233,7 @@ pub fn refusal_hint(refusal: &PlanRefusal, event: &RecordEvent) -> String {
         PlanRefusal::Cname(alias) => {
             let is_address = desired.is_none_or(|desired| desired.key.rtype.is_address());
             alias_hint::for_target(&alias.content).filter(|_| is_address).unwrap_or_else(|| {
-                "delete the alias, or update the name that it points to instead".to_owned()
+                "delete the alias, or update the hostname that it points to instead".to_owned()
             })
         }
         PlanRefusal::OnlyOne(observed) => {

@@ -8,6 +8,8 @@ use std::sync::Arc;
 pub struct EntryFacts {
     /// The record as the user wrote it, if known.
     pub text: Option<Arc<str>>,
+    /// Whether it is known to be in the configuration file, where `dynflare set` can change it.
+    pub is_in_file: bool,
     /// The source that the record names. `None` if it has the public address.
     pub named_source: Option<String>,
     /// The service that requests the name. `None` for a configured record.

@@ -151,9 +151,10 @@ error: cannot update a.example.org A at cloudflare
   hint: create a new token
 the record was not changed
 c.example.org A and d.example.org A: up to date (203.0.113.7)
-note: b.example.org A: the existing record 198.51.100.9 is kept, because it belongs to another owner
-note: b.example.org A: each update is for the whole name, so the provider may delete an \
-IPv6 address that Dynflare does not update
+note: b.example.org A: the existing record 198.51.100.9 is left unchanged, because it \
+         belongs to another owner
+note: b.example.org A: if the hostname also has an IPv6 address, the provider may \
+         delete it, because each update replaces all addresses
 note: everyone can read the token
 1 record updated, 1 failed, 2 up to date · IPv4 203.0.113.7 (3 of 4 services agree)";
     assert_eq!(text(update_blocks, &records, &notes, DetailLevel::All), expected);
@@ -226,7 +227,7 @@ fn verbose_output_contains_the_answer_of_each_service() {
     let shown = text(update_blocks, &[event("a", unchanged())], &[], DetailLevel::Verbose);
     assert!(
         shown.contains(
-            "\nfamily | service | operator | time | answer\nIPv4 | a | a | 20 ms | 203.0.113.7\n"
+            "\nIP version | source | run by | time | answer\nIPv4 | a | a | 20 ms | 203.0.113.7\n"
         ),
         "{shown}"
     );

@@ -175,7 +175,7 @@ impl KnownRecord {
             None if self.usage == RecordUsage::Paused => (RecordState::Paused, None),
             // No run would end the warning about a removed record.
             None if self.left_over && self.usage == RecordUsage::Active => {
-                (RecordState::LeftOver, Some("this address is gone, or has no route".to_owned()))
+                (RecordState::LeftOver, Some(self.outdated_cause()))
             }
             None if self.left_name.is_some() => (RecordState::LeftAlone, None),
             None if self.details.skipped => (RecordState::Absent, None),
@@ -203,11 +203,26 @@ impl KnownRecord {
 
         let mut status = status.with_details(&self.details).with_dns(&self.dns);
         if status.state == RecordState::LeftOver {
-            let hint = "check the router; if the address does not come back, delete the record at \
-                        the provider";
-            status.hint.get_or_insert_with(|| hint.to_owned());
+            status.hint.get_or_insert_with(|| self.outdated_hint().to_owned());
         }
         status
+    }
+
+    fn outdated_cause(&self) -> String {
+        let reason = match &self.details.source {
+            Some(source) => format!("the source `{source}` does not report"),
+            None => "is gone, or has no Internet connection".to_owned(),
+        };
+        format!("the record still has an IP address that {reason}")
+    }
+
+    /// The hint until a run saves one, which it does after the grace period.
+    fn outdated_hint(&self) -> &'static str {
+        if self.details.source.is_some() {
+            "if that is intended, delete the record at the provider"
+        } else {
+            "check the router; if the address does not come back, delete the record at the provider"
+        }
     }
 
     fn to_json(&self, record: &RecordIdentity) -> Value {

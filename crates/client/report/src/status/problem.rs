@@ -39,9 +39,10 @@ impl DaemonProblem {
     /// A container has no configuration. Its user may be switching from variables to the page, but
     /// a variable or a mount may also be missing by accident, so this is a failure.
     pub fn lost_config() -> Self {
-        let cause = "this container has neither a configuration file nor the variable RECORDS";
-        let hint = "add your names on the page, or restore the file or the variable";
-        Self { is_failure: true, ..Self::new("no names are updated", cause, Some(hint)) }
+        let cause =
+            "this container has neither a configuration file nor the environment variable RECORDS";
+        let hint = "add your hostnames in the web UI, or restore the file or the variable";
+        Self { is_failure: true, ..Self::new("no hostnames are updated", cause, Some(hint)) }
     }
 
     /// The title and the cause in one line.

@@ -40,10 +40,10 @@ fn a_record_that_fails_for_long_makes_the_daemon_unhealthy() {
     let records =
         vec![RecordStatus::default(), RecordStatus { right: true, ..RecordStatus::default() }];
     let mut unhealthy = DaemonStatus { at: 2_001, next, records, ..status() };
-    let reason = "last successful check 16 minutes ago; 1 name failing";
+    let reason = "last successful check 16 minutes ago; 1 hostname failing";
     assert_eq!(unhealthy.health(2_001), Err(reason.to_owned()));
     unhealthy.fine = None;
-    let reason = "no successful check since the start 25 minutes ago; 1 name failing";
+    let reason = "no successful check since the start 25 minutes ago; 1 hostname failing";
     assert_eq!(unhealthy.health(2_001), Err(reason.to_owned()));
 }
 
@@ -288,16 +288,19 @@ fn text(status: &DaemonStatus, detail: DetailLevel) -> String {
 
 #[test]
 fn the_text_begins_with_the_result_and_lists_errors_before_the_records() {
-    let expected = "\
-1 of 2 names failing · last checked 10 s ago, next check in 5 minutes
-error: cannot update www.example.org A at cloudflare
+    let expected = "1 of 2 hostnames failing · last checked 10 s ago, next check in 5 minutes
+error: cannot \
+         update www.example.org A at cloudflare
   cause: the token was rejected [2J
-  hint: give the token Zone.DNS:Edit
+  hint: give \
+         the token Zone.DNS:Edit
   next attempt in 60 s
 
-  home.example.org | A | 203.0.113.7 | changed 60 s ago
+  home.example.org | A | 203.0.113.7 | \
+         changed 60 s ago
   www.example.org | A |  | failing for 10 minutes
-IPv4 203.0.113.7 · no IPv6 over fibre";
+IPv4 203.0.113.7 · no \
+         IPv6 over fibre";
     assert_eq!(text(&everything(), DetailLevel::All), expected);
 }
 
@@ -306,16 +309,16 @@ fn says_in_the_first_line_that_all_records_are_up_to_date() {
     let mut status = everything();
     status.records.pop();
     let shown = text(&status, DetailLevel::All);
-    assert!(shown.starts_with("up to date: 1 name · last checked 10 s ago, "), "{shown}");
+    assert!(shown.starts_with("up to date: 1 hostname · last checked 10 s ago, "), "{shown}");
     status.records.push(RecordStatus {
         state: RecordState::Absent,
         right: true,
         ..RecordStatus::default()
     });
     let shown = text(&status, DetailLevel::All);
-    assert!(shown.starts_with("up to date: 1 name, 1 skipped · "), "{shown}");
+    assert!(shown.starts_with("up to date: 1 hostname, 1 skipped · "), "{shown}");
     let up_to_date = status.records.remove(0);
-    assert!(text(&status, DetailLevel::All).starts_with("1 name skipped · "));
+    assert!(text(&status, DetailLevel::All).starts_with("1 hostname skipped · "));
     let outdated = RecordStatus {
         state: RecordState::LeftOver,
         cause: Some("x".into()),
@@ -323,7 +326,7 @@ fn says_in_the_first_line_that_all_records_are_up_to_date() {
     };
     status.records.extend([outdated, RecordStatus { state: RecordState::Grace, ..up_to_date }]);
     let shown = text(&status, DetailLevel::All);
-    assert!(shown.starts_with("1 of 2 names not up to date · "), "{shown}");
+    assert!(shown.starts_with("1 of 2 hostnames not up to date · "), "{shown}");
     status.round = None;
     assert!(text(&status, DetailLevel::All).starts_with("starting · next check in 5 minutes"));
 }
@@ -343,7 +346,7 @@ fn counts_names_and_says_once_that_there_is_no_ipv6() {
         });
     }
     let shown = text(&status, DetailLevel::All);
-    assert!(shown.starts_with("1 of 2 names failing · "), "{shown}");
+    assert!(shown.starts_with("1 of 2 hostnames failing · "), "{shown}");
     assert!(
         shown.contains("  www.example.org | A | 198.51.100.4 (proxied) | failing for 10 minutes\n"),
         "{shown}"
@@ -358,7 +361,7 @@ fn a_difference_is_not_up_to_date_but_no_failure() {
     let warning =
         |differs| RecordWarning { cause: "why".into(), hint: Some("how".into()), differs };
     for (differs, headline) in
-        [(true, "1 name not up to date · "), (false, "updated with a warning: 1 name · ")]
+        [(true, "1 hostname not up to date · "), (false, "updated with a warning: 1 hostname · ")]
     {
         let details =
             RecordDetails { warnings: vec![warning(differs)], ..RecordDetails::default() };
@@ -381,7 +384,7 @@ fn an_attempt_that_is_due_is_in_progress() {
     status.next = status.next.map(|next| NextRound { at: 999, ..next });
     let shown = text(&status, DetailLevel::All);
     assert!(
-        shown.starts_with("1 of 2 names failing · last checked 10 s ago, checking now\n"),
+        shown.starts_with("1 of 2 hostnames failing · last checked 10 s ago, checking now\n"),
         "{shown}"
     );
     assert!(shown.contains("\n  next attempt is due\n"), "{shown}");
@@ -433,9 +436,9 @@ fn a_record_without_address_or_response_is_not_called_up_to_date() {
     let up_to_date = everything().records.swap_remove(0);
     assert_eq!(text::state_text(&up_to_date, 1_000), None);
     let gone = RecordStatus { state: RecordState::Absent, ..up_to_date.clone() };
-    assert_eq!(text::state_text(&gone, 1_000).as_deref(), Some("address is gone"));
+    assert_eq!(text::state_text(&gone, 1_000).as_deref(), Some("IP address is gone"));
     let absent = RecordStatus { values: Some(Vec::new()), ..gone };
-    assert_eq!(text::state_text(&absent, 1_000).as_deref(), Some("skipped, no address"));
+    assert_eq!(text::state_text(&absent, 1_000).as_deref(), Some("skipped, no IP address"));
     let unanswered = RecordStatus { unanswered: Some(978), ..up_to_date };
     assert_eq!(
         text::state_text(&unanswered, 1_000).as_deref(),
@@ -447,7 +450,7 @@ fn a_record_without_address_or_response_is_not_called_up_to_date() {
 fn verbose_output_contains_complete_tables() {
     let shown = text(&everything(), DetailLevel::Verbose);
     for line in [
-        "name | type | account | value | state | changed | confirmed by | next attempt",
+        "hostname | type | account | value | state | changed | confirmed by | next attempt",
         "home.example.org | A | cloudflare | 203.0.113.7 | up to date | 60 s ago | 4 of 4 name \
          servers in 0.8 s | ",
         "www.example.org | A | cloudflare |  | failing for 10 minutes |  |  | in 60 s",
@@ -494,8 +497,8 @@ fn a_write_does_not_count_as_a_read() {
         text::evidence_text(&status, &record, 1_000)
     };
 
-    assert_eq!(evidence(Some(970)).as_deref(), Some("not read since the change"));
-    assert_eq!(evidence(Some(900)).as_deref(), Some("last read 30 s ago"));
+    assert_eq!(evidence(Some(970)).as_deref(), Some("not verified since the change"));
+    assert_eq!(evidence(Some(900)).as_deref(), Some("last verified 30 s ago"));
 }
 
 #[test]
@@ -530,7 +533,8 @@ fn a_healthy_name_takes_one_row_and_the_proxy_is_explained_once() {
     assert!(shown.contains("a.example.org | A+AAAA | 203.0.113.7 + IPv6 (proxied)"), "{shown}");
     assert_eq!(shown.matches("a.example.org").count(), 1, "{shown}");
     assert_eq!(shown.matches("b.example.org").count(), 2, "another address is shown: {shown}");
-    assert_eq!(shown.matches("DNS cannot tell").count(), 1, "{shown}");
+    assert_eq!(shown.matches("DNS only shows the proxy").count(), 1, "{shown}");
+    assert!(!shown.contains("cannot be verified in DNS"), "{shown}");
 }
 
 #[test]

@@ -83,7 +83,7 @@ pub fn last_run_blocks(
     let state = if failures.is_empty() {
         summary(status, now)
     } else {
-        Style::Bad.paint("no name is updated until this is corrected")
+        Style::Bad.paint("no hostname is updated until this is corrected")
     };
     let last =
         status.round.as_ref().map(|round| format!(" · last run {}", format_ago(round.at, now)));
@@ -147,7 +147,7 @@ fn headline(status: &DaemonStatus, now: u64) -> String {
     format!("{state} · {}", last.into_iter().chain([next]).join(", "))
 }
 
-/// The result of the last check in one line: `up to date: 2 names · IPv4 203.0.113.7`.
+/// The result of the last check in one line: `up to date: 2 hostnames · IPv4 203.0.113.7`.
 pub fn result_text(status: &DaemonStatus, now: u64) -> String {
     let mut parts = vec![summary(status, now)];
     let known = status.addresses.iter().filter(|address| address.address.is_some());
@@ -160,23 +160,23 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
     address_notes::text::with_count(&condition_summary(status, now), &status.other_addresses)
 }
 
-/// Whether the names are up to date: `up to date: 2 names`, `1 of 2 names failing`.
+/// Whether the names are up to date: `up to date: 2 hostnames`, `1 of 2 hostnames failing`.
 fn condition_summary(status: &DaemonStatus, now: u64) -> String {
     let conditions = status.name_conditions();
     let count =
         |counted: &[RecordCondition]| conditions.iter().filter(|one| counted.contains(one)).count();
     let total = conditions.len();
     if status.failure().is_some() {
-        return Style::Bad.paint("names may be missing");
+        return Style::Bad.paint("some hostnames may not be updated");
     }
     if total == 0 {
-        return "there are no names to update".to_owned();
+        return "there are no hostnames to update".to_owned();
     }
 
     let names = |counted: &[RecordCondition]| match count(counted) {
         0 => None,
-        number if number == total => Some(pluralize(total, "name")),
-        number => Some(format!("{number} of {total} names")),
+        number if number == total => Some(pluralize(total, "hostname")),
+        number => Some(format!("{number} of {total} hostnames")),
     };
     if let Some(names) = names(&[RecordCondition::Failing]) {
         return Style::Bad.paint(format!("{names} failing"));
@@ -204,7 +204,7 @@ fn condition_summary(status: &DaemonStatus, now: u64) -> String {
 
     let others = [
         (RecordCondition::Skipped, "skipped"),
-        (RecordCondition::AddressGone, "without an address"),
+        (RecordCondition::AddressGone, "without an IP address"),
         (RecordCondition::EndsSoon, "to be deleted"),
         (RecordCondition::AwaitsWriter, "waiting"),
         (RecordCondition::LeftAlone, "left alone"),
@@ -219,7 +219,7 @@ fn condition_summary(status: &DaemonStatus, now: u64) -> String {
 
     match (count(&[RecordCondition::UpToDate]), others.as_slice()) {
         (0, [(number, state), others @ ..]) => {
-            format!("{} {state}{}", pluralize(*number, "name"), list(others))
+            format!("{} {state}{}", pluralize(*number, "hostname"), list(others))
         }
         (up_to_date, others) => {
             let state = if status.records.iter().all(|record| record.warnings.is_empty()) {
@@ -231,7 +231,7 @@ fn condition_summary(status: &DaemonStatus, now: u64) -> String {
             if others.is_empty() && !status.other_addresses.is_empty() {
                 return state;
             }
-            format!("{state}: {}{}", pluralize(up_to_date, "name"), list(others))
+            format!("{state}: {}{}", pluralize(up_to_date, "hostname"), list(others))
         }
     }
 }
@@ -239,8 +239,9 @@ fn condition_summary(status: &DaemonStatus, now: u64) -> String {
 /// Errors and warnings about records. Records with the same problem share one message.
 pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<String> {
     let mut problems = Vec::new();
-    // The first hint for each difference in DNS. The others only have another name.
-    let mut dns_hints = BTreeMap::new();
+    // The first hint for each difference in DNS and each outdated address. The others usually only
+    // have another hostname.
+    let mut first_hints = BTreeMap::new();
     for record in &status.records {
         for (position, (cause, hint)) in record.problems().enumerate() {
             let kind = match record.condition() {
@@ -253,8 +254,10 @@ pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> 
             if position == 0 && detail.is_brief() {
                 hint = record.short_hint.as_deref().or(hint);
             }
-            if record.in_dns.is_some() && position == 0 && kind != ProblemKind::FailedUpdate {
-                hint = *dns_hints.entry(cause).or_insert(hint);
+            let shares_hint =
+                record.in_dns.is_some() || record.condition() == RecordCondition::Outdated;
+            if shares_hint && position == 0 && kind != ProblemKind::FailedUpdate {
+                hint = *first_hints.entry(cause).or_insert(hint);
             }
             let problem = SharedProblem { kind, cause: clean(cause), hint: hint.map(clean) };
             problems.push((problem, record));
@@ -368,7 +371,7 @@ fn left_names(status: &DaemonStatus, detail: DetailLevel) -> Vec<Block> {
 /// The last column of that list for other addresses.
 fn note_state(note: &AddressNote, now: u64) -> String {
     match (note.kind, note.written) {
-        (AddressNoteKind::Removed, Some(at)) => format!("last written {}", format_ago(at, now)),
+        (AddressNoteKind::Removed, Some(at)) => format!("last updated {}", format_ago(at, now)),
         _ => "not updated by Dynflare".to_owned(),
     }
 }
@@ -406,7 +409,7 @@ pub fn listed_evidence(status: &DaemonStatus, record: &RecordStatus, now: u64) -
 pub fn proxy_footnote(status: &DaemonStatus) -> Option<&'static str> {
     let is_needed = status.records.iter().any(RecordStatus::is_hidden_by_proxy);
     is_needed.then_some(
-        "proxied names are checked at the provider, because DNS cannot tell their address",
+        "proxied hostnames are checked at the provider, because DNS only shows the proxy",
     )
 }
 
@@ -428,7 +431,7 @@ fn with_service(state: String, record: &RecordStatus) -> String {
     let service = match stopped_container {
         _ if !running => format!("no longer requested by {title}"),
         Some(container) => format!(
-            "{title}, with the labels of the stopped {}; to drop them, start it with only \
+            "{title}, with the labels of the stopped {}; to stop using them, start it with only \
              `dynflare.name`",
             clean(container)
         ),
@@ -445,9 +448,9 @@ pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
         RecordCondition::LeftAlone => "left alone",
         RecordCondition::Paused => "paused",
         RecordCondition::NotConfigured => "not in this configuration",
-        RecordCondition::Skipped => "skipped, no address",
-        RecordCondition::AddressGone => "address is gone",
-        RecordCondition::EndsSoon => "no address, will be deleted",
+        RecordCondition::Skipped => "skipped, no IP address",
+        RecordCondition::AddressGone => "IP address is gone",
+        RecordCondition::EndsSoon => "no IP address, will be deleted",
         RecordCondition::NotChecked => "not checked yet",
         RecordCondition::WrongInDns => "wrong in DNS",
         RecordCondition::AwaitsDns => "not confirmed by DNS",
@@ -492,16 +495,16 @@ fn age_text(status: &DaemonStatus, record: &RecordStatus, now: u64) -> Option<St
         None
     } else if record.changed >= Some(read) {
         // A provider can accept a change without making it.
-        Some("not read since the change".to_owned())
+        Some("not verified since the change".to_owned())
     } else {
-        Some(format!("last read {}", format_ago(read, now)))
+        Some(format!("last verified {}", format_ago(read, now)))
     }
 }
 
 /// All records with their details.
 fn record_table(status: &DaemonStatus, now: u64) -> Option<Block> {
     let headings = vec![
-        "name",
+        "hostname",
         "type",
         "account",
         "value",
@@ -552,7 +555,7 @@ fn answer_table(status: &DaemonStatus) -> Option<Block> {
             ]);
         }
     }
-    Block::table(vec!["family", "service", "operator", "time", "answer"], rows)
+    Block::table(vec!["IP version", "source", "run by", "time", "answer"], rows)
 }
 
 /// What starts a check, apart from the schedule.
@@ -595,7 +598,8 @@ fn address_text(status: &DaemonStatus, address_status: &AddressStatus) -> String
     let label = address_status.label();
     let last = match address_status.address {
         Some(address) if address_status.verdict == AddressVerdict::Agreed => {
-            let warning = if address_status.quorum == 1 { " (one source decides)" } else { "" };
+            let warning =
+                if address_status.quorum == 1 { " (trusting a single source)" } else { "" };
             return format!("{label} {}{warning}", Style::Strong.paint(address));
         }
         Some(address) => format!(" (last {address})"),
