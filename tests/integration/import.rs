@@ -12,6 +12,8 @@ mod existing_records;
 mod guides;
 mod includes;
 mod mistakes;
+#[cfg(unix)]
+mod next_steps;
 mod other_client;
 mod remarks;
 mod results;

@@ -9,32 +9,32 @@ use crate::layers::Layers;
 /// Variables that affect records, addresses or notifications, separated by spaces, with their
 /// replacement.
 const VARIABLES: &[(&str, &str)] = &[
-    ("DOMAINS", "list the names in RECORDS"),
-    ("IP4_DOMAINS", "list each name in RECORDS, as in `ACCOUNT:auto:A:home.example.org`"),
-    ("IP6_DOMAINS", "list each name in RECORDS, as in `ACCOUNT:auto:AAAA:home.example.org`"),
-    ("ZONE ZONE_FILE SUBDOMAIN SUBDOMAIN_FILE SUBDOMAINS", "list the complete names in RECORDS"),
+    ("DOMAINS", "list the hostnames in RECORDS"),
+    ("IP4_DOMAINS", "list each hostname in RECORDS, as in `ACCOUNT:auto:A:home.example.org`"),
+    ("IP6_DOMAINS", "list each hostname in RECORDS, as in `ACCOUNT:auto:AAAA:home.example.org`"),
+    ("ZONE ZONE_FILE SUBDOMAIN SUBDOMAIN_FILE SUBDOMAINS", "list the full hostnames in RECORDS"),
     ("WAF_LISTS", "add a record for each list; see `dynflare providers cloudflare-list`"),
-    ("PROXIED", "add `?proxied=true` to each name that Cloudflare's proxy must hide"),
-    ("TTL", "add an option such as `?ttl=300` to each name"),
-    ("RECORD_COMMENT", "add the option `?comment=…` to each name"),
+    ("PROXIED", "add `?proxied=true` to each hostname that Cloudflare's proxy must hide"),
+    ("TTL", "add an option such as `?ttl=300` to each hostname"),
+    ("RECORD_COMMENT", "add the option `?comment=…` to each hostname"),
     (
         "MANAGED_RECORDS_COMMENT_REGEX",
-        "set DYNFLARE_OWNER if several instances update the same name",
+        "set DYNFLARE_OWNER if several instances update the same hostname",
     ),
     (
         "RRTYPE UPDATE_IP",
-        "a name gets A and AAAA records, unless you write it like \
+        "a hostname gets A and AAAA records, unless you write it like \
          `ACCOUNT:auto:A:home.example.org`",
     ),
     (
         "IP4_PROVIDER IP4_POLICY IP6_PROVIDER IP6_POLICY",
-        "list your own address sources in DYNFLARE_POOL; a name gets A and AAAA records, unless \
-         you write it like `ACCOUNT:auto:A:home.example.org`",
+        "list your own IP lookup services or other sources in DYNFLARE_POOL; a hostname gets A and \
+         AAAA records, unless you write it like `ACCOUNT:auto:A:home.example.org`",
     ),
     (
         "CUSTOM_LOOKUP_CMD PUBLICIP_FETCHERS PUBLICIP_DNS_PROVIDERS PUBLICIP_HTTP_PROVIDERS \
          PUBLICIPV4_HTTP_PROVIDERS PUBLICIPV6_HTTP_PROVIDERS",
-        "list your address sources in DYNFLARE_POOL",
+        "list your IP lookup services or other sources in DYNFLARE_POOL",
     ),
     ("IP6_DEFAULT_PREFIX_LEN", "use the options `host_id` and `prefix_len` of a record"),
     (
@@ -44,11 +44,11 @@ const VARIABLES: &[(&str, &str)] = &[
     ("UPDATE_CRON", "set DYNFLARE_INTERVAL or DYNFLARE_SCHEDULE"),
     ("DETECTION_TIMEOUT", "set DYNFLARE_DEADLINE"),
     ("SHOUTRRR SHOUTRRR_FILE SHOUTRRR_ADDRESSES", "list the URLs in DYNFLARE_NOTIFY"),
+    ("HEALTHCHECKS UPTIMEKUMA", "put its URL into DYNFLARE_NOTIFY"),
     (
-        "HEALTHCHECKS HEALTH_HEALTHCHECKSIO_UUID",
-        "add a table `[notify.healthchecks]` to the configuration file",
+        "HEALTH_HEALTHCHECKSIO_UUID",
+        "put the ping URL into DYNFLARE_NOTIFY, as in `https://hc-ping.com/UUID`",
     ),
-    ("UPTIMEKUMA", "add a table `[notify.kuma]` to the configuration file"),
 ];
 
 /// The same for names that many other programs use. They only count together with another variable.
@@ -93,6 +93,7 @@ fn set_variables(rows: &[(&'static str, &str)], environment: &Environment) -> Ve
 }
 
 fn ignored_notice(name: &str) -> ConfigNotice {
-    let message = format!("${name} is a variable of another client, and Dynflare ignores it");
+    let message =
+        format!("${name} is an environment variable of another client, so Dynflare ignores it");
     ConfigNotice::new_note(message, None).with_optional_hint(replacement(name)).before_changes()
 }

@@ -63,7 +63,7 @@ pub struct ImportArgs {
     #[arg(long, value_name = "KIND", requires = "output", conflicts_with = "include_secrets")]
     #[arg(value_parser = PossibleValuesParser::new(["systemd"]))]
     generate: Option<String>,
-    /// Zone of the imported names, or ID=ZONE if a file only contains the zone's ID; may be
+    /// DNS zone of the imported hostnames, or ID=ZONE if a file only contains the zone's ID; may be
     /// repeated
     #[arg(long, value_name = "ZONE")]
     zone: Vec<String>,
@@ -117,7 +117,7 @@ fn import_files(
         .map_err(|(index, error)| import_error(&arguments.files[index], &error))?;
     let is_valid = imported.records > 0 && check::has_valid_values(&mut imported);
     for zone in &imported.unused_zones {
-        let note = format!("`--zone {zone}` has no effect, because no imported name uses it");
+        let note = format!("`--zone {zone}` has no effect, because no imported hostname uses it");
         invocation.note_ignored_word(&Problem::note(output.cleaner.clean(&note)));
     }
 

@@ -250,8 +250,8 @@ impl Container {
             && may_be_shared(&network.text)
         {
             let reason = "this container may use the network of another one, such as a VPN, with \
-                          another address, so its variables are not imported; to update its names, \
-                          run Dynflare in that network";
+                          another address, so its variables are not imported; to update its \
+                          hostnames, run Dynflare in that network";
             draft.report_lost(network, reason);
             variables = None;
         }
@@ -319,6 +319,7 @@ pub(crate) fn clients(
         ContainerFileKind::Script => run::read(draft, &text, start, known.clone()),
         ContainerFileKind::Unit => unit::read(draft, &text, start)?,
     };
+    draft.has_compose_file |= kind == ContainerFileKind::Compose;
 
     let is_only_container = containers.len() == 1;
     let has_likely_client = containers.iter().any(Container::may_be_client);
@@ -354,8 +355,8 @@ fn report_other_containers(
 ) -> Result<(), ImportError> {
     let (unsupported, unrelated): (Vec<_>, Vec<_>) =
         others.into_iter().partition(Container::may_be_client);
-    let advice = "if it is a copy of a client that Dynflare knows, name that with `import \
-                  --from CLIENT`; otherwise, enter its names with `dynflare init`";
+    let advice = "if it is a copy of a client that Dynflare knows, name that with `import --from \
+                  CLIENT`; otherwise, enter its hostnames with `dynflare init`";
 
     for container in &unsupported {
         let message = format!("Dynflare cannot read the settings of `{}`", container.image.text);

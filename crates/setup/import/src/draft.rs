@@ -197,6 +197,8 @@ pub(crate) struct ImportDraft {
     pub(crate) ledger: Ledger,
     /// The programs of each file, by its index.
     pub(crate) tools: Vec<Vec<Tool>>,
+    /// Whether one of the files is a Compose file.
+    pub(crate) has_compose_file: bool,
     /// The mark in the comments of all records.
     pub(crate) owner: OwnerMark,
     pub(crate) settings: Vec<DraftSetting>,

@@ -11,18 +11,18 @@ use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use dynflare_provider::registry::{AdapterKind, ProviderInfo};
 
-const PROXY_ON: &str = "the first update also turns the proxy on for existing records, which ends \
-                        SSH and VPN connections to their names; exclude each name that must stay \
-                        without the proxy";
-const PROXY_OFF: &str =
-    "an existing record that is proxied stays so; `dynflare set NAME proxied=false` changes it";
+const PROXY_ON: &str = "the first update also turns on Cloudflare's proxy for existing records, \
+                        and SSH and VPN connections do not work through it; exclude the hostnames \
+                        that you use for those from this setting";
+const PROXY_OFF: &str = "an existing record that is proxied stays proxied; `dynflare set NAME \
+                         proxied=false` changes it";
 const ONLY_AT_TAKEOVER: &str = "an existing record only gets this value if the first update \
-                                changes its address; otherwise, Dynflare shows the difference";
+                                changes its IP address; otherwise, Dynflare shows the difference";
 const ALSO_AT_TAKEOVER: &str = "this is no longer only for new records: an existing one also gets \
-                                this value if the first update changes its address";
+                                this value if the first update changes its IP address";
 const NO_SELECTION: &str = "the comment no longer selects the record, and can replace that of an \
-                            existing one; if several machines update this name, give each its own \
-                            `owner`";
+                            existing one; if several machines update this hostname, give each its \
+                            own `owner`";
 const ONLY_CREATED: &str =
     "only the records that Dynflare has created are deleted when it stops; existing ones are kept";
 

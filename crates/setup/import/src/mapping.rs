@@ -119,11 +119,12 @@ const LOGIN_WITH_MASTER_ID: Templates = &[("master_id", "{login}"), ("password",
 const LOGIN_WITH_TOKEN: Templates = &[("username", "{login}"), ("token", "{password}")];
 
 const FREEDNS: &str =
-    "FreeDNS needs the token from the name's update URL instead of a user name and password";
+    "FreeDNS needs the token from the hostname's update URL instead of a user name and password";
 const DDNSS: &str =
     "DDNSS.de needs the update key from its website instead of a user name and password";
 const SHUT_DOWN: &str = "the service has been shut down";
-const TWODNS: &str = "TwoDNS was shut down on 20 December 2024; move the name to another provider";
+const TWODNS: &str =
+    "TwoDNS was shut down on 20 December 2024; move the hostname to another provider";
 const SITELUTIONS: &str = "Sitelutions accepts only API keys since 30 November 2025: replace the \
                            password with an API key";
 pub(crate) const HETZNER: &str = "the API of Hetzner's old DNS console has been shut down; use \

@@ -18,8 +18,8 @@ impl ImportDraft {
 
         let has_comments = self.records.iter().any(|record| record.option("comment").is_some());
         if owner != self.owner && has_comments {
-            let reason = "`owner` applies to all records, but the comments of previous ones \
-                          contain another mark";
+            let reason = "`owner` applies to all records, but the comments of previous ones name \
+                          another owner";
             return self.report_lost(scalar, reason);
         }
 
@@ -34,7 +34,7 @@ impl ImportDraft {
             Ownership::Ours => return Some(text),
             Ownership::Others => {
                 let reason = format!(
-                    "the comment contains the mark of another Dynflare instance, so it was \
+                    "the comment contains the owner name of another Dynflare instance, so it was \
                      replaced by `{}`",
                     self.owner
                 );

@@ -191,8 +191,8 @@ impl ImportDraft {
             "the first of these sources that answers"
         };
         let reason = format!(
-            "{subject} is used, as before; to ask several independent services instead, remove \
-             `pool` and `quorum`"
+            "{subject} is used, as before; to ask several independent IP lookup services instead, \
+             remove `pool` and `quorum`"
         );
         let used = self.sources_of(&self.records);
         if let Some(source) = used.first() {
@@ -293,7 +293,7 @@ impl ImportDraft {
             let of_key = names.entry(last_key(scalar)).or_default();
             let name = match source {
                 AddressSource::Public(name) => name.clone(),
-                _ => "your own web service".to_owned(),
+                _ => "your own IP lookup service".to_owned(),
             };
             if of_key.len() <= MAX_NAMED_SOURCES && !of_key.contains(&name) {
                 of_key.push(name);
@@ -302,15 +302,15 @@ impl ImportDraft {
 
         for ImportedSource { scalar, .. } in &sources {
             let replaced = match names[&last_key(scalar)].as_slice() {
-                names if names.len() > MAX_NAMED_SOURCES => "these web services".to_owned(),
+                names if names.len() > MAX_NAMED_SOURCES => "these IP lookup services".to_owned(),
                 [first @ .., last] if !first.is_empty() => {
                     format!("{} and {last}", first.join(", "))
                 }
                 names => names.concat(),
             };
             let reason = format!(
-                "instead of {replaced}, Dynflare asks several independent services and requires a \
-                 majority to agree"
+                "instead of {replaced}, Dynflare asks several independent IP lookup services and \
+                 requires a majority to agree"
             );
             self.report_changed(scalar, reason);
         }

@@ -286,7 +286,7 @@ impl ImportDraft {
                 )
             }
             None => {
-                format!("Dynflare does not support this address family at {provider} (`{name}`)")
+                format!("Dynflare does not support this IP version at {provider} (`{name}`)")
             }
         };
         self.report_lost(&record.name, reason);

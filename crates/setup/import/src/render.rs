@@ -23,6 +23,8 @@ use std::fmt::Write as _;
 pub struct ImportedConfig {
     /// The programs of each file.
     pub tools: Vec<Vec<Tool>>,
+    /// Whether one of the files is a Compose file.
+    pub has_compose_file: bool,
     /// The secrets, in the order in which the configuration uses them.
     pub secrets: Vec<ExtractedSecret>,
     /// The findings, most important first.
@@ -188,7 +190,7 @@ fn config_without_lines(draft: &mut ImportDraft) -> ImportedConfig {
     if draft.records.is_empty() && !draft.findings.iter().any(|finding| finding.affects_records) {
         let first_file = files.first().map_or("", String::as_str);
         let label = NamedScalar::new(first_file, ImportPlace::start_of(0), "");
-        draft.report_lost(&label, "it contains no names to update");
+        draft.report_lost(&label, "it contains no hostnames to update");
     }
 
     let mut findings = std::mem::take(&mut draft.findings);
@@ -200,6 +202,7 @@ fn config_without_lines(draft: &mut ImportDraft) -> ImportedConfig {
 
     ImportedConfig {
         tools: draft.tools.clone(),
+        has_compose_file: draft.has_compose_file,
         findings,
         records: draft.records.len(),
         unused_zones: draft.unused_zones(),

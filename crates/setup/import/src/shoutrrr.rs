@@ -118,9 +118,9 @@ fn unusable_reason(url: &NotificationUrl) -> String {
         }
         "mailto" | "mailtos" => "write `mailtos://USER:PASSWORD@DOMAIN/?smtp=SERVER&to=ADDRESS`",
         "matrix" | "matrixs" => {
-            "add the table `[notify.matrix]` to the configuration, or use the page"
+            "add the table `[notify.matrix]` to the configuration, or use the web UI"
         }
-        "mqtt" | "mqtts" => "add the table `[notify.mqtt]` to the configuration, or use the page",
+        "mqtt" | "mqtts" => "add the table `[notify.mqtt]` to the configuration, or use the web UI",
         "ntfy" | "ntfys" => {
             "write `ntfy://SERVER/TOPIC`, or `ntfy://SERVER/TOPIC?disabletls=yes` for HTTP"
         }
@@ -128,7 +128,7 @@ fn unusable_reason(url: &NotificationUrl) -> String {
         "slack" => "write `slack://A/B/C`, or the URL of a webhook that Slack shows",
         "smtp" => "write `smtp://USER:PASSWORD@SERVER:587/?from=ADDRESS&to=ADDRESS`",
         "telegram" | "tgram" => "write `tgram://BOT:TOKEN/CHAT`",
-        _ => "use a `webhook` or `program` target instead",
+        _ => "use a `webhook` or `program` notification target instead",
     };
     format!("this `{}://` URL is incomplete or not supported; {advice}", url.shown_scheme())
 }

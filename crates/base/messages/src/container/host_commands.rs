@@ -5,6 +5,7 @@
 //! the container runs, and a new container if this one has ended.
 
 use crate::quoting::{quote, quote_path};
+use std::fmt::Display;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -74,8 +75,45 @@ impl HostCommands {
             let variable = format!("--env DYNFLARE_CONFIG={config}");
             format!("{program} run {DAEMON_OPTIONS} {options} {variable} {NAME}")
         } else {
-            format!("{program} compose up --detach")
+            self.compose_command()
         }
+    }
+
+    /// A Compose file for the host's current folder, with the same container as
+    /// [`Self::start_command`]. `None` if that command uses an existing container or Compose file.
+    /// Compose cannot run `id`, so the file names the `user` who has written the configuration.
+    pub fn compose_file(&self, config: &Path, user: impl Display) -> Option<String> {
+        if self.keeps_running() {
+            return None;
+        }
+
+        let folder = self.work_folder.as_deref()?;
+        let mount = quote_for_compose(&format!(".:{folder}"));
+        let folder = quote_for_compose(folder);
+        let config = quote_for_compose(&std::path::absolute(config).ok()?.to_string_lossy());
+        Some(format!(
+            "services:
+  {NAME}:
+    image: {NAME}
+    pull_policy: never
+    container_name: {NAME}
+    restart: unless-stopped
+    network_mode: host
+    user: '{user}'
+    working_dir: {folder}
+    environment:
+      DYNFLARE_CONFIG: {config}
+    volumes:
+      - {mount}
+      - {NAME}:/var/lib/dynflare
+volumes:
+  {NAME}:"
+        ))
+    }
+
+    /// The command that starts the services of a Compose file.
+    pub fn compose_command(&self) -> String {
+        format!("{} compose up --detach", self.program)
     }
 
     pub(super) fn keeps_running(&self) -> bool {
@@ -88,6 +126,11 @@ impl HostCommands {
         let folder = quote(self.work_folder.as_deref().unwrap_or(WORK_FOLDER));
         format!("--network host --user {user} --volume \"$PWD\":{folder} --workdir {folder}")
     }
+}
+
+/// A text as a YAML string in which Compose replaces no variables.
+fn quote_for_compose(text: &str) -> String {
+    format!("'{}'", text.replace('\'', "''").replace('$', "$$"))
 }
 
 #[cfg(test)]

@@ -18,9 +18,12 @@ fn swapping_only_the_image_names_each_variable_and_its_replacement() {
         ("IP6_PROVIDER", "none"),
     ]));
     assert_eq!(named(&notes), ["DOMAINS", "PROXIED", "IP6_PROVIDER"]);
-    assert_eq!(notes[0].hint(), Some("list the names in RECORDS"));
+    assert_eq!(notes[0].hint(), Some("list the hostnames in RECORDS"));
     assert!(
-        settings.no_records().hint().is_some_and(|hint| hint.starts_with("replace the variables"))
+        settings
+            .no_records()
+            .hint()
+            .is_some_and(|hint| hint.starts_with("replace the environment variables"))
     );
     let oznu =
         [("API_KEY", "s3cret"), ("ZONE", "example.com"), ("SUBDOMAIN", "home"), ("RRTYPE", "AAAA")];

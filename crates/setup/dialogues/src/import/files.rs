@@ -109,7 +109,9 @@ fn check_distinct_paths(
     if let Some(input) = files.iter().chain(report).find(is_input) {
         let message =
             format!("`{}` is one of the imported files; nothing was written", input.path.display());
-        return Err(Diagnostic::without_location(message).with_hint("choose another name").into());
+        return Err(Diagnostic::without_location(message)
+            .with_hint("choose another file name")
+            .into());
     }
 
     let mut outputs = files.iter().map(|file| &file.path).chain(folders);
@@ -121,7 +123,7 @@ fn check_distinct_paths(
             report.display()
         );
         return Err(Diagnostic::without_location(message)
-            .with_hint("choose another name for the report")
+            .with_hint("choose another file name for the report")
             .into());
     }
     Ok(())

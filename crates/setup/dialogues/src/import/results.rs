@@ -132,15 +132,38 @@ fn print_next_hint(imported: &ImportedConfig, arguments: &ImportArgs, output: &O
         finding.affects_records || finding.kind == ImportFindingKind::Missing
     };
     if imported.findings.iter().any(needs_action) {
-        output.hint(&format!("resolve the remarks above, then {}", check_advice(path)));
+        output.hint(&format!("fix the problems listed above, then {}", check_advice(path)));
         return;
     }
     output.hint(&check_advice(path));
     if let Some(host) = container::host() {
-        let command = host.start_command(path);
-        output.hint(&format!("to start Dynflare, run `{command}`; then stop the other client"));
+        print_container_start(host, imported, path, output);
     } else if cfg!(unix) {
         output.hint(&format!("to start the service, run `sudo dynflare service install {config}`"));
+    }
+}
+
+/// Prints how to start Dynflare's container. A user of Compose also gets the lines for their file.
+fn print_container_start(
+    host: &container::HostCommands,
+    imported: &ImportedConfig,
+    path: &Path,
+    output: &Output,
+) {
+    let steps = format!("run `{}`; then stop the other client", host.start_command(path));
+    if imported.has_compose_file
+        && let Some(user) = container::current()
+        && let Some(file) = host.compose_file(path, user)
+    {
+        output.hint(&format!(
+            "to start Dynflare, add the service and the volume below to a Compose file in this \
+             folder, and run `{}`; then stop and remove the other client",
+            host.compose_command()
+        ));
+        output.error(&format!("\n{file}\n"));
+        output.hint(&format!("to start Dynflare without Compose, {steps}"));
+    } else {
+        output.hint(&format!("to start Dynflare, {steps}"));
     }
 }
 
@@ -156,7 +179,7 @@ fn print_remaining_errors(errors: &[Diagnostic], arguments: &ImportArgs, output:
 
     if let Some(path) = &arguments.output {
         output.hint(&format!(
-            "the files were kept; complete them as described above, then {}",
+            "the files were written; complete them as described above, then {}",
             check_advice(path)
         ));
     }

@@ -14,7 +14,7 @@ pub(super) const KNOWN: KnownSettings = &[
     (
         "command entrypoint exec",
         Lost,
-        "arguments are not imported; if they select no names or address sources, remove them",
+        "arguments are not imported; if they select no hostnames or address sources, remove them",
     ),
     (
         "pod",

@@ -40,8 +40,8 @@ const KNOWN: KnownSettings = &[
     (
         "MANAGED_RECORDS_COMMENT_REGEX",
         Lost,
-        "Dynflare recognizes its records by the mark in their comment; if several instances update \
-         the same name, set `owner`",
+        "Dynflare recognizes its records by the owner name in their comment; if several instances \
+         update the same hostname, set `owner`",
     ),
     (
         "SHOUTRRR_FILE",
@@ -95,8 +95,8 @@ fn report_no_names(draft: &mut ImportDraft, variables: &SettingTable) {
         // Its first version has no variables for names.
         draft.report_settings_file(&label);
     } else {
-        draft.report_lost(&label, "no names are known, so no record is imported");
-        variables.explain_rest(Ignored, "it has no effect without names");
+        draft.report_lost(&label, "no hostnames are known, so no record is imported");
+        variables.explain_rest(Ignored, "it has no effect without hostnames");
     }
 }
 
@@ -125,7 +125,7 @@ fn add_records(
     for (list, families) in lists {
         let enabled = Families::from_switches(has_v4 && families.v4(), has_v6 && families.v6());
         let Some(families) = enabled else {
-            let reason = "this address family is disabled, so these names are not imported";
+            let reason = "this IP version is disabled, so these hostnames are not imported";
             draft.report_lost(list, reason);
             continue;
         };
@@ -230,7 +230,7 @@ fn host_ids(
 ) -> Option<Vec<String>> {
     let inside = attributes.trim().trim_end_matches('}').trim();
     let value = inside.strip_prefix("hostid6").and_then(|rest| rest.trim_start().strip_prefix('='));
-    let reason = "unknown option in `{…}` after the name, so its AAAA record is not imported";
+    let reason = "unknown option in `{…}` after the hostname, so its AAAA record is not imported";
     let value = draft.require(value, scalar, reason)?;
 
     let value = value.trim().trim_start_matches('[').trim_end_matches(']');

@@ -245,8 +245,8 @@ fn add_request(draft: &mut ImportDraft, label: &NamedScalar, request: Request, a
         } else if is_freedns(url) {
             draft.report_lost(
                 label,
-                "the URLs of FreeDNS contain no name: add a record `freedns:auto:A:NAME`, and a \
-                 table `[providers.freedns]` with the `token` of its update URL, \
+                "the URLs of FreeDNS contain no hostname: add a record `freedns:auto:A:NAME`, and \
+                 a table `[providers.freedns]` with the `token` of its update URL, \
                  https://sync.afraid.org/u/TOKEN/",
             );
         } else if url.host == CLOUDFLARE {

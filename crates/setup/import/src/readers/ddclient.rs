@@ -24,7 +24,7 @@ use itertools::Itertools as _;
 const KNOWN: KnownSettings = &[
     ("cache", Needless, STATE),
     ("curl", Needless, "Dynflare needs no other program for its requests"),
-    ("custom", Needless, "names in your own domain need no special setting"),
+    ("custom", Needless, "hostnames in your own domain need no special setting"),
     ("debug facility priority quiet syslog verbose", Needless, LOG),
     (
         "exec=false test=true",
@@ -109,7 +109,7 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
         lines.push((settings, line.hosts));
     }
     if lines.iter().all(|(_, hosts)| hosts.is_empty()) {
-        return Err(ImportError::about_file("the file contains no host names"));
+        return Err(ImportError::about_file("the file contains no hostnames"));
     }
 
     let mut defaults = draft.ledger.table(draft.start(), Vec::new());

@@ -60,7 +60,10 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
         read_configuration(draft, &keys);
     } else {
         draft.report_settings_file(&variables.label("DDNS_IPV4"));
-        keys.explain_rest(Lost, "variables are only imported if they contain the names as well");
+        keys.explain_rest(
+            Lost,
+            "variables are only imported if they contain the hostnames as well",
+        );
     }
     KNOWN
 }
@@ -133,8 +136,7 @@ fn read_family(draft: &mut ImportDraft, keys: &SettingTable, family: Families) -
     // `0` is the number of an interface.
     let is_disabled = rules.iter().any(|rule| rule.as_bool() == Some(false) && rule.text != "0");
     if is_disabled {
-        let reason =
-            format!("`{index}` disables this address family, so there is no record for it");
+        let reason = format!("`{index}` disables this IP version, so there is no record for it");
         for name in &names {
             draft.report_changed(name, &reason);
         }
@@ -203,7 +205,7 @@ fn add_rule_source(draft: &mut ImportDraft, families: Families, scalar: &NamedSc
         Some(("cmd", command)) => source::classify_command(command),
         Some(("shell", command)) => AddressSource::Script(command.to_owned()),
         Some(("regex", _)) => draft.unsupported_source(scalar, PATTERNS),
-        None if kind == "public" => AddressSource::Public("one public service".to_owned()),
+        None if kind == "public" => AddressSource::Public("one IP lookup service".to_owned()),
         None if kind == "default" => AddressSource::Custom("interface".to_owned()),
         None if text.bytes().all(|b| b.is_ascii_digit()) => {
             let reason =

@@ -152,7 +152,7 @@ fn add_domain(
         match key.to_lowercase().as_str() {
             "proxied" => options.push(("proxied", value_scalar)),
             "comment" => options.push(("comment", value_scalar)),
-            _ => draft.report_lost(scalar, "unknown parameter after the name"),
+            _ => draft.report_lost(scalar, "unknown parameter after the hostname"),
         }
     }
 

@@ -55,8 +55,8 @@ const KNOWN: KnownSettings = &[
         "Dynflare publishes whole addresses; to replace the host part, use `host_id`",
     ),
     ("api_endpoint", Lost, API_ADDRESS),
-    ("dual_stack", Changed, "to update both address families, write `A+AAAA` in the record"),
-    ("group", Lost, "Dynflare updates each name separately and does not use Dynu groups"),
+    ("dual_stack", Changed, "to update both IPv4 and IPv6, write `A+AAAA` in the record"),
+    ("group", Lost, "Dynflare updates each hostname separately and does not use Dynu groups"),
     ("user_service_key", Lost, "use an API token, or an email address with the global API key"),
 ];
 
@@ -338,8 +338,8 @@ fn read_sources(draft: &mut ImportDraft, variables: &SettingTable) {
                     &item,
                 );
             } else {
-                let reason = "Dynflare always asks several independent services; `dynflare \
-                              sources` lists them";
+                let reason = "Dynflare always asks several independent IP lookup services; \
+                              `dynflare sources` lists them";
                 draft.report_needless(&item, reason);
             }
         }

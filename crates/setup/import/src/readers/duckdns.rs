@@ -14,7 +14,7 @@ const KNOWN: KnownSettings = &[
     (
         "FILE__SUBDOMAINS",
         Lost,
-        "names from files are not supported; set SUBDOMAINS and import again",
+        "hostnames from files are not supported; set SUBDOMAINS and import again",
     ),
 ];
 
@@ -29,7 +29,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
     let names = match variables.scalar("SUBDOMAINS") {
         Some(names) if !variables.has("FILE__SUBDOMAINS") => names,
         _ => {
-            let reason = "no names are known, so no record is imported";
+            let reason = "no hostnames are known, so no record is imported";
             draft.report_lost(&variables.label("SUBDOMAINS"), reason);
             return KNOWN;
         }
@@ -37,7 +37,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
     let Some(families) = families else { return KNOWN };
 
     let (source, label) = if variables.has("UPDATE_IP") {
-        ("one web service", variables.label("UPDATE_IP"))
+        ("one IP lookup service", variables.label("UPDATE_IP"))
     } else {
         ("letting Duck DNS detect the address", variables.label("SUBDOMAINS"))
     };

@@ -269,7 +269,7 @@ fn add_record(draft: &mut ImportDraft, accounts: &Accounts, scalar: &NamedScalar
     let notation = RecordNotation::parse(plain)
         .filter(|record| record.zone_and_types.is_some() || is_named_record(record.name.text));
     let Some(RecordNotation { account, zone_and_types, name }) = notation else {
-        let reason = "expected a name such as `home.example.org`, or PROVIDER:ZONE:TYPE:NAME";
+        let reason = "expected a hostname such as `home.example.org`, or PROVIDER:ZONE:TYPE:NAME";
         return draft.report_lost(scalar, reason);
     };
 
@@ -279,7 +279,7 @@ fn add_record(draft: &mut ImportDraft, accounts: &Accounts, scalar: &NamedScalar
         None if accounts.len() < 2 => accounts.keys().next().copied().unwrap_or("cloudflare"),
         None => {
             let reason = "there are credentials of several providers: write the one of this record \
-                          in front of its name, as in `cloudflare:home.example.org`";
+                          in front of its hostname, as in `cloudflare:home.example.org`";
             return draft.report_lost(scalar, reason);
         }
     };

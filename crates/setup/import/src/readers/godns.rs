@@ -174,7 +174,7 @@ fn read_sources(draft: &mut ImportDraft, keys: &SettingTable, families: Families
         Some(name) if draft.sources.len() == before => draft.add_interface(families, &name),
         Some(name) => draft.report_changed(
             &name,
-            "godns only uses the interface if no web service answers; to use it as well, add \
+            "godns only uses the interface if no IP lookup service answers; to use it as well, add \
              `interface:NAME` to `pool`",
         ),
         None => {}
@@ -195,8 +195,8 @@ fn read_notification_target(
                  set `webhook_url` in `[notify.NAME]`"
             }
             _ => {
-                "this notification service is not supported; use a `webhook` or `program` target \
-                 instead"
+                "this notification service is not supported; use a `webhook` or `program` \
+                 notification target instead"
             }
         };
         keys.explain_rest(ImportRemark::None, "");

@@ -151,7 +151,7 @@ fn add_with_wildcard(
     label: &NamedScalar,
 ) {
     if plugin == "cloudflare.com" {
-        let reason = "at Cloudflare, inadyn 2.11 and later only update the names below the host, \
+        let reason = "at Cloudflare, inadyn 2.11 and later only update the subdomains of the host, \
                       not the host itself";
         draft.report_changed(label, reason);
         return draft.add_record(account, record.wildcard());
@@ -160,7 +160,7 @@ fn add_with_wildcard(
     if WITH_WILDCARD.contains(&plugin) {
         draft.add_record(account, record.wildcard());
     } else {
-        let reason = "inadyn ignores it at this provider; to update the names below the host as \
+        let reason = "inadyn ignores it at this provider; to update the subdomains of the host as \
                       well, add a record `*.NAME`";
         draft.report_ignored(label, reason);
     }

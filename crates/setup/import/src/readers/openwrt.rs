@@ -380,7 +380,7 @@ fn add_source(
         (_, _, Some(network)) => {
             let reason = format!(
                 "the network `{}` may have another address than the one that Dynflare detects; if \
-                 so, its names need an uplink: \
+                 so, its hostnames need an uplink: \
                  https://github.com/dynflare/dynflare/blob/main/docs/guide/several-uplinks.md",
                 network.text
             );
@@ -391,9 +391,9 @@ fn add_source(
             }
         }
         ("ip_network", network, None) => {
-            let reason = "Dynflare asks several independent services for the address; on the \
-                          router itself, `pool = [\"interface\"]` and `quorum = 1` use that of its \
-                          interface";
+            let reason = "Dynflare asks several independent IP lookup services for the address; on \
+                          the router itself, `pool = [\"interface\"]` and `quorum = 1` use that of \
+                          its interface";
             draft.report_changed(&network.unwrap_or_else(|| options.label("ip_source")), reason);
         }
         ("ip_url", None, _) => {}

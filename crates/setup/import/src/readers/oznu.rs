@@ -17,7 +17,7 @@ const KNOWN: KnownSettings = &[
     (
         "SUBDOMAIN_FILE ZONE_FILE",
         Lost,
-        "names from files are not supported; set ZONE or SUBDOMAIN and import again",
+        "hostnames from files are not supported; set ZONE or SUBDOMAIN and import again",
     ),
 ];
 

@@ -22,9 +22,8 @@ pub(super) const RESOLVER: &str =
 pub(super) const RETRIES: &str = "Dynflare retries failed updates after increasing delays";
 pub(super) const RUN_ONCE: &str =
     "to run only once, use `dynflare update` instead of `dynflare run`";
-pub(super) const STATE: &str = "Dynflare stores its state in `state_dir`";
+pub(super) const STATE: &str = "Dynflare stores its state file in `state_dir`";
 pub(super) const TIMEOUT: &str =
     "every request has a timeout; `deadline` limits the whole address detection";
 pub(super) const USER_AGENT: &str = "Dynflare sends its own user agent";
-pub(super) const WEB_INTERFACE: &str =
-    "to see and change the names in a browser, run `dynflare page`";
+pub(super) const WEB_INTERFACE: &str = "to turn on Dynflare's web UI, run `dynflare page`";

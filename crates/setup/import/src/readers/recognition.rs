@@ -203,7 +203,7 @@ fn check_supported(text: &str) -> Result<(), ImportError> {
     for (kind, starts) in UNSUPPORTED {
         if starts.iter().any(|start| has_line_start(text, start)) {
             let hint = "import the client's own configuration file, or a file with its variables \
-                        as lines of NAME=value; or enter the names with `dynflare init`";
+                        as lines of NAME=value; or enter the hostnames with `dynflare init`";
             let message = format!("Dynflare cannot read {kind}");
             return Err(ImportError::about_file(message).with_hint(hint));
         }
@@ -260,8 +260,8 @@ fn recognise_assignments(
         (_, Err(error)) if is_env_file || text.contains(UNREADABLE) => Err(error),
         _ if is_inadyn_1(text) => {
             let hint = "write each account as `provider SYSTEM { username = …  password = …  \
-                        hostname = ALIAS }` and import again, or enter the names with `dynflare \
-                        init`";
+                        hostname = ALIAS }` and import again, or enter the hostnames with \
+                        `dynflare init`";
             Err(ImportError::about_file(
                 "it has the format of Inadyn 1, but only that of Inadyn 2 is supported",
             )

@@ -20,7 +20,7 @@ const KNOWN: KnownSettings = &[
     (
         "purgeUnknownRecords",
         Lost,
-        "Dynflare only changes the listed names and never deletes other records",
+        "Dynflare only changes the listed hostnames and never deletes other records",
     ),
     (
         "load_balancer",
@@ -126,7 +126,7 @@ fn read_zone(
     } else if families.is_none() {
         draft.report_lost(
             &label,
-            "IPv4 and IPv6 are both disabled, so these names are not imported",
+            "IPv4 and IPv6 are both disabled, so these hostnames are not imported",
         );
     }
 

@@ -205,13 +205,13 @@ pub(super) fn add(
 
     let names = url.names();
     if names.is_empty() {
-        draft.report_lost(scalar, "the URL contains no name, so there is no record");
+        draft.report_lost(scalar, "the URL contains no hostname, so there is no record");
     }
     for (name, zone) in names {
         if name.contains('$') {
             draft.report_lost(
                 scalar,
-                "the name is in a variable whose value is not known: add a record for it",
+                "the hostname is in a variable whose value is not known: add a record for it",
             );
             continue;
         }
@@ -245,7 +245,7 @@ pub(super) fn add_address(
         draft.add_source(families, AddressSource::Custom(format!("static:{address}")), scalar);
     } else if !matches!(value, "" | "auto") {
         let reason = "instead of the address in this request, Dynflare publishes the one that most \
-                      of several independent services report";
+                      of several independent IP lookup services report";
         let remark = if is_public { ImportRemark::Changed } else { ImportRemark::Uncertain };
         draft.report(remark, scalar, reason);
     }

@@ -12,7 +12,8 @@ const EXAMPLE_TOPICS: [&str; 2] = ["A-SECRET-TOPIC", "TOPIC"];
 
 /// The remark for one of [`EXAMPLE_TOPICS`].
 pub(crate) const EXAMPLE_TOPIC_REMARK: &str = "the topic is the example from the manual, so anyone \
-    can read the messages, with your names and addresses; replace it with a long random word";
+                                               can read the messages, with your hostnames and IP \
+                                               addresses; replace it with a long random word";
 
 /// Shoutrrr's `discord://TOKEN@WEBHOOK`, Apprise's `discord://WEBHOOK/TOKEN`, or the URL that
 /// Discord shows.

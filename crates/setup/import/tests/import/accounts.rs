@@ -224,5 +224,5 @@ fn a_replaced_update_path_comes_with_the_limits_of_the_usual_request() {
          ddns-server = carol.selfhost.de\n ddns-path = \"/update?hostname=%h\"\n}\n");
     let mut reasons = imported.findings.iter().map(|finding| &finding.reason);
     let reason = reasons.find(|reason| reason.contains("instead of your path")).expect("a remark");
-    assert!(reason.contains("it updates all names of the DynDNS account"), "{reason}");
+    assert!(reason.contains("it updates all hostnames of the DynDNS account"), "{reason}");
 }

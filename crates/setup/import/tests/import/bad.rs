@@ -71,7 +71,7 @@ fn syntax_and_type_errors_name_the_line() {
     );
     assert_eq!(
         mistake("protocol=noip\nlogin=a"),
-        (None, "the file contains no host names".to_owned())
+        (None, "the file contains no hostnames".to_owned())
     );
     assert_eq!(
         mistake("provider noip.com {\n username = \"a\n}"),

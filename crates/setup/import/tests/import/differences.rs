@@ -32,18 +32,18 @@ fn remarks(text: &str) -> Vec<(String, bool)> {
 fn an_option_that_treats_existing_records_differently_gets_a_remark() {
     let updater = r#"{"settings": [{"provider": "cloudflare", "domain": "example.com", "token": "t", "proxied": true}]}"#;
     for (text, expected, is_always_shown) in [
-        (format!("{FAVONIA}PROXIED=true"), "turns the proxy on", true),
-        (format!("{FAVONIA}PROXIED=is(vpn.example.com)"), "turns the proxy on", true),
+        (format!("{FAVONIA}PROXIED=true"), "turns on Cloudflare's proxy", true),
+        (format!("{FAVONIA}PROXIED=is(vpn.example.com)"), "turns on Cloudflare's proxy", true),
         (format!("{FAVONIA}TTL=300"), "no longer only for new records", true),
         (format!("{FAVONIA}RECORD_COMMENT=home"), "no longer only for new records", true),
         (format!("{FAVONIA}DELETE_ON_STOP=true"), "existing ones are kept", false),
-        (format!("{OZNU}PROXIED=true"), "turns the proxy on", true),
-        (format!("{OZNU}PROXIED=false"), "that is proxied stays so", false),
-        (format!("{INADYN}proxied = true\n}}"), "turns the proxy on", true),
+        (format!("{OZNU}PROXIED=true"), "turns on Cloudflare's proxy", true),
+        (format!("{OZNU}PROXIED=false"), "that is proxied stays proxied", false),
+        (format!("{INADYN}proxied = true\n}}"), "turns on Cloudflare's proxy", true),
         (format!("{INADYN}ttl = 300\n}}"), "only gets this value if", false),
-        (ddns_go("gettype: url", "?proxied=true"), "turns the proxy on", true),
+        (ddns_go("gettype: url", "?proxied=true"), "turns on Cloudflare's proxy", true),
         (ddns_go("gettype: url", "?comment=wan1"), "no longer selects the record", true),
-        (updater.to_owned(), "turns the proxy on", true),
+        (updater.to_owned(), "turns on Cloudflare's proxy", true),
     ] {
         let found = remarks(&text);
 

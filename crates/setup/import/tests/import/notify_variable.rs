@@ -57,6 +57,26 @@ fn pasted_urls_work_and_ignored_parameters_are_named() {
 }
 
 #[test]
+fn the_monitor_of_another_client_moves_to_the_variable() {
+    let uuid = "01234567-89ab-cdef-0123-456789abcdef";
+    let ping_url = &format!("https://hc-ping.com/{uuid}")[..];
+    let push_url = "https://kuma.example.org/api/push/token?status=up&msg=OK&ping=";
+    for (variable, value, url, target) in [
+        ("HEALTHCHECKS", ping_url, ping_url, "healthchecks"),
+        ("HEALTH_HEALTHCHECKSIO_UUID", uuid, ping_url, "healthchecks"),
+        ("UPTIMEKUMA", push_url, push_url, "kuma"),
+    ] {
+        let environment = Environment::from([(variable, value)]);
+        let loaded = load(&environment, &ConfigArguments::default(), SecretsToRead::None);
+        let (_, notes) = loaded.map_err(|errors| shown(&errors)).expect("only a note");
+        assert!(shown(&notes).contains("URL into DYNFLARE_NOTIFY"), "{notes:?}");
+
+        let settings = settings("DYNFLARE_NOTIFY", url, SecretsToRead::Run).expect(url);
+        assert!(settings.notify.contains_key(target), "{variable}");
+    }
+}
+
+#[test]
 fn the_urls_can_be_in_a_file() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("urls");

@@ -207,7 +207,7 @@ fn an_unknown_name_is_not_guessed() {
 
         assert_eq!(records(&imported), [""; 0], "{name}");
         assert!(
-            problems(&imported)[0].starts_with("1 lookup_host: the name is not known"),
+            problems(&imported)[0].starts_with("1 lookup_host: the hostname is not known"),
             "{name}"
         );
     }

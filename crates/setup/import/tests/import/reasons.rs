@@ -61,13 +61,13 @@ fn an_import_without_records_always_has_a_reason() {
         ("{\"dns\": \"cloudflare\",\n\"token\": \"t\"}", "1 dns: `ipv4` and `ipv6` are empty"),
         (
             "{\"provider\": \"Cloudflare\", \"login_token\": \"t\", \"domains\": []}",
-            "1 file: it contains no names",
+            "1 file: it contains no hostnames",
         ),
         (
             "[[domains]]\ntype = \"noip\"\nusername = \"a\"\npassword = \"p\"\n",
             "2 domains[0].type: it has no domain",
         ),
-        ("dnsconf: []\n", "1 file: it contains no names"),
+        ("dnsconf: []\n", "1 file: it contains no hostnames"),
     ] {
         let imported = try_files(&[("file", text.as_bytes())], &[zone]).expect("the file is valid");
         assert_eq!(imported.records, 0, "{text}");

@@ -28,7 +28,7 @@ pub(super) fn families(
     };
     if !has_source(settings) {
         let reason = "no address source is set for these hosts, but ddclient may get one as an \
-                      argument; Dynflare asks several independent services";
+                      argument; Dynflare asks several independent IP lookup services";
         draft.report_changed(&NamedScalar::new("use", protocol.place, ""), reason);
         return Some(Families::V4);
     }

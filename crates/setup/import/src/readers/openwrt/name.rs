@@ -60,13 +60,13 @@ pub(super) fn of_service(
         }
     }
 
-    let reason = "the name is not known for this service: set this option to the full name, and \
-                  import again";
+    let reason = "the hostname is not known for this service: set this option to the full \
+                  hostname, and import again";
     let name = draft.require(lookup_host, &options.label("lookup_host"), reason)?;
     if matches!(domain, Domain::Name(_)) {
         let reason = format!(
             "the other options do not confirm that this service updates `{}`; if it is another \
-             name, correct the record",
+             hostname, correct the record",
             zone::shown(&name.text)
         );
         draft.report(ImportRemark::Uncertain, &name, reason);

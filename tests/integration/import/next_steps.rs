@@ -1,0 +1,48 @@
+//! An import in Dynflare's container ends with the steps that start the daemon.
+
+use crate::support::program::dynflare;
+use dynflare_testkit::folder::Folder;
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+
+const COMPOSE_FILE: &str = "services:
+  ddns:
+    image: favonia/cloudflare-ddns
+    environment: [CLOUDFLARE_API_TOKEN=test-token, DOMAINS=home.example.org]
+";
+
+/// Imports the text into the file `config`, and returns the messages.
+fn import_in_container(folder: &Folder, text: &str, config: &str) -> String {
+    fs::write(folder.path().join("old"), text).expect("a file");
+    let command = dynflare(["import", "old", "--output", config]).current_dir(folder.path());
+    command.env("DYNFLARE_IN_CONTAINER", "true").run_blocking().exits(0).stderr
+}
+
+#[test]
+fn a_user_of_compose_gets_a_service_that_can_read_the_new_files() {
+    let folder = Folder::new();
+    let printed = import_in_container(&folder, COMPOSE_FILE, "it's $new.toml");
+
+    let file = fs::metadata(folder.path().join("it's $new.toml")).expect("the configuration");
+    let path = folder.path().canonicalize().expect("the folder exists");
+    for expected in [
+        "`docker compose up --detach`",
+        "\nservices:\n  dynflare:\n    image: dynflare\n",
+        &format!("\n    user: '{}:", file.uid()),
+        &format!("\n      DYNFLARE_CONFIG: '{}/it''s $$new.toml'\n", path.display()),
+        &format!("\n      - '.:{}'\n", path.display()),
+        "without Compose, run `docker run --detach ",
+    ] {
+        assert!(printed.contains(expected), "{expected}: {printed}");
+    }
+}
+
+#[test]
+fn a_user_of_docker_run_only_gets_that_command() {
+    let script = "docker run -e CLOUDFLARE_API_TOKEN=test-token -e DOMAINS=home.example.org \
+                  favonia/cloudflare-ddns";
+    let printed = import_in_container(&Folder::new(), script, "dynflare.toml");
+
+    assert!(printed.contains("to start Dynflare, run `docker run --detach "), "{printed}");
+    assert!(!printed.contains("Compose"), "{printed}");
+}
