@@ -36,13 +36,14 @@ use questions::{ask_names, ask_start, confirm_overwriting, offer_notifications, 
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-const INTRODUCTION: &str = "Nothing is written before the last answer. Ctrl-C cancels.";
+const INTRODUCTION: &str =
+    "Nothing is changed until you answer the last question. Press Ctrl-C to cancel.";
 
 /// The options of `dynflare init`, which replace questions.
 #[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "command line flags")]
 pub struct Args {
-    /// Names to update, such as home.example.org [default: asks for them]
+    /// Hostnames to update, such as home.example.org [default: asks for them]
     #[arg(value_name = "NAME")]
     pub names: Vec<String>,
     /// DNS provider, by ID or name
@@ -54,13 +55,13 @@ pub struct Args {
     /// URL of the provider's API, if it is not the default
     #[arg(long, value_name = "URL")]
     pub base_url: Option<String>,
-    /// Zone that contains the names
+    /// DNS zone that contains the hostnames, such as example.org
     #[arg(long, value_name = "ZONE")]
     pub zone: Option<String>,
-    /// Name of a record to update; @ for the zone itself; may be repeated
+    /// Subdomain to update, such as home, or @ for the zone itself; may be repeated
     #[arg(long, value_name = "NAME")]
     pub name: Vec<String>,
-    /// A (IPv4), AAAA (IPv6) or A+AAAA [default: the addresses that this machine has]
+    /// A (IPv4), AAAA (IPv6) or A+AAAA [default: the IP versions that this machine has]
     #[arg(long = "type", value_name = "TYPE")]
     pub types: Option<String>,
     /// Also generate service files: systemd, openrc, procd, launchd, windows, cron, compose,
@@ -70,13 +71,13 @@ pub struct Args {
     /// Overwrite existing files
     #[arg(long)]
     pub force: bool,
-    /// Do not ask before an existing record gets another address
+    /// Do not ask before replacing the IP address of an existing record
     #[arg(short, long)]
     pub yes: bool,
     /// Answer the questions in a browser; prints a link that works once
     #[arg(long)]
     pub browser: bool,
-    /// Address of the form in the browser [default: a free port on 127.0.0.1]
+    /// Address and port to listen on for --browser [default: a free port on 127.0.0.1]
     #[arg(long, value_name = "ADDRESS:PORT", requires = "browser")]
     pub listen: Option<SocketAddr>,
     /// Whether the daemon starts afterwards.
@@ -137,7 +138,7 @@ async fn add_to_service(
     terminal: &TerminalSession<'_>,
 ) -> Result<Exit, EditError> {
     terminal.say(&format!(
-        "{SERVICE_CONFIG} exists, so the names are added to it. To start again, use `--force`."
+        "{SERVICE_CONFIG} exists, so the hostnames are added to it. To replace it, use `--force`."
     ));
     if arguments.has_relative_names() || arguments.generate.is_some() {
         terminal.say("note: `--name`, `--zone` and `--generate` only apply to a new configuration");
@@ -153,8 +154,10 @@ async fn add_to_service(
         manage::run(EditCommand::Add(&add), terminal).await
     } else {
         if arguments.has_name_options() || terminal.invocation.arguments.values().next().is_some() {
-            terminal
-                .say("note: only the names are passed on; to use the options, pass them to `add`");
+            terminal.say(
+                "note: only the hostnames are added, and your options are ignored; to use them, \
+                 pass them to the command `add`",
+            );
         }
         service::add_names(&names, terminal.output)
     };
@@ -167,13 +170,14 @@ async fn add_to_service(
 
 /// Offers to install the service again, whose configuration has stayed.
 async fn offer_service(terminal: &TerminalSession<'_>) -> Result<Exit, EditError> {
-    let warning =
-        Problem::warning("the service is not installed, so the names do not follow your address");
+    let warning = Problem::warning(
+        "the service is not installed, so your hostnames are not updated automatically",
+    );
 
     // A command that has become the service's user cannot get root's rights back.
     if !terminal.environment.is_for_service() {
         terminal.output.problem(&warning);
-        if crate::prompt::offer("Install it now?").await? {
+        if crate::prompt::offer("Install the service now?").await? {
             return Ok(service::install_again(terminal.output));
         }
     }
@@ -228,8 +232,9 @@ async fn check_may_replace(
 ) -> Result<(), EditError> {
     if arguments.browser {
         let path = draft.path.display();
-        terminal
-            .say(&format!("note: {path} already exists; when you finish, a copy of it is saved\n"));
+        terminal.say(&format!(
+            "note: {path} already exists; finishing the setup replaces it, and saves a backup\n"
+        ));
         Ok(())
     } else if arguments.force {
         Ok(())
@@ -345,10 +350,10 @@ fn new_draft(terminal: &TerminalSession<'_>) -> Result<ConfigDraft, EditError> {
 /// The answers among the arguments.
 fn add_options(arguments: &Args) -> Result<AddOptions, EditError> {
     if let Some(word) = arguments.names.iter().find(|name| !name.contains('.')) {
-        let hint = Some("write the full name, such as home.example.org");
+        let hint = Some("write the full hostname, such as home.example.org");
         return Err(EditError::usage(
             &format!("cannot set up `{word}`"),
-            "it is not a full name",
+            "it is not a full hostname",
             hint,
         ));
     }

@@ -104,7 +104,7 @@ async fn change_until_accepted(
                 if !answers.needs_new_account && command.can_add_account(terminal) =>
             {
                 terminal.say(&format!(
-                    "{}\n\nTo continue, enter credentials that may change this name.",
+                    "{}\n\nTo continue, enter credentials that may change this hostname.",
                     error.text(ProblemLevel::Note)
                 ));
                 answers.needs_new_account = true;
@@ -252,7 +252,7 @@ pub(crate) async fn add_notifications(
     let hint =
         "see https://github.com/dynflare/dynflare/blob/main/docs/reference/notifications.md#urls";
     let refusal =
-        |reason: &str| EditError::usage("cannot add the notification", reason, Some(hint));
+        |reason: &str| EditError::usage("cannot add the notification target", reason, Some(hint));
     let tables = dynflare_import::notification_tables(urls).map_err(|reason| refusal(&reason))?;
     if tables.is_empty() {
         return Err(refusal("the URL is empty"));

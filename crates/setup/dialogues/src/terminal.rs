@@ -101,7 +101,7 @@ impl<'t> TerminalSession<'t> {
     /// Waits until no check writes and no other task runs.
     pub(crate) async fn lock(&self, draft: &ConfigDraft) -> Result<ConfigLock, EditError> {
         ignore_suspension();
-        self.wait("waiting for another change", transaction::lock(draft)).await
+        self.wait("waiting for another change to finish", transaction::lock(draft)).await
     }
 }
 

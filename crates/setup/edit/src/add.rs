@@ -175,7 +175,7 @@ async fn test_new_account(
                 MissingAccount { names: vec![name.clone()], name, provider: None, refusals };
             return Err(AddError::NoAccount(Box::new(missing)));
         }
-        Err(_) => edit.note("writing was not tested, because the provider does not answer"),
+        Err(_) => edit.note("write access was not tested, because the provider does not answer"),
     }
     Ok(())
 }
@@ -222,7 +222,7 @@ fn note_other_accounts(edit: &mut PreparedEdit, before: &Settings) {
     }
 
     if !others.is_empty() {
-        edit.note(format!("the configuration also keeps {}", list_names(&others)));
+        edit.note(format!("the configuration also still contains {}", list_names(&others)));
     }
 }
 

@@ -43,7 +43,10 @@ pub enum ConcernKind {
     /// DNS shows an address that the proxy has hidden.
     RevealsAddress,
     /// The name leads elsewhere now: through a wildcard or an alias, or at a write-only provider.
-    Redirects,
+    Redirects {
+        /// Whether the preview has the previous address, too. It lacks local addresses from DNS.
+        is_in_preview: bool,
+    },
     /// `add` narrows an `A+AAAA` entry to one type, although the user may only want to add that.
     GivesUpRecord,
     /// A record of the other family stays. Contains the record if the task can delete it.
@@ -152,15 +155,17 @@ impl Facts<'_> {
                     .to_owned()
             }
             _ if self.edit.draft.is_for_browser => {
-                "to keep it hidden, cancel, and choose the proxy for this name".to_owned()
+                "to keep it hidden, cancel, and turn on the proxy for this hostname".to_owned()
             }
             _ => format!(
-                "to keep it hidden, give the name an option: `'{}?proxied=true'`",
+                "to keep it hidden, write the hostname as `'{}?proxied=true'`",
                 change.name()
             ),
         };
-        let message =
-            format!("{} leaves Cloudflare's proxy, so its address becomes public", change.name());
+        let message = format!(
+            "{} will no longer use Cloudflare's proxy, so its IP address becomes public",
+            change.name()
+        );
         Some(NameConcern { kind: ConcernKind::RevealsAddress, message, hint: Some(hint) })
     }
 
@@ -185,8 +190,10 @@ impl Facts<'_> {
         lost.sets.retain(|rtype, set| {
             after.sets.get(rtype).is_none_or(|kept| kept.values != set.values)
         });
-        let message = format!("once it is updated, {} no longer leads to {lost}", change.name());
-        Some(NameConcern { kind: ConcernKind::Redirects, message, hint: None })
+        let message =
+            format!("once it is updated, {} will no longer point to {lost}", change.name());
+        let kind = ConcernKind::Redirects { is_in_preview: true };
+        Some(NameConcern { kind, message, hint: None })
     }
 
     /// The same for a name that leads into a home network or a VPN.
@@ -204,10 +211,14 @@ impl Facts<'_> {
         }
 
         let hint = lost.iter().copied().find_map(interface_with).map(|interface| {
-            format!("to keep this machine's address, write `'{name}?source=interface:{interface}'`")
+            format!(
+                "to keep this machine's IP address, write `'{name}?source=interface:{interface}'`"
+            )
         });
-        let message = format!("once it is updated, {name} no longer leads to {}", join_some(&lost));
-        Some(NameConcern { kind: ConcernKind::Redirects, message, hint })
+        let message =
+            format!("once it is updated, {name} will no longer point to {}", join_some(&lost));
+        let kind = ConcernKind::Redirects { is_in_preview: false };
+        Some(NameConcern { kind, message, hint })
     }
 
     /// A write-only provider may accept an address for an alias, and never publish it.
@@ -227,7 +238,8 @@ impl Facts<'_> {
             Some(target) => alias_hint::for_configured(&target),
             None => "if it has a CNAME record of its own, delete that at the provider".to_owned(),
         };
-        Some(NameConcern { kind: ConcernKind::Redirects, message, hint: Some(hint) })
+        let kind = ConcernKind::Redirects { is_in_preview: false };
+        Some(NameConcern { kind, message, hint: Some(hint) })
     }
 
     /// Whether a wildcard has the new address, or follows a name of the configuration.
@@ -307,7 +319,7 @@ impl Facts<'_> {
             kind: ConcernKind::GivesUpRecord,
             message: format!("{name} {rtype} will no longer be updated{risk}"),
             hint: Some(
-                "to update both IPv4 and IPv6, add the name with the type A+AAAA".to_owned(),
+                "to update both IPv4 and IPv6, add the hostname with the type A+AAAA".to_owned(),
             ),
         })
     }
@@ -332,7 +344,7 @@ impl Facts<'_> {
         let values = join_some(&set.values);
         let message =
             describe_other_family(name.as_str(), rtype.as_str(), &values, after.is_proxied());
-        let hint = Some(format!("unless you need it, delete it at {provider}"));
+        let hint = Some(format!("if you do not need that record, delete it at {provider}"));
 
         let hides_address = set.is_proxied && !after.sets.get(&updated.key.key.rtype)?.is_proxied;
         let can_delete = !other.is_write_only() && !hides_address;

@@ -53,7 +53,7 @@ impl DeletionRequest {
         {
             let error = |fault| self.error(&place.key, &fault);
             let Some(found) = found.map_err(error)? else {
-                let hint = "keep the records (`--keep-records`), and delete the name on the \
+                let hint = "keep the records (`--keep-records`), and delete the hostname on the \
                             provider's website";
                 return Err(error(write_only_fault().with_hint(hint)));
             };

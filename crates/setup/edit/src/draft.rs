@@ -84,7 +84,7 @@ impl ConfigDraft {
         file.set(&["version"], 1);
         file.comment(
             &["version"],
-            "Dynflare updates these records with this machine's public address.",
+            "Dynflare updates these records with this machine's public IP address.",
         );
         file.set(&["records"], toml_edit::Array::new());
         file.begin_paragraph(

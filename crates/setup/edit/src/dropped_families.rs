@@ -84,7 +84,7 @@ pub(super) fn describe(
     let effect = match wanted {
         RemovalKind::KeepRecords => effect_of_keeping(edit, key)?,
         RemovalKind::DeleteRecords => format!(
-            "delete it at {}; otherwise, some visitors may get an old address",
+            "delete it at {}; otherwise, some visitors may get an old IP address",
             edit.draft.provider_name(&key.account)
         ),
     };
@@ -95,11 +95,12 @@ pub(super) fn describe(
 fn effect_of_keeping(edit: &PreparedEdit, key: &AccountRrSetKey) -> Result<String, EditError> {
     if !may_be_deleted(key, &edit.draft) {
         let provider = edit.draft.provider_name(&key.account);
-        return Ok(format!("it stays at {provider}, and some visitors get its address"));
+        return Ok(format!("it stays at {provider}, and some visitors get its IP address"));
     }
 
     if has_address_to_repeat(edit, key, &edit.saved_state()?) {
-        Ok("updates repeat the address that Dynflare has last sent; any other may be lost"
+        Ok("Dynflare keeps sending its last IP address with each update, which may replace an \
+            address that you set elsewhere"
             .to_owned())
     } else {
         Ok("the provider may delete it with the next update, despite `--keep-records`".to_owned())

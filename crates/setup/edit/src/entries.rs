@@ -16,7 +16,7 @@ use std::fmt::Display;
 use std::hash::Hash;
 
 /// Why a task cannot act on a hostname that discovery has found.
-const REQUESTED_BY_APP: &str = "an app requests this hostname";
+const REQUESTED_BY_APP: &str = "this hostname comes from a discovered app";
 
 /// The entries of a configuration, by name.
 pub struct ConfigEntries<'s> {
@@ -238,8 +238,12 @@ pub fn append_options(records: &mut [String], options: &str) {
 /// Fails if the user has only typed empty names. `verb` is the task in the error.
 pub fn require_names(names: &[String], verb: &str) -> Result<(), EditError> {
     if names.iter().all(|name| name.trim().is_empty()) {
-        let hint = "write the complete name, such as `home.example.org`";
-        return Err(EditError::usage(&format!("cannot {verb} a name"), "it is empty", Some(hint)));
+        let hint = "write the full hostname, such as `home.example.org`";
+        return Err(EditError::usage(
+            &format!("cannot {verb} a hostname"),
+            "it is empty",
+            Some(hint),
+        ));
     }
     Ok(())
 }

@@ -98,7 +98,9 @@ impl FileEdit {
             Self::NameAccount(account) => name_account(&mut draft.file, account),
             Self::SetAccount { name, info, values, references } => {
                 if !is_editable(draft, name, info) {
-                    return Err(refusal("this account needs the file"));
+                    return Err(refusal(
+                        "this account can only be set up in the configuration file",
+                    ));
                 }
                 set_account(draft, name, info, values, references);
             }
@@ -165,7 +167,8 @@ fn check_value(key: &str, value: &str) -> Result<(), EditError> {
 }
 
 fn check_notification(kind: &str, table: &str) -> Result<(), EditError> {
-    let needs_file = || refusal("this notification target needs the file");
+    let needs_file =
+        || refusal("this notification target can only be set up in the configuration file");
     let kind = kinds::find(kind).ok_or_else(needs_file)?;
     let table = ConfigEditor::parse(table).ok_or_else(needs_file)?;
     if matches!(kind.transport, ChannelTransport::Program) {
@@ -290,8 +293,10 @@ fn set_account(
 
 fn add_account_table(file: &mut ConfigEditor, name: &str, info: &ProviderInfo) {
     let table = ["providers", name];
-    let comment =
-        format!("An account at {}. All its settings: dynflare providers {}", info.name, info.id);
+    let comment = format!(
+        "An account at {}. To list its settings: dynflare providers {}",
+        info.name, info.id
+    );
     file.add_table(&table);
     file.comment(&table, &comment);
 
@@ -326,8 +331,8 @@ fn remove_other_secrets(
 }
 
 fn add_sibling_account(file: &mut ConfigEditor, name: &str, model: &str) -> Result<(), EditError> {
-    let info =
-        sibling_provider(file, model).ok_or_else(|| refusal("this account needs the file"))?;
+    let info = sibling_provider(file, model)
+        .ok_or_else(|| refusal("this account can only be set up in the configuration file"))?;
 
     let previous = file.clone();
     file.copy_table_to(&previous, &["providers", model], &["providers", name]);
@@ -338,7 +343,7 @@ fn add_sibling_account(file: &mut ConfigEditor, name: &str, model: &str) -> Resu
 
 fn add_notification(draft: &mut ConfigDraft, name: &str, kind: &ChannelKind, table: &ConfigEditor) {
     draft.file.add_table(&["notify", name]);
-    draft.file.comment(&["notify", name], "To test this target: dynflare notify test");
+    draft.file.comment(&["notify", name], "To test this notification target: dynflare notify test");
     if name != kind.name {
         draft.file.set(&["notify", name, "type"], kind.name);
     }

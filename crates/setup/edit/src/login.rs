@@ -53,7 +53,11 @@ pub async fn replace(
         }
     }
     for (key, reference) in &references {
-        let origin = if reference.starts_with("env:") { "this variable" } else { "this command" };
+        let origin = if reference.starts_with("env:") {
+            "this environment variable"
+        } else {
+            "this command"
+        };
         edit.note(format!(
             "`{key}` now comes from {origin}, which Dynflare needs whenever it starts"
         ));
@@ -123,7 +127,7 @@ fn check_variables(
     let (_, saved) = lookup::open(&edit.draft, account)?;
     if secrets_of(account, &overridden) != secrets_of(account, &saved) || edit.draft.is_new() {
         let head = format!("cannot replace the credentials of `{account}`");
-        let hint = "give this variable the new value, or remove it and try again";
+        let hint = "give this environment variable the new value, or remove it and try again";
         return Err(EditError::failed(&head, &format!("{variable} overrides them"), Some(hint)));
     }
 
@@ -146,12 +150,14 @@ pub async fn with_new_credentials(
     // Its names are paused, or come from services.
     let (adapter, settings) = lookup::open(&edit.draft, account)?;
     let untested = match lookup::zones(adapter.as_ref()).await {
-        Ok(Some(_)) => "writing was",
+        Ok(Some(_)) => "write access was",
         Ok(None) => "the credentials were",
-        Err(_) if can_read_paused_record(account, &settings, &edit.draft).await => "writing was",
+        Err(_) if can_read_paused_record(account, &settings, &edit.draft).await => {
+            "write access was"
+        }
         Err(fault) => return Err(EditError::of_fault("cannot list the zones", &fault, &settings)),
     };
-    edit.note(format!("{untested} not tested, because no name uses the account now"));
+    edit.note(format!("{untested} not tested, because no hostname uses the account now"));
 
     edit.draft.check_valid()?;
     Ok(edit)

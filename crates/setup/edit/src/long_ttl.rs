@@ -43,7 +43,10 @@ impl LongTtl {
         match self.current {
             Some(ttl) => describe_long_ttl(name, ttl),
             None => {
-                format!("visitors of {name} keep an old address for the default TTL of its zone")
+                format!(
+                    "after a change, visitors of {name} may get the old IP address until the \
+                     zone's default TTL expires"
+                )
             }
         }
     }
@@ -52,7 +55,7 @@ impl LongTtl {
 /// What a long TTL means for the visitors of a name.
 pub fn describe_long_ttl(name: &str, ttl: u32) -> String {
     format!(
-        "visitors of {name} keep an old address for up to {}",
+        "after a change, visitors of {name} may get the old IP address for up to {}",
         format_rounded_duration(ttl.into())
     )
 }

@@ -65,10 +65,10 @@ impl fmt::Display for NameAnswer {
         if self.is_empty() {
             return formatter.write_str("no address");
         }
-        if self.is_proxied() {
-            formatter.write_str("Cloudflare's proxy for ")?;
-        }
         formatter.write_str(&join_some(&self.values()))?;
+        if self.is_proxied() {
+            formatter.write_str(" via Cloudflare's proxy")?;
+        }
         if let Some(wildcard) = &self.wildcard {
             write!(formatter, " (from {wildcard})")?;
         }

@@ -49,12 +49,17 @@ impl AnswerChange {
         }
 
         let name = self.name();
+        match (before.is_empty(), after.is_empty()) {
+            (false, true) => return Some(format!("after this change, {name} will stop resolving")),
+            (true, false) => return Some(format!("{name} will point to {after}")),
+            _ => {}
+        }
         if before.values() != after.values() || before.is_proxied() != after.is_proxied() {
-            return Some(format!("visitors of {name} get {before} so far, and will get {after}"));
+            return Some(format!("{name} now points to {before}, and will point to {after}"));
         }
 
         let falls_back = before.wildcard.is_none() && after.wildcard.is_some();
-        falls_back.then(|| format!("visitors of {name} will still get {after}"))
+        falls_back.then(|| format!("{name} will still point to {after}"))
     }
 }
 
@@ -72,8 +77,9 @@ pub(super) async fn find(
     } else {
         edit.draft.settings_without_secrets()?
     };
-    let error =
-        |fault| EditError::of_fault("cannot read what answers for the name", &fault, &settings);
+    let error = |fault| {
+        EditError::of_fault("cannot read the current records of the hostname", &fault, &settings)
+    };
 
     let named = settings
         .all_records()

@@ -47,6 +47,9 @@ impl NatCheck {
             return None;
         }
         let advice = nat.advice()?;
-        Some(format!("visitors may not reach the name over IPv4: {}; {advice}", nat.description()))
+        Some(format!(
+            "visitors may not reach the hostname over IPv4: {}; {advice}",
+            nat.description()
+        ))
     }
 }

@@ -46,8 +46,8 @@ pub fn add(
             edit.note(format!("the notification target `{existing}` has these settings already"));
         } else {
             edit.note(format!(
-                "`{existing}` is the same target with other events, and keeps them; to change \
-                 them, run `dynflare notify remove {}`, and add it again",
+                "`{existing}` is the same notification target, but with other events; to change \
+                 its events, run `dynflare notify remove {}`, and add it again",
                 shell::quote(existing)
             ));
         }

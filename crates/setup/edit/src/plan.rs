@@ -47,7 +47,7 @@ impl DnsEffect {
 
     /// Whether a name leads elsewhere afterwards.
     pub fn redirects(&self) -> bool {
-        self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::Redirects))
+        self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::Redirects { .. }))
     }
 
     /// Whether DNS shows an address that the proxy has hidden.
@@ -76,8 +76,6 @@ impl PreparedEdit {
         }
 
         let state = self.saved_state()?;
-        effect.gone_records = returning_names::leave_out_gone(&mut changes, &effect.events, &state);
-
         let cleaner = self.draft.settings_without_secrets()?.cleaner();
         for line in changes.iter().filter_map(AnswerChange::line) {
             effect.lines.push(Block::Text(cleaner.clean(&line)));
@@ -116,7 +114,8 @@ impl PreparedEdit {
             effect.deletes_records = deletions.iter().any(|deletion| !deletion.deleted.is_empty());
         }
 
-        let changes = name_change::find(self, &effect.events, &deletions).await?;
+        let mut changes = name_change::find(self, &effect.events, &deletions).await?;
+        effect.gone_records = returning_names::leave_out_gone(&mut changes, &effect.events, &state);
         effect.previews = preview::describe(&changes, &effect.events, &deletions, &cleaner);
         Ok((effect, changes))
     }
@@ -169,7 +168,7 @@ impl PreparedEdit {
 
     pub(super) fn note_kept_proxy(&mut self, names: &[String]) {
         let note = format!(
-            "added `proxied=true` to {}, so that the address stays hidden",
+            "added `proxied=true` to {}, so that the IP address stays hidden",
             list_names(names)
         );
         let note = Hint::from(note);

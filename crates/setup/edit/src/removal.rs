@@ -61,7 +61,7 @@ pub fn remove(
     remove_entries(&mut edit, &selection.entries, kind)?;
     if kind == RemovalKind::KeepRecords && !selection.labels.is_empty() {
         let names = list_names(&selection.labels);
-        edit.note(format!("the DNS records of {names} keep their last address"));
+        edit.note(format!("the DNS records of {names} keep their last IP address"));
     }
     keep_shared_records(&mut edit)?;
 
@@ -220,7 +220,7 @@ fn note_leftovers(
     let state = round_setup::read_saved_state(settings).saved_state;
     let mut written = selection.leftovers.iter().filter(|key| state.published(key).is_some());
     if written.any(|key| may_have_other_job(key, &state, settings)) {
-        clauses.push(format!("another job may update {pronoun}"));
+        clauses.push(format!("another Dynflare job may still update {pronoun}"));
     }
     edit.note(clauses.join("; "));
 }
@@ -339,7 +339,11 @@ fn used_account_error(account: &str, settings: &Settings) -> EditError {
         if names.is_empty() { "`[discovery]` or `[serve]`".to_owned() } else { list_names(names) };
 
     let head = format!("cannot remove the account `{account}`");
-    EditError::usage(&head, &format!("it is used for {users}"), Some("remove these names first"))
+    EditError::usage(
+        &head,
+        &format!("it is used for {users}"),
+        Some("remove these hostnames first"),
+    )
 }
 
 /// Removes accounts, which must be unused.

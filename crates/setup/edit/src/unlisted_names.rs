@@ -66,7 +66,10 @@ impl UnlistedNames {
         }
 
         let verb = if names.len() == 1 { "has" } else { "have" };
-        format!("{} also {verb} your address, but will not follow it", join_and(&names))
+        format!(
+            "{} also {verb} your IP address, but will not be updated when it changes",
+            join_and(&names)
+        )
     }
 
     /// How to let them follow.
@@ -75,7 +78,7 @@ impl UnlistedNames {
         let step = match &settings.records_origin {
             Origin::Variable(variable) => format!("add {pronoun} to {variable}"),
             Origin::Argument(_) if !settings.has_record_list => {
-                format!("add {pronoun} to the names in your command")
+                format!("add {pronoun} to the hostnames in your command")
             }
             // Without the type, a mail server could get an IPv6 address at which it does not answer.
             Origin::Argument(_) | Origin::Default | Origin::File { .. } => {

@@ -56,8 +56,8 @@ pub(super) async fn run(
     if !untested.is_empty() {
         let names = list_names(untested);
         notes.push(format!(
-            "writing was not tested for {names}; the next change of the address shows whether it \
-             works"
+            "write access was not tested for {names}; the next change of your IP address will show \
+             whether updates work"
         ));
     }
     Ok(notes)
@@ -83,7 +83,8 @@ fn untested_names<'e>(
 
         match event.outcome {
             RecordOutcome::Pending(..) if can_write == Some(false) => {
-                let cause = "the provider reports that they may only read its zone";
+                let cause =
+                    "the provider reports that these credentials have read-only access to the zone";
                 let fault = Fault::new(FaultClass::Denied, cause)
                     .with_hint("allow them to edit DNS records");
                 return Err(read_only_error(name, &fault, settings));

@@ -271,10 +271,9 @@ pub fn preview(planned: &DnsEffect) -> Markup {
     }
 }
 
-/// An effect that the user must see before a change. The [`preview`] already shows where a name no
-/// longer leads.
+/// An effect that the user must see before a change, unless the [`preview`] already shows it.
 pub fn concern(concern: &NameConcern) -> Markup {
-    if matches!(concern.kind, ConcernKind::Redirects) && concern.hint.is_none() {
+    if matches!(concern.kind, ConcernKind::Redirects { is_in_preview: true }) {
         return html! {};
     }
     html! { p { strong { "Warning: " } (prose(&concern.sentence())) "." } }

@@ -162,9 +162,8 @@ fn invitation(address: SocketAddr, name: Option<&str>, link: &str) -> String {
             None => "--listen 0.0.0.0:9154",
         };
         let note = format!(
-            "To open it on another computer, run there first: ssh -L {port}:{address} \
-             USER@THIS_MACHINE\n\
-             For a phone in your own network, start again with `{remedy}`."
+            "To open it on another computer, first run this there: ssh -L {port}:{address} \
+             USER@THIS_MACHINE\nTo use a phone in your local network, start again with `{remedy}`."
         );
         (address.to_string(), note)
     } else {
@@ -173,7 +172,7 @@ fn invitation(address: SocketAddr, name: Option<&str>, link: &str) -> String {
             None => link_address(address).to_string(),
         };
         let note = "The connection is not encrypted, so only use it in a network that you trust. \
-                    For a container, use the address of its host.";
+                    For a container, use the IP address of its host.";
         (host, note.to_owned())
     };
     format!(

@@ -66,7 +66,9 @@ impl StartMethod {
 
     pub(super) fn description(self) -> String {
         match self {
-            Self::Service(_) => "as a service of this machine, which starts now".to_owned(),
+            Self::Service(_) => {
+                "as a system service, which starts now and at every boot".to_owned()
+            }
             Self::Manual => "not now; you run Dynflare yourself".to_owned(),
             Self::Files(DeploymentKind::Cron) => "with a line for your crontab".to_owned(),
             Self::Files(DeploymentKind::Compose) => "with files for Docker Compose".to_owned(),

@@ -145,7 +145,7 @@ mod tests {
         assert!(steps("compose").contains("chown -R 65532:65532 new/x-y/config\n"));
         assert!(
             steps("kubernetes")
-                .contains("In new/x-y/deployment.yaml, replace the name after `image:`")
+                .contains("In new/x-y/deployment.yaml, set `image:` to the name of your image")
         );
     }
 

@@ -29,12 +29,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 const PRIVACY_NOTE: &str =
-    "Dynflare asks public servers for your address, unless you set `privacy = \"provider-only\"`";
+    "Dynflare uses public IP lookup services, unless you set `privacy = \"provider-only\"`";
 
 /// The error for a file that already exists.
 pub(super) fn file_exists_error(path: &Path) -> EditError {
-    let hint = "add names with `dynflare add NAME`, choose another file with `--config FILE`, or \
-                replace it with `--force`, which saves a copy of it";
+    let hint = "add hostnames with `dynflare add NAME`, choose another file with `--config FILE`, \
+                or replace it with `--force`, which saves a backup";
     EditError::usage(&format!("cannot write {}", path.display()), "it already exists", Some(hint))
 }
 
@@ -135,7 +135,7 @@ pub(super) async fn write(
             if is_kept { Vec::new() } else { files.iter().map(|file| file.path.clone()).collect() };
         let pages = settings.page_addresses().into_iter();
         let last_notes = pages
-            .map(|address| format!("\nThe page is at http://{}/", link_address(address)))
+            .map(|address| format!("\nThe web UI is at http://{}/", link_address(address)))
             .collect();
         Some(NewServiceConfig {
             path: draft.path.clone(),

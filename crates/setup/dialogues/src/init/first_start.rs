@@ -111,7 +111,7 @@ fn find_request(
         }
 
         let cause = format!(
-            "{} is missing, but Dynflare has already run with the state in {}",
+            "{} is missing, but Dynflare has already run with the state directory {}",
             path.display(),
             directory.display()
         );

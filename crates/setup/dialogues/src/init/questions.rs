@@ -31,8 +31,8 @@ pub(super) async fn confirm_overwriting(
     if !lost.is_empty() {
         let names = join_some(&lost);
         terminal.say(&format!(
-            "A new configuration no longer updates {names}. To add a name instead, use `dynflare \
-             add NAME`."
+            "If you overwrite the configuration, Dynflare stops updating {names}. To add a \
+             hostname instead, use `dynflare add NAME`."
         ));
     }
 
@@ -46,12 +46,12 @@ pub(super) async fn ask_names(
 ) -> Result<Vec<String>, EditError> {
     let mut names = given.to_vec();
     while names.is_empty() {
-        terminal.require_user("the name", "--name")?;
-        let answer = prompt::line("Names to update, such as home.example.org: ").await?;
+        terminal.require_user("the hostname", "--name")?;
+        let answer = prompt::line("Hostnames to update, such as home.example.org: ").await?;
         names = split_records(answer.split_whitespace());
         if let Some(short) = names.iter().find(|name| !name.contains('.')) {
             terminal.say(&format!(
-                "`{short}` is not a full name; enter a name such as {short}.example.org"
+                "`{short}` is not a full hostname; enter a name such as {short}.example.org"
             ));
             names.clear();
         }
@@ -64,10 +64,9 @@ pub(super) async fn offer_notifications(
     edit: PreparedEdit,
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
-    terminal
-        .say("\nDynflare can send problems to your phone, for example with ntfy://A-SECRET-TOPIC.");
+    terminal.say("\nDynflare can notify you of problems, for example at ntfy://A-SECRET-TOPIC.");
     loop {
-        let url = prompt::line("Notification URL [none]: ").await?;
+        let url = prompt::line("Notification URL (press Enter to skip): ").await?;
         if url.is_empty() {
             return Ok(edit);
         }
@@ -78,14 +77,15 @@ pub(super) async fn offer_notifications(
     }
 }
 
-/// Turns on changes in the browser if the user enters a password.
+/// Turns on the web UI if the user enters a password.
 pub(super) async fn offer_page(
     edit: &mut PreparedEdit,
     terminal: &TerminalSession<'_>,
 ) -> Result<(), EditError> {
-    terminal.say("With a password, you can manage the names in a browser in your own network.");
+    terminal.say("The web UI lets you manage your hostnames from a browser in your local network.");
     let password =
-        page::ask_password("Password for this page (not shown) [no page]: ", terminal).await?;
+        page::ask_password("Password for the web UI (not shown; press Enter to skip): ", terminal)
+            .await?;
     if !password.is_empty() {
         page::turn_on(edit, &password)?;
     }
@@ -94,13 +94,13 @@ pub(super) async fn offer_page(
 
 pub(super) async fn ask_start(terminal: &TerminalSession<'_>) -> Result<StartMethod, EditError> {
     let offered = StartMethod::offered();
-    let others = offered[1..].iter().join(", ");
-    terminal.say(&format!("Other ways to start Dynflare: {others} (? explains them)."));
+    let methods = offered.iter().join(", ");
+    terminal.say(&format!("Ways to start Dynflare: {methods} (? for help)."));
 
     let default = offered[0].to_string();
     loop {
         let answer =
-            prompt::line(&format!("Start Dynflare automatically with [{default}]: ")).await?;
+            prompt::line(&format!("How should Dynflare be started? [{default}]: ")).await?;
         if answer == "?" {
             for method in &offered {
                 terminal.say(&format!("  {:10}  {}", method.to_string(), method.description()));

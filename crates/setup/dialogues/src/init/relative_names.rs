@@ -131,7 +131,7 @@ fn parse_zone(text: &str, zones: &[DomainName]) -> Result<DomainName, String> {
         zone.longest_zone(zones),
         nearest(zone.as_str(), zones.iter().map(DomainName::as_str)),
     ) {
-        (Some(parent), _) => format!("it is a name in the zone {parent}"),
+        (Some(parent), _) => format!("it is a hostname in the zone {parent}"),
         (None, Some(suggestion)) => format!("did you mean `{suggestion}`?"),
         (None, None) => format!("it has access to {}", join_some(zones)),
     };
@@ -158,8 +158,9 @@ fn parse_name_in(
 }
 
 fn parse_name(text: &str, zone: Option<&DomainName>) -> Result<DomainName, String> {
-    let ascii = idn::to_ascii(text)
-        .ok_or_else(|| format!("`{text}` contains characters that are not allowed in a name"))?;
+    let ascii = idn::to_ascii(text).ok_or_else(|| {
+        format!("`{text}` contains characters that are not allowed in a hostname")
+    })?;
     let parsed = match zone {
         Some(zone) => DomainName::parse_in(&ascii, zone),
         None => DomainName::parse(&ascii),

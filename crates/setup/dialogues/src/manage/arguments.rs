@@ -16,10 +16,11 @@ use itertools::Itertools as _;
 /// The options of `dynflare add`.
 #[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct AddArgs {
-    /// Names to add, such as home.example.org, and options for all of them, such as proxied=true
+    /// Hostnames to add, such as home.example.org, and options for all of them, such as
+    /// proxied=true
     #[arg(value_name = "NAME", required = true)]
     pub names: Vec<String>,
-    /// DNS provider, by ID or name, or an account [default: an account that can update the name]
+    /// DNS provider, or one of your accounts [default: an account that can update the hostname]
     #[arg(long, value_name = "PROVIDER")]
     pub provider: Option<String>,
     /// The credentials of a new account.
@@ -28,13 +29,13 @@ pub struct AddArgs {
     /// URL of the provider's API, if it is not the default
     #[arg(long, value_name = "URL")]
     pub base_url: Option<String>,
-    /// A (IPv4), AAAA (IPv6) or A+AAAA [default: the addresses that this machine has]
+    /// A (IPv4), AAAA (IPv6) or A+AAAA [default: the IP versions that this machine has]
     #[arg(long = "type", value_name = "TYPE")]
     pub types: Option<String>,
-    /// Move the names here from the account that has them now
+    /// Move hostnames that are already configured to another account or provider
     #[arg(long = "move")]
     pub moves_names: bool,
-    /// Do not ask before an existing record gets another address
+    /// Do not ask before replacing the IP address of an existing record
     #[arg(short, long)]
     pub yes: bool,
 }
@@ -42,16 +43,16 @@ pub struct AddArgs {
 /// The options of `dynflare set`.
 #[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct SetArgs {
-    /// The name to change; ACCOUNT:NAME if it is in several accounts
+    /// Hostname to change; ACCOUNT:NAME if it is in several accounts
     pub name: String,
     /// Options such as proxied=true, ttl=60, paused=true or type=A; an empty value removes the
     /// option
     #[arg(value_name = "OPTION=VALUE", required = true)]
     pub options: Vec<String>,
-    /// Keep the DNS record of a type that the name loses
+    /// With type=A or type=AAAA, do not delete the DNS record of the other type
     #[arg(long)]
     pub keep_records: bool,
-    /// Do not ask before an existing record gets another address or is deleted
+    /// Do not ask before deleting a record or replacing its IP address
     #[arg(short, long)]
     pub yes: bool,
 }
@@ -59,13 +60,13 @@ pub struct SetArgs {
 /// The options of `dynflare remove`.
 #[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct RemoveArgs {
-    /// The names to remove, or an account without names
+    /// Hostnames to remove, or an account that has no hostnames
     #[arg(value_name = "NAME", required = true)]
     pub names: Vec<String>,
     /// Also delete their DNS records
     #[arg(long, conflicts_with = "keep_records")]
     pub delete_records: bool,
-    /// Keep their DNS records with the last address
+    /// Keep their DNS records with the last IP address
     #[arg(long)]
     pub keep_records: bool,
     /// Do not ask; keeps the DNS records unless --delete-records is set
@@ -76,12 +77,13 @@ pub struct RemoveArgs {
 /// The options of `dynflare login`.
 #[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct LoginArgs {
-    /// The account, such as cloudflare, or one of its names [default: the only one]
+    /// Account, such as cloudflare, or one of its hostnames; optional if you have only one account
     pub account: Option<String>,
     /// The new credentials.
     #[command(flatten)]
     pub credentials: CredentialArgs,
-    /// Do not ask before an existing record gets another address, or a secret moves to a file
+    /// Do not ask before replacing a record's IP address, or saving a secret in a file instead of
+    /// its current place
     #[arg(short, long)]
     pub yes: bool,
 }
@@ -181,7 +183,7 @@ pub(crate) fn ignored_type(types: Option<&str>, words: &[String]) -> Option<Stri
         words.iter().filter_map(|word| notation_types(word)).chain(given_types(words));
     own_types
         .any(|own| parse_address_types(own) != wanted)
-        .then(|| "`--type` has no effect on a name that has a type of its own".to_owned())
+        .then(|| "`--type` has no effect on a hostname that has a type of its own".to_owned())
 }
 
 impl AddArgs {

@@ -27,11 +27,11 @@ const MAX_STDIN: u64 = 64 * 1024;
 #[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::doc_markdown, reason = "these comments are help texts, and help has no backticks")]
 pub struct CredentialArgs {
-    /// File with the API token or the provider's other secret; - for standard input
+    /// File with the provider's API token, key or password; - for standard input
     #[arg(long, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
-    /// Another credential; for a secret, a reference: file:PATH, env:NAME, credential:NAME or -;
-    /// may be repeated
+    /// Set a credential, such as username=me; may be repeated. For a secret, VALUE says where to
+    /// read it: file:PATH, env:NAME, credential:NAME (systemd) or - (standard input)
     #[arg(long, value_name = "KEY=VALUE")]
     pub credential: Vec<String>,
 }
@@ -42,13 +42,16 @@ pub(crate) fn reject_arguments(arguments: &ConfigArguments) -> Result<(), EditEr
         return Err(EditError::usage(
             "cannot use a secret from the command line",
             "every user on this machine can see it there",
-            Some("put it into a variable; `init`, `add` and `login` also have `--token-file`"),
+            Some(
+                "put it into an environment variable; `init`, `add` and `login` also have \
+                 `--token-file`",
+            ),
         ));
     }
     if has_records_argument(arguments) {
         return Err(EditError::in_argument(
             "--record",
-            "this command takes the names as arguments",
+            "this command takes the hostnames as arguments",
         ));
     }
     Ok(())
@@ -441,8 +444,8 @@ async fn read_reference(
 
     if !is_reference(text) {
         return Err(format!(
-            "`{key}` must be a reference to the secret, because every user on this machine can see \
-             arguments: file:PATH, env:NAME, credential:NAME, or - for standard input"
+            "`{key}` is a secret, and every user on this machine can see arguments; say where to \
+             read it instead: file:PATH, env:NAME, credential:NAME, or - for standard input"
         ));
     }
     resolve(field, &Secret::new(text), terminal)

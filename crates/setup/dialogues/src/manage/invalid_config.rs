@@ -74,7 +74,8 @@ impl InvalidConfig {
         let (state_dir, _) = config::state_dir(environment, general_arguments);
         let daemon = reload_daemon(state_dir.value.as_deref(), &self.path).await;
         if let DaemonConfig::Unknown(_) = daemon {
-            let title = "the change is saved, but the page may still accept the previous password";
+            let title =
+                "the change is saved, but the web UI may still accept the previous password";
             let restart = Installation::current().restart_hint();
             let hint =
                 format!("correct the errors that `dynflare check` shows, and then {restart}");

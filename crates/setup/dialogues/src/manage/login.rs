@@ -67,7 +67,7 @@ async fn choose_account(
             || settings.unused_accounts.iter().all(|unused| unused.value != *name)
     });
     let Some((first, _)) = accounts.first() else {
-        let hint = "add a name with `dynflare add NAME`";
+        let hint = "add a hostname with `dynflare add NAME`";
         return Err(EditError::usage(
             "cannot replace credentials",
             "there is no account",

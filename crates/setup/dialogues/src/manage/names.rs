@@ -97,7 +97,8 @@ fn mention_unused_accounts(
         let was_tried = refusals.iter().any(|refusal| refusal.account == account);
         if is_at_provider && !was_tried {
             terminal.say(&format!(
-                "note: if the account `{account}` is for this name, add it as `{account}:{name}`"
+                "note: if the account `{account}` is for this hostname, add it as \
+                 `{account}:{name}`"
             ));
         }
     }
@@ -119,7 +120,7 @@ async fn ask_for_correction(
 
     if !matches!(error, EditError::Denied(_)) {
         let question = format!(
-            "Correct the name, or press Enter to enter other credentials [{}]: ",
+            "Correct the hostname, or press Enter to enter other credentials [{}]: ",
             missing.name
         );
         let answer = prompt::line(&question).await?;
@@ -187,7 +188,7 @@ async fn choose_provider(
     }
 
     let suggested =
-        terminal.wait("asking for the name servers", add::suggest_provider(draft, names)).await;
+        terminal.wait("looking up the name servers", add::suggest_provider(draft, names)).await;
     let in_variables = providers::in_variables(terminal.environment);
     let is_suggested =
         |info: &&&ProviderInfo| suggested.is_none_or(|suggested| suggested.id == info.id);
@@ -196,13 +197,13 @@ async fn choose_provider(
     }
 
     if let Some(info) = suggested {
-        let finding = format!("The DNS of {name} is at {}.", info.name);
+        let finding = format!("{} hosts the DNS for {name}.", info.name);
         if !terminal.is_interactive {
             terminal.say(&finding);
             return Ok(info);
         }
 
-        let answer = prompt::line(&format!("{finding} Use it? [Y/n]: ")).await?;
+        let answer = prompt::line(&format!("{finding} Update the record there? [Y/n]: ")).await?;
         if prompt::accepts_offer(&answer) {
             return Ok(info);
         }

@@ -1,4 +1,4 @@
-//! `dynflare page`: turns changes in the browser on or off.
+//! `dynflare page`: sets or removes the password of the web UI.
 
 use crate::manage::credentials::read_file;
 use crate::terminal::TerminalSession;
@@ -22,11 +22,11 @@ pub struct Args {
     /// File with the password; - for standard input [default: asks for it]
     #[arg(long, value_name = "FILE")]
     pub password_file: Option<PathBuf>,
-    /// Port of the page, such as :8001, or a full address [default: :9153, for devices in your own
-    /// network]
+    /// Port of the web UI, such as :8001, or an IP address and port [default: :9153, reachable from
+    /// your local network]
     #[arg(long, value_name = "ADDRESS:PORT")]
     pub listen: Option<PageAddress>,
-    /// Remove the password, which turns changes in the browser off
+    /// Remove the password, so that nobody can log in to the web UI
     #[arg(long, conflicts_with_all = ["password_file", "listen"])]
     pub off: bool,
 }
@@ -49,7 +49,7 @@ pub(super) async fn prepare(
     let settings = edit.draft.settings_without_secrets()?;
     if arguments.off {
         if settings.has_full_page_address() {
-            edit.note(format!("the page stays open, and {}", password::NO_LOGIN));
+            edit.note(format!("the web UI stays reachable, and {}", password::NO_LOGIN));
         }
         return Ok(edit);
     }
@@ -80,18 +80,18 @@ pub(super) async fn change_password(
         .iter()
         .find(|name| terminal.environment.get(name).is_some())
     {
-        let cause = &format!("the variable {name} sets it");
+        let cause = &format!("the environment variable {name} sets it");
         let hint = Some("change or remove this variable");
         return Err(EditError::failed("cannot change the password", cause, hint));
     }
     if arguments.off {
         edit.draft.file.remove(&[password::KEY]);
-        edit.summary = "turned off changes in the browser".into();
+        edit.summary = "removed the password for the web UI".into();
         return Ok(());
     }
 
     let text = if let Some(path) = &arguments.password_file {
-        let field = AccountField::secret("the password", "the password of the page");
+        let field = AccountField::secret("the password", "the password of the web UI");
         let text = read_file(&field, path, terminal).await;
         text.map_err(|reason| EditError::in_argument("--password-file", &reason))?
     } else {
@@ -99,10 +99,10 @@ pub(super) async fn change_password(
         if edit.draft.file.get(&[password::KEY]).is_none() {
             edit.draft.check_can_save_secret()?;
         }
-        ask_password("New password for the page (not shown): ", terminal).await?
+        ask_password("New password for the web UI (not shown): ", terminal).await?
     };
 
-    edit.summary = "turned on changes in the browser".into();
+    edit.summary = "saved the password for the web UI".into();
     set_password(edit, &text)
 }
 
@@ -116,9 +116,9 @@ fn note_unusable_addresses(
         let is_new_port = earlier.iter().all(|other| other.port() != address.port());
         if is_new_port && let Err(error) = TcpListener::bind(address) {
             let remedy =
-                "unless Dynflare itself has this port, choose another one with `--listen :PORT`";
+                "if another program uses this port, choose a free one with `--listen :PORT`";
             edit.note(format!(
-                "the page may not start, because {address} cannot be used ({}); {remedy}",
+                "the web UI may not start, because {address} cannot be used ({}); {remedy}",
                 os_error_text(&error)
             ));
         }
@@ -137,10 +137,12 @@ pub(crate) async fn ask_password(
         }
         match password::check_length(&text) {
             Err(error) => terminal.say(&error.text(ProblemLevel::Error)),
-            Ok(()) if terminal.secret("The same again: ", "--password-file").await? == text => {
+            Ok(())
+                if terminal.secret("Repeat the password: ", "--password-file").await? == text =>
+            {
                 return Ok(text);
             }
-            Ok(()) => terminal.say("the passwords are different"),
+            Ok(()) => terminal.say("the passwords do not match"),
         }
     }
 }
@@ -158,7 +160,10 @@ fn set_password(edit: &mut PreparedEdit, text: &str) -> Result<(), EditError> {
 
 fn note_addresses(edit: &mut PreparedEdit) -> Result<(), EditError> {
     for address in edit.draft.settings_without_secrets()?.page_addresses() {
-        edit.note(format!("while Dynflare runs, the page is at http://{}/", link_address(address)));
+        edit.note(format!(
+            "while Dynflare runs, the web UI is at http://{}/",
+            link_address(address)
+        ));
         if !address.ip().is_loopback() {
             edit.note(password::NO_ENCRYPTION);
         }

@@ -35,7 +35,7 @@ pub(super) async fn prepare(
     for account in removal::emptied_accounts(&edit)? {
         if may_ask
             && prompt::confirm(&format!(
-                "The account `{account}` has no other names. Remove it too?"
+                "The account `{account}` has no other hostnames. Remove the account too?"
             ))
             .await?
         {
@@ -43,8 +43,8 @@ pub(super) async fn prepare(
         } else {
             let command = format!("dynflare remove {}", quote(&account));
             edit.note(format!(
-                "the account `{account}` has no names now; to remove it with its credentials, run \
-                 `{command}`"
+                "the account `{account}` has no hostnames now; to remove it with its credentials, \
+                 run `{command}`"
             ));
         }
     }
@@ -63,8 +63,8 @@ async fn ask_about_records(
         return Ok(keeping);
     }
     if terminal.is_dry_run() {
-        let note = "note: the real command asks whether to delete the DNS records; to see them, \
-                    add `--delete-records`";
+        let note = "note: without `--dry-run`, this command asks whether to delete the DNS \
+                    records; to see them, add `--delete-records`";
         terminal.say(note);
         return Ok(keeping);
     }
@@ -90,10 +90,13 @@ async fn ask_about_records(
         }
         Err(error) => {
             terminal.say(&match removal::write_only_provider(&keeping) {
-                Some(provider) => format!("At {provider}, records are deleted on its website."),
+                Some(provider) => format!(
+                    "Dynflare cannot delete records at {provider}; use the provider's website for \
+                     that."
+                ),
                 None => error.text(ProblemLevel::Note),
             });
-            require_yes("Remove it from the configuration, and keep the DNS records?").await?;
+            require_yes("Stop updating these DNS records, and leave them at the provider?").await?;
             Ok(keeping)
         }
     }

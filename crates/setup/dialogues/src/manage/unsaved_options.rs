@@ -32,7 +32,7 @@ pub(super) fn explain_invalid_source(command: EditCommand<'_>, terminal: &Termin
         && !is_valid(arguments)
         && is_valid(&arguments.only_file())
     {
-        let warning = "`--source` replaces the address services, and is not saved";
+        let warning = "`--source` replaces the IP lookup services, and is not saved";
         terminal.output.problem(&Problem::warning(warning).with_hint(hint(&["pool"], arguments)));
     }
 }
@@ -98,7 +98,7 @@ fn unsaved_warning(keys: &[&str], daemon: &DaemonOptions) -> Problem {
         String::new()
     };
     Problem::warning(format!(
-        "{options} {verb} not saved, so later checks may undo this change{exception}"
+        "{options} {verb} not saved, so later update checks may undo this change{exception}"
     ))
 }
 
@@ -112,7 +112,8 @@ fn daemon_warning(difference: &DaemonDifference) -> Problem {
 
     let message = format!("{daemon} and this command differ in {settings}; {effect}");
     Problem::warning(message).with_hint(format!(
-        "give both the same options and variables, or set {settings} only in the configuration"
+        "give both the same options and environment variables, or set {settings} only in the \
+         configuration"
     ))
 }
 
@@ -143,8 +144,8 @@ fn hint(unsaved: &[&str], arguments: &ConfigArguments) -> String {
         [source] if source.starts_with("interface:") || source.starts_with("static:") => source,
         _ => {
             return format!(
-                "{} instead; for only this name, put the source into a table `[sources.TABLE]`, \
-                 and write `source=TABLE` after the name",
+                "{} instead; for only this hostname, put the source into a table \
+                 `[sources.TABLE]`, and write `source=TABLE` after the hostname",
                 saving_step(unsaved)
             );
         }
@@ -154,5 +155,5 @@ fn hint(unsaved: &[&str], arguments: &ConfigArguments) -> String {
         unsaved.iter().copied().filter(|key| !REPLACED_BY_SOURCE.contains(key)).collect_vec();
     let more =
         if others.is_empty() { String::new() } else { format!(", and {}", saving_step(&others)) };
-    format!("write `source={source}` after the name instead{more}")
+    format!("write `source={source}` after the hostname instead{more}")
 }

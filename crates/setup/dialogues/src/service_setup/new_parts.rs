@@ -119,7 +119,7 @@ fn read_new_parts(
         ConfigSource::File(path) if exists && invocation.arguments.file().is_none() => {
             let path = quote_path(path);
             notes.push(format!(
-                "the service uses {SERVICE_CONFIG}; to add the names in {path}, add `--config \
+                "the service uses {SERVICE_CONFIG}; to add the hostnames in {path}, add `--config \
                  {path}`"
             ));
             return Ok(None);
@@ -195,8 +195,8 @@ fn find_source(
     let has_names = has_records_argument(&invocation.arguments);
     if let Some(SelectedConfig { path, .. }) = SelectedConfig::find(invocation, environment) {
         if has_names {
-            let message = "`--config` cannot be combined with names";
-            let hint = format!("add the names to `records` in {}", path.display());
+            let message = "`--config` cannot be combined with hostnames";
+            let hint = format!("add the hostnames to `records` in {}", path.display());
             return Err(vec![Diagnostic::without_location(message).with_hint(hint)]);
         }
         let path = absolute_path(&path);
@@ -211,8 +211,9 @@ fn find_source(
         return Ok(ConfigSource::Installed);
     }
     user_config(environment).map(ConfigSource::File).ok_or_else(|| {
-        let hint = "run `dynflare init`, which also installs the service, or name what to update: \
-                    `sudo CLOUDFLARE_API_TOKEN=… dynflare service install home.example.org`";
+        let hint =
+            "run `dynflare init`, which also installs the service, or give the hostname to update: \
+             `sudo CLOUDFLARE_API_TOKEN=… dynflare service install home.example.org`";
         vec![
             Diagnostic::without_location("there is no configuration for the service")
                 .with_hint(hint),

@@ -13,7 +13,7 @@ use dynflare_report::words::capitalize;
 impl TerminalSession<'_> {
     /// Asks the providers what the change would do.
     pub(crate) async fn plan(&self, edit: &mut PreparedEdit) -> Result<DnsEffect, EditError> {
-        self.wait("detecting the address and reading the records", edit.plan()).await
+        self.wait("detecting the IP address and reading the records", edit.plan()).await
     }
 
     /// Asks about the effects of a change unless it `is_confirmed`. Returns the final plan.
@@ -57,7 +57,7 @@ impl TerminalSession<'_> {
             Err(_) if !self.is_interactive => DnsEffect::default(),
             Err(error) => {
                 self.say(&error.text(ProblemLevel::Error));
-                return require_yes("The names cannot be updated now. Continue anyway?").await;
+                return require_yes("The hostnames cannot be updated now. Continue anyway?").await;
             }
         };
 
@@ -97,20 +97,20 @@ impl TerminalSession<'_> {
         }
 
         if planned.replaces_address {
-            let question = "This replaces the address of an existing record. Continue?";
-            self.confirm("an existing record would get another address", question).await?;
+            let question = "This replaces the IP address of an existing record. Continue?";
+            self.confirm("an existing record would get another IP address", question).await?;
         } else if planned.deletes_records {
             self.confirm("a DNS record would be deleted", "This deletes a DNS record. Continue?")
                 .await?;
         } else if self.is_interactive && planned.redirects() {
-            require_yes("This replaces the address that visitors get now. Continue?").await?;
+            require_yes("This changes where the hostname points. Continue?").await?;
         }
 
         if self.is_interactive && planned.gives_up_record() && !planned.deletes_records {
-            require_yes("This stops the updates of a record. Continue?").await?;
+            require_yes("A record will no longer be updated. Continue?").await?;
         }
         if self.is_interactive && planned.reveals_address() {
-            require_yes("This makes a hidden address public. Continue?").await?;
+            require_yes("This reveals the IP address behind Cloudflare's proxy. Continue?").await?;
         }
         Ok(())
     }
@@ -135,7 +135,8 @@ impl TerminalSession<'_> {
             self.say(&long.description());
         }
 
-        let is_accepted = prompt::offer(&format!("Shorten this to {ttl} s (ttl={ttl})?")).await?;
+        let is_accepted =
+            prompt::offer(&format!("Shorten this time to {ttl} seconds (ttl={ttl})?")).await?;
         if is_accepted {
             edit.shorten_ttls()?;
         }

@@ -163,7 +163,7 @@ impl<'s> AccountSearch<'s> {
         accounts::name_default_account(&mut extended)?;
         extended
             .apply(&FileEdit::AddSiblingAccount { name: name.clone(), model: model.to_owned() })?;
-        extended.note(format!("the new account `{name}` has the token of `{model}`"));
+        extended.note(format!("the new account `{name}` uses the same token as `{model}`"));
 
         let count = self.pending.len();
         self.try_account(&mut extended, &name, info, TrialKind::New, needs_adapter).await?;

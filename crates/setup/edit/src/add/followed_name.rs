@@ -42,7 +42,7 @@ pub(super) async fn refuse_aliases(
         if let Some(target) = own_alias_target(&confirmer, name, deadline).await
             && configured.contains(&target)
         {
-            let cause = format!("the name is an alias (CNAME) of {target}");
+            let cause = format!("the hostname is an alias (CNAME) of {target}");
             let hint = alias_hint::for_configured(&target);
             return Err(EditError::usage(&format!("cannot add {name}"), &cause, Some(&hint)));
         }

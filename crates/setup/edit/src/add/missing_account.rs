@@ -52,7 +52,10 @@ impl MissingAccount {
             return None;
         }
 
-        Some(format!("{} is not in the account {accounts}, so it needs another one.", self.name))
+        Some(format!(
+            "{} is not in the account {accounts}, so it needs another account.",
+            self.name
+        ))
     }
 
     /// Whether the last account that was tried does not work at all.

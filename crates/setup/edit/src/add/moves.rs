@@ -115,7 +115,7 @@ impl EntryMoves {
         let names = list_names(self.records.iter().map(RecordSettings::name));
         if !may_share_records(&edit.draft, &first.account, account) || paused.is_some() {
             edit.note(format!(
-                "the DNS records of {names} in the previous account keep their last address; \
+                "the DNS records of {names} in the previous account keep their last IP address; \
                  {next_step}"
             ));
         }

@@ -289,9 +289,10 @@ fn moving_error(text: &str, found: &[ConfigEntry<'_>], entries: &ConfigEntries<'
         1 if found.iter().any(ConfigEntry::is_partly_selected) => {
             error("its A and AAAA records belong together", "leave out the type")
         }
-        1 => {
-            error("it is in this account already", "name the account or the provider that gets it")
-        }
+        1 => error(
+            "it is in this account already",
+            "specify the account or the provider to move it to",
+        ),
         _ => {
             let hint =
                 format!("add it without `--move`, and remove one of {}", quoted_list(labels));

@@ -180,7 +180,8 @@ impl AccountTrial<'_> {
         {
             let provider = self.info.name;
             edit.note(format!(
-                "the credentials were not tested, because {provider} only checks them in an update"
+                "the credentials were not tested, because {provider} only checks them during an \
+                 update"
             ));
         }
     }
@@ -194,8 +195,8 @@ impl AccountTrial<'_> {
 
         if is_first_name && update_url::credential_reach(self.info.id) == CredentialReach::Name {
             edit.note(format!(
-                "the credentials of `{account}` only update the name that they were made for; if \
-                 that is another one, run `dynflare login {}`",
+                "the credentials of `{account}` only update the hostname that they were made for; \
+                 if that is another one, run `dynflare login {}`",
                 quote(account)
             ));
         }
@@ -237,7 +238,8 @@ impl AccountTrial<'_> {
         let head = format!("cannot add {name}");
         let own_zones = self.info.own_zones();
         if !own_zones.is_empty() && name.longest_zone(&own_zones).is_none() {
-            let cause = format!("{} only has names below {}", self.info.name, join_and(&own_zones));
+            let cause =
+                format!("{} only offers hostnames below {}", self.info.name, join_and(&own_zones));
             let error = EditError::usage(&head, &cause, None);
             return Ok(Some(self.missing_zone_refusal(error)));
         }
@@ -417,7 +419,8 @@ impl AccountTrial<'_> {
 fn note_ipv4_only(edit: &mut PreparedEdit, names: &[String]) {
     let Some(first) = names.first() else { return };
 
-    let note = format!("only IPv4 is published for {}, as for your other names", list_names(names));
+    let note =
+        format!("only IPv4 is published for {}, as for your other hostnames", list_names(names));
     let command = format!("to add IPv6, run `dynflare set {} type=A+AAAA`", quote(first));
     edit.note(Hint::from(note).and_command(command, HintAction::set(first, "type", "A+AAAA")));
 }

@@ -58,7 +58,7 @@ impl ConfigDraft {
             let user = Installation::current().service_user;
             let (cause, hint) = if user.is_some_and(|user| user.owns(&self.path)) {
                 let hint = format!("run {}", chmod_command("u+w", &self.path));
-                ("its owner may not write it", hint)
+                ("the file is read-only, even for its owner", hint)
             } else {
                 let cause = "root does not trust it, because the user `dynflare` can replace it";
                 (cause, config::take_back_steps())
@@ -102,7 +102,7 @@ impl ConfigDraft {
         }
         if let Some(name) = self.records_variable {
             return Err(self.read_only_error(
-                &format!("it is in variables, such as {name}"),
+                &format!("Dynflare is configured with environment variables, such as {name}"),
                 Obstacle::Variables,
             ));
         }
@@ -126,10 +126,10 @@ impl ConfigDraft {
         let shows_differences = self.has_changed_text() && !is_remedy_enough;
         let differences = if shows_differences { self.differences() } else { String::new() };
 
-        let by_hand = "make this change where the configuration comes from";
+        let by_hand = "make this change by hand";
         let hint = match remedy {
             _ if shows_differences && self.has_only_variables() => {
-                "set these variables:".to_owned()
+                "set these environment variables:".to_owned()
             }
             Some(remedy) if shows_differences => format!("{remedy}; or {by_hand}:"),
             Some(remedy) => remedy,
@@ -154,18 +154,18 @@ impl ConfigDraft {
                 });
             }
             (Some(_), Obstacle::File { .. }) => {
-                "mount a volume or a folder there: no single file, and without `:ro`"
+                "mount a volume or a whole folder there, not a single file, and leave out `:ro`"
             }
             (Some(_), Obstacle::Variables) if self.is_for_browser => {
-                "change RECORDS in your Compose file; or remove RECORDS there, and add your names \
-                 on this page"
+                "change RECORDS in your Compose file or its `.env`; to manage your hostnames in \
+                 the web UI instead, remove RECORDS"
             }
             (Some(_), Obstacle::Variables) => {
-                "change RECORDS in your Compose file; or set DYNFLARE_PAGE_PASSWORD in its place, \
-                 and add your names in a browser"
+                "change RECORDS in your Compose file or its `.env`; to manage your hostnames in \
+                 the web UI instead, remove RECORDS and set DYNFLARE_PAGE_PASSWORD"
             }
             (None, _) if self.is_for_browser && self.is_of_service() => {
-                "let the service save changes with `sudo dynflare service install`"
+                "to let the service save changes, run `sudo dynflare service install`"
             }
             (None, _) => return None,
         };

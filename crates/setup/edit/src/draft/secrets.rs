@@ -90,7 +90,7 @@ impl ConfigDraft {
                 "the command `{}`",
                 target.split_whitespace().next().unwrap_or_default()
             )),
-            "env" => Some(format!("the variable `{target}`")),
+            "env" => Some(format!("the environment variable `{target}`")),
             "credential" if !path.exists() => Some(format!("the systemd credential `{target}`")),
             _ if is_writable(&path) || is_writable(&path.with_file_name(".")) => None,
             _ => Some(format!("the read-only file {}", path.display())),

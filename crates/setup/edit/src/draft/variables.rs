@@ -13,8 +13,9 @@ use itertools::Itertools as _;
 use std::fmt::Write as _;
 
 /// How to add a notification target.
-pub const NOTIFY_STEP: &str = "put the target's URL into the variable DYNFLARE_NOTIFY, as in \
-                               `DYNFLARE_NOTIFY=ntfy://TOPIC`; separate several URLs with spaces";
+pub const NOTIFY_STEP: &str = "put the notification URL into the environment variable \
+                               DYNFLARE_NOTIFY, as in `DYNFLARE_NOTIFY=ntfy://TOPIC`; separate \
+                               several URLs with spaces";
 
 fn variable_of(field: &AccountField, info: &ProviderInfo) -> Option<String> {
     field.variables(info.id).into_iter().next()
@@ -46,7 +47,11 @@ impl ConfigDraft {
         if !self.has_only_variables() {
             return Ok(());
         }
-        Err(EditError::failed("cannot change the configuration", "it is in variables", Some(step)))
+        Err(EditError::failed(
+            "cannot change the configuration",
+            "Dynflare is configured with environment variables",
+            Some(step),
+        ))
     }
 
     /// Takes the tables out of `file` that variables can replace, and returns a line for each of

@@ -41,7 +41,7 @@ fn check_key(key: &str) -> Result<(), EditError> {
     let hint = match nearest(key, keys()) {
         Some(known) if known == key => return Ok(()),
         _ if matches!(key, "account" | "provider") => {
-            "to move a name, run `dynflare add NAME --move --provider PROVIDER`".to_owned()
+            "to move a hostname, run `dynflare add NAME --move --provider PROVIDER`".to_owned()
         }
         Some(similar) => format!("did you mean `{similar}`?"),
         None => format!("the options are {}", quoted_list(keys())),

@@ -59,7 +59,9 @@ fn removed_attribute_note(changes: &[EntryChange<'_>], key: &str) -> Option<Stri
 
     let names = list_names(removals.iter().map(|change| &change.entry.label));
     let hint = if key == "proxied" { "; to turn the proxy off, set `proxied=false`" } else { "" };
-    Some(format!("without the option, `{key}` of {names} stays as it is at the provider{hint}"))
+    Some(format!(
+        "Dynflare no longer sets `{key}` for {names}, so the provider keeps the current value{hint}"
+    ))
 }
 
 /// The notes that depend on the records at the provider.
@@ -112,7 +114,7 @@ fn explain(
         }
         RecordOutcome::LeftOver(family, ..) if event.entry.named_source.is_some() => {
             let remedy = if is_for_browser {
-                "change the IP versions of this name".to_owned()
+                "change the IP versions of this hostname".to_owned()
             } else {
                 format!("run `dynflare set {} type={other_type}`", quote(event.key.name.as_str()))
             };
@@ -126,13 +128,14 @@ fn explain(
         RecordOutcome::Unchanged(values)
             if !values.is_empty() && !is_managed && ATTRIBUTES.into_iter().any(is_named) =>
         {
-            let hint = "; if it has another owner's mark, repeat this command with that `--owner`";
+            let hint =
+                "; if it has another owner in its comment, repeat this command with that `--owner`";
             let hint = if is_for_browser { "" } else { hint };
             format!("Dynflare does not manage the record, so its options were not changed{hint}")
         }
         _ if is_proxied && is_private && (is_named("proxied") || is_named("source")) => {
             let hint = if is_for_browser { "" } else { "; to turn it off, set `proxied=false`" };
-            format!("Cloudflare's proxy cannot reach a private address{hint}")
+            format!("Cloudflare's proxy cannot reach a private IP address{hint}")
         }
         _ if is_proxied && is_named("ttl") => {
             "the TTL has no effect while Cloudflare's proxy is on".to_owned()

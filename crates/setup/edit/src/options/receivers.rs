@@ -69,7 +69,11 @@ fn receivers(
     if key == "content"
         && let [first, _, ..] = chosen.as_slice()
     {
-        let hint = format!("name the type, as in `{}:{}`", first.label, first.record.key().rtype);
+        let hint = format!(
+            "specify the record type, as in `{}:{}`",
+            first.label,
+            first.record.key().rtype
+        );
         return Err(EditError::usage(&head, "it has records of several types", Some(&hint)));
     }
 
@@ -102,7 +106,7 @@ fn obstacle(draft: &ConfigDraft, entry: &ConfigEntry<'_>, key: &str) -> Option<S
         "host_id" | "prefix_len" if !families.contains(&Family::V6) => {
             "it has no IPv6 address; to give it one, also set `type=A+AAAA`"
         }
-        "source" | "uplink" if families.is_empty() => "it contains no address",
+        "source" | "uplink" if families.is_empty() => "it contains no IP address",
         _ => return None,
     };
     Some(reason.to_owned())
@@ -118,7 +122,7 @@ pub(super) fn require_one_account(
     if labels.len() > 1 {
         let head = format!("cannot set `{key}` for {}", entries[0].record.name());
         let hint = format!("name one of {}", quoted_list(labels));
-        return Err(EditError::usage(&head, "the name is in several accounts", Some(&hint)));
+        return Err(EditError::usage(&head, "the hostname is in several accounts", Some(&hint)));
     }
     Ok(())
 }

@@ -60,7 +60,7 @@ impl PreparedEdit {
             match write_ttl(&places, long.recommended, &events).await {
                 Ok(true) => results.push(Problem::note(format!("{ttl} is set at the provider"))),
                 Ok(false) => results.push(Problem::note(format!(
-                    "{ttl} is not set, because Dynflare updates no record with a long one"
+                    "{ttl} is not set, because Dynflare updates no record with a long TTL"
                 ))),
                 Err(fault) => {
                     let head = format!("could not confirm {ttl}");

@@ -63,7 +63,7 @@ impl PreparedEdit {
         if events.iter().any(|event| self.rejects_new_credentials(event)) {
             Err(EditError::Denied(problems))
         } else if has_one_account && events.iter().any(|event| self.rejects_new_name(event)) {
-            let advice = "check the spelling, and whether the name exists at the provider";
+            let advice = "check the spelling, and whether the hostname exists at the provider";
             let error = EditError::NameNotAllowed(problems);
             let needs_existing_name = events.iter().any(|event| event.provider.is_write_only());
             Err(if needs_existing_name { error.with_line(advice) } else { error })

@@ -36,7 +36,7 @@ impl Transaction<'_> {
             edit.draft.has_changes() && !(edit.named.is_empty() && edit.removed.is_empty());
 
         let cause = if changes_records && let Some(origin) = &status.records_override {
-            format!("it takes its names from {origin}")
+            format!("it takes its hostnames from {origin}")
         } else if let Some(account) = &edit.new_credentials
             && let Some(origin) = status.credential_overrides.get(account)
         {
@@ -76,7 +76,10 @@ impl Transaction<'_> {
             && !self.settings.page_addresses().is_empty()
             && matches!(config, DaemonConfig::NoDaemon)
             && Installation::current().kind == InstallationKind::User;
-        is_closed.then(|| "the page needs the daemon; start it with `dynflare run`".to_owned())
+        is_closed.then(|| {
+            "the web UI only works while the daemon runs; start the daemon with `dynflare run`"
+                .to_owned()
+        })
     }
 
     /// The note if the page of the daemon is not where this command says.
@@ -90,7 +93,7 @@ impl Transaction<'_> {
 
         let daemon = Installation::current().daemon_name();
         Some(format!(
-            "{daemon} takes the address of the page from {origin}, and not from the file; to \
+            "{daemon} takes the address of the web UI from {origin}, and not from the file; to \
              change that, start it without {origin}"
         ))
     }

@@ -25,8 +25,8 @@ impl Transaction<'_> {
         let is_only_change = !self.edit.draft.has_changes() && self.edit.deletion.is_none();
         match self.state.save_file() {
             Some(StateFileWarning::Unwritable { path, error }) if is_only_change => {
-                let head = format!("cannot save state to {}", path.display());
-                let hint = "check the rights and the free space of its folder, and try again";
+                let head = format!("cannot save the state file {}", path.display());
+                let hint = "check the permissions and the free space of its folder, and try again";
                 Err(EditError::failed(&head, &os_error_text(&error), Some(hint)))
             }
             Some(warning) => {

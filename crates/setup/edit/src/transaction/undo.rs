@@ -41,7 +41,7 @@ impl Transaction<'_> {
         error
             .with_line("these changes in DNS may remain:")
             .with_listing(&remains)
-            .with_line("the next check corrects the names that the configuration has")
+            .with_line("the next update check corrects the hostnames that are in the configuration")
     }
 
     /// The error says why the files keep their new content.
@@ -97,7 +97,10 @@ impl Transaction<'_> {
         }
 
         for key in self.omitted_families() {
-            lines.push(format!("  {}: deleted (the update of its name has left it out)", key.key));
+            lines.push(format!(
+                "  {}: deleted (the update of its hostname has left it out)",
+                key.key
+            ));
         }
 
         self.restore_state(&remaining);

@@ -107,8 +107,8 @@ impl LastPage<'_> {
     ) -> ServerResponse {
         let offered = StartMethod::offered();
         let selected = page.form.get("start").map_or(offered[0].to_string(), str::to_owned);
-        let hint =
-            "with a password, you can see the status and change the names in a browser later";
+        let hint = "a password turns on the web UI, where you can see the status and manage your \
+                    hostnames";
 
         let fields = html! {
             h2 { "Changes to your records" }
@@ -129,7 +129,7 @@ impl LastPage<'_> {
                 summary { "Get a message about problems and changes" }
                 (notification_fields::render(page, true))
             }
-            h2 { "Status page" }
+            h2 { "Web UI" }
             (page.field(&FormField {
                 name: "password", label: "Password (optional)", hint,
                 visibility: FieldVisibility::Secret
@@ -174,8 +174,8 @@ fn render_result(
         },
         Some(ServiceInstallation::Done) => {
             let content = html! {
-                p { "It updates your records whenever your address changes, and starts with this \
-                     machine." }
+                p { "It updates your records whenever your IP address changes, and starts with \
+                     this machine." }
                 p { "To see its status later, run this command on this machine:" }
                 pre { (CommandReader::current().command_line("sudo dynflare status")) }
             };
