@@ -80,6 +80,7 @@ impl Lan {
     async fn assert_fails(&self, arguments: &str, cause: &str) {
         let (is_success, text) = self.run(arguments).await;
         assert!(!is_success && text.contains(cause), "{arguments}: {text}");
+        assert!(!text.contains("cannot read"), "the listing has worked: {arguments}: {text}");
     }
 
     /// The names of the server's records, oldest first.
