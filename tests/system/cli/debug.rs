@@ -112,7 +112,8 @@ async fn a_daemon_follows_an_address_at_bind_with_and_without_the_option() {
         assert_eq!(bind.read("cli.example.org", "A"), ["203.0.113.8"]);
 
         let errors = daemon.stop().await;
-        let updates = errors.matches(&format!("DNS UPDATE {}: NOERROR, ", bind.v4())).count();
+        let entry = format!("DNS UPDATE cli.example.org A at {}: NOERROR, ", bind.v4());
+        let updates = errors.matches(&entry).count();
         assert_eq!(updates, if arguments.is_empty() { 0 } else { 2 }, "{errors}");
         assert!(!errors.contains(key.secret), "{errors}");
     }

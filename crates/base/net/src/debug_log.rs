@@ -5,6 +5,7 @@
 //! known to be harmless. This module does not use `log` or `tracing`, because libraries write
 //! secrets there: tokio-postgres logs the parameters of its statements.
 
+mod dns_request;
 mod entry;
 mod filter;
 
@@ -15,6 +16,7 @@ use dynflare_core::name::DomainName;
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Prints an entry. It gets the first line, and the lines with the headers and bodies.
 pub type DebugWriter = Arc<dyn Fn(&str, &[String]) + Send + Sync>;
@@ -24,6 +26,14 @@ static WRITER: Mutex<Option<DebugWriter>> = Mutex::new(None);
 
 /// The hostnames that `add` and `init` look up before they are in the configuration.
 static NEW_HOSTNAMES: Mutex<BTreeSet<DomainName>> = Mutex::new(BTreeSet::new());
+
+static IS_VERBOSE: AtomicBool = AtomicBool::new(false);
+
+/// Sets whether DNS lookups also get an entry if they succeed (`--debug -v`). There can be hundreds
+/// of them after a change, which would bury the provider's reply.
+pub fn set_verbose(is_verbose: bool) {
+    IS_VERBOSE.store(is_verbose, Ordering::Relaxed);
+}
 
 /// Sends the entries of all later requests to this writer. With `None`, no entries are formatted.
 pub fn set_writer(writer: Option<DebugWriter>) {

@@ -169,7 +169,7 @@ pub enum ServerCertificateError {
     /// The certificate is for other names.
     #[error(
         "is for {}",
-        if presented.is_empty() { "another name".to_owned() } else { presented.join(", ") }
+        if presented.is_empty() { "another hostname".to_owned() } else { presented.join(", ") }
     )]
     WrongName {
         /// The names in the certificate, at most four.
@@ -343,7 +343,7 @@ impl NetError {
                      cannot resolve that name, add it to the hosts file",
                 ),
                 ServerCertificateError::WrongName { .. } => {
-                    Some("check the URL, and that the name resolves to the right server")
+                    Some("check the URL, and that its hostname leads to the right server")
                 }
                 ServerCertificateError::Expired { .. }
                 | ServerCertificateError::NotYetValid { .. } => {

@@ -303,7 +303,7 @@ impl Client {
             let host = self
                 .server()
                 .parse()
-                .map_err(|_| self.invalid_request("the host name is invalid"))?;
+                .map_err(|_| self.invalid_request("the hostname is invalid"))?;
             message.headers_mut().insert(HOST, host);
         }
         message.headers_mut().remove(PROXY_AUTHORIZATION);

@@ -121,8 +121,8 @@ async fn send(
     let mut request = Request::new(Body::default());
     let path = url.path_and_query().map_or("/", |path| path.as_str());
     *request.uri_mut() = path.parse().map_err(|_| invalid("the path is invalid"))?;
-    let host = HeaderValue::from_str(&base.authority())
-        .map_err(|_| invalid("the host name is invalid"))?;
+    let host =
+        HeaderValue::from_str(&base.authority()).map_err(|_| invalid("the hostname is invalid"))?;
     request.headers_mut().insert(HOST, host);
     if let Ok(agent) = HeaderValue::from_bytes(network.user_agent.as_bytes()) {
         request.headers_mut().insert(USER_AGENT, agent);

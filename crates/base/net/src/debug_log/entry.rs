@@ -1,14 +1,18 @@
 //! One entry of `--debug`, from the start of its request to the end.
 
 use crate::debug_log::filter::BodyKind;
-use crate::debug_log::{DebugFilter, DebugWriter, NEW_HOSTNAMES, WRITER};
+use crate::debug_log::{DebugFilter, DebugWriter, IS_VERBOSE, NEW_HOSTNAMES, WRITER, dns_request};
 use crate::{BaseUrl, NetError, Network};
 use dynflare_core::fault::Fault;
 use hyper::header::{CONTENT_TYPE, HeaderName, HeaderValue};
 use hyper::{HeaderMap, Method};
 use std::fmt::Display;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Instant;
+
+/// After this many milliseconds, a request is no routine. Its caller may give up before it fails.
+const SLOW_MILLISECONDS: u128 = 1000;
 
 /// The entry of a running request. It is written when it is dropped, so that it also appears if the
 /// caller stops waiting, as the detection does once a majority agrees. Without `--debug`, it is
@@ -25,6 +29,7 @@ struct OpenEntry {
     /// The method and the server, such as `GET api.ipify.org`.
     request: String,
     outcome: String,
+    is_routine: bool,
     /// The lines with headers and bodies. Only requests to providers have them.
     details: Option<Vec<String>>,
 }
@@ -39,6 +44,14 @@ impl DebugEntry {
     /// are left out.
     pub fn for_path(method: &str, path: impl Display) -> Self {
         Self::start(None, |filter| format!("{method} {}", filter.path(&path.to_string())))
+    }
+
+    /// Starts the entry of an encoded DNS query or update.
+    pub fn for_dns(request: &[u8], server: impl Display) -> Self {
+        Self::start(None, |filter| {
+            let request = dns_request::describe(request).unwrap_or_else(|| "request".to_owned());
+            format!("DNS {request} at {}", filter.host(&server.to_string()))
+        })
     }
 
     /// Starts the entry of an HTTP request. It has details if the network has a filter for them.
@@ -86,8 +99,16 @@ impl DebugEntry {
             start: Instant::now(),
             end: None,
             outcome: "cancelled".to_owned(),
+            is_routine: false,
             details: None,
         })))
+    }
+
+    /// The entry of a routine request is only written with `-v`, or if the request is slow.
+    pub(crate) fn set_routine(&mut self, is_routine: bool) {
+        if let Some(open) = &mut self.0 {
+            open.is_routine = is_routine;
+        }
     }
 
     /// Writes the entry. `outcome` returns the status or the error, without data from the reply.
@@ -153,6 +174,10 @@ impl OpenEntry {
 impl Drop for OpenEntry {
     fn drop(&mut self) {
         let duration = self.end.unwrap_or_else(Instant::now).duration_since(self.start).as_millis();
+        if self.is_routine && duration < SLOW_MILLISECONDS && !IS_VERBOSE.load(Ordering::Relaxed) {
+            return;
+        }
+
         let line = format!("{}: {}, {duration} ms", self.request, self.outcome);
         (self.writer)(&line, self.details.as_deref().unwrap_or_default());
     }

@@ -65,8 +65,14 @@ pub async fn ask(
     query: &DnsQuery,
     timeouts: DnsTimeouts,
 ) -> Result<Message<Vec<u8>>, NetError> {
-    let entry = DebugEntry::for_server("DNS QUERY", to);
+    let mut entry = DebugEntry::for_dns(query.octets(), to);
+    // Callers cancel their queries as soon as another server has answered.
+    entry.set_routine(true);
+
     let result = over_udp_or_tcp(to, route, query, timeouts).await;
+
+    let rcode = result.as_ref().map(|answer| answer.header().rcode());
+    entry.set_routine(matches!(rcode, Ok(Rcode::NOERROR | Rcode::NXDOMAIN)));
     entry.finish_with(&result, |answer| answer.header().rcode().to_string());
     result
 }
@@ -131,5 +137,66 @@ async fn over_tcp(
             DnsResponseMatch::Answer(message) => return Ok(message.octets_into()),
             DnsResponseMatch::Foreign | DnsResponseMatch::Truncated => {}
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::debug_log;
+    use crate::dns::{CaseMatching, DnsLookup, Recursion};
+    use domain::base::iana::{Class, Rtype};
+    use parking_lot::Mutex;
+    use std::sync::Arc;
+    use tokio::net::UdpSocket;
+
+    /// Sends a query to this socket, and answers it with this code.
+    async fn ask_and_answer(server: &UdpSocket, rcode: Rcode) {
+        let query = DnsQuery::new(&DnsLookup {
+            name: &"home.example.org".parse().expect("a name"),
+            rtype: Rtype::A,
+            class: Class::IN,
+            recursion: Recursion::Unwanted,
+            case: CaseMatching::Exact,
+            payload: None,
+        });
+        let mut response = Message::from_octets(query.octets().to_vec()).expect("a message");
+        response.header_mut().set_qr(true);
+        response.header_mut().set_rcode(rcode);
+        let answer = async {
+            let (_, client) = server.recv_from(&mut [0; 512]).await.expect("a query");
+            server.send_to(response.as_slice(), client).await.expect("it is sent");
+        };
+
+        let limit = Duration::from_secs(60);
+        let timeouts = DnsTimeouts { first: limit, udp: limit, tcp: limit };
+        let to = server.local_addr().expect("an address");
+        let request = ask(to, ConnectionRoute::default(), &query, timeouts);
+        tokio::join!(request, answer).0.expect("an answer");
+    }
+
+    #[tokio::test]
+    async fn debug_shows_failed_queries_with_their_name_and_others_only_if_verbose() {
+        let server = UdpSocket::bind("127.0.0.1:0").await.expect("a socket");
+        let to = server.local_addr().expect("an address");
+        let start = format!("DNS QUERY home.example.org A at {to}: ");
+        let shown = Arc::new(Mutex::new(Vec::new()));
+        let sink = Arc::clone(&shown);
+        debug_log::set_writer(Some(Arc::new(move |line, _| {
+            if let Some((rcode, _)) = line.strip_prefix(&start).and_then(|end| end.split_once(','))
+            {
+                sink.lock().push(rcode.to_owned());
+            }
+        })));
+
+        for is_verbose in [false, true] {
+            debug_log::set_verbose(is_verbose);
+            for rcode in [Rcode::NOERROR, Rcode::NXDOMAIN, Rcode::SERVFAIL] {
+                ask_and_answer(&server, rcode).await;
+            }
+        }
+        debug_log::set_writer(None);
+
+        assert_eq!(*shown.lock(), ["SERVFAIL", "NOERROR", "NXDOMAIN", "SERVFAIL"]);
     }
 }

@@ -79,7 +79,7 @@ pub(super) fn encoded(rtype: RecordType, values: &[String]) -> Result<Vec<Vec<u8
 pub(super) struct Rfc2136Request {
     pub(super) octets: Vec<u8>,
     id: u16,
-    pub(super) opcode: Opcode,
+    opcode: Opcode,
     question: Question<EncodedName>,
     transaction: Option<ClientTransaction<Arc<Key>>>,
 }

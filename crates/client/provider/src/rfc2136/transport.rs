@@ -10,7 +10,7 @@ use crate::rfc2136::attempt_error::AttemptError;
 use crate::rfc2136::message::{Rfc2136Request, Rfc2136Response, Rfc2136ResponseMatch};
 use crate::rfc2136::settings::Rfc2136Transport;
 use crate::rfc2136::{Rfc2136, connections};
-use domain::base::iana::{Opcode, TsigRcode};
+use domain::base::iana::TsigRcode;
 use dynflare_core::fault::Fault;
 use dynflare_net::debug_log::DebugEntry;
 use dynflare_net::dns::PAYLOAD;
@@ -40,8 +40,7 @@ impl Rfc2136 {
     ) -> Result<Rfc2136Response, Fault> {
         let _permit = self.permits.acquire().await;
 
-        let method = if request.opcode == Opcode::UPDATE { "DNS UPDATE" } else { "DNS QUERY" };
-        let entry = DebugEntry::for_server(method, &self.server);
+        let entry = DebugEntry::for_dns(&request.octets, &self.server);
         let result = self.send_over_transport(request, effect).await;
         match &result {
             Ok(response) => entry.finish(|| match response.tsig {
