@@ -42,11 +42,11 @@ use std::sync::Arc;
 /// The options of `dynflare update`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Args {
-    /// Retry updates that were stopped, once you have fixed the cause at the provider
+    /// Retry updates that Dynflare stopped after an error; fix the cause at your DNS provider first
     #[arg(long)]
     pub retry_stopped: bool,
-    /// Update now, even if the address has changed too often, and send a stopped update or a lost
-    /// record again (at most hourly); the address services must still agree
+    /// Update even if your IP address has changed too often. At most once an hour, also resend
+    /// updates that were stopped or are missing from DNS. The IP lookup services must still agree
     #[arg(long)]
     pub force: bool,
 }
@@ -209,10 +209,13 @@ fn announce_notices(
     saved_state: &mut SavedState,
     output: &Output,
 ) -> Vec<String> {
+    let sentences =
+        notices.iter().map(|notice| output.cleaner.mask_secrets(&notice.sentence())).collect_vec();
+    let mut due = saved_state.notices.note_config_hints(&sentences, dynflare_engine::now());
+
     let mut notes = Vec::new();
-    for notice in notices {
-        let sentence = output.cleaner.mask_secrets(&notice.sentence());
-        let is_due = saved_state.notices.note_shown(&sentence, dynflare_engine::now());
+    for (notice, sentence) in notices.iter().zip(&sentences) {
+        let is_due = due.remove(sentence.as_str());
         if !is_due && !is_interactive(command, output) {
             continue;
         }
@@ -241,7 +244,7 @@ async fn add_services<'s>(
     let mut settings = settings.clone();
     let search =
         discovery::find_services(&mut settings, network, saved_state, dynflare_engine::now());
-    let problems = progress::show_while("asking for services", output, search).await;
+    let problems = progress::show_while("looking for apps", output, search).await;
     (Cow::Owned(settings), problems)
 }
 
@@ -264,7 +267,9 @@ async fn start_notifications(
         if !failing.is_empty() {
             notifications.omit_pings();
             let records = join_some(&failing);
-            notes.push(note(format!("no ping is sent, because of the failure of {records}")));
+            notes.push(note(format!(
+                "no ping is sent to your monitor, because of the failure of {records}"
+            )));
         }
     }
 
@@ -286,7 +291,7 @@ async fn find_other_failures(settings: &Settings) -> Vec<String> {
 
 /// Runs the round, and adds to the outcome of each record what has requested it.
 async fn run_round(round: Round, settings: &Settings, output: &Output) -> RoundOutcome {
-    let message = "detecting the address and reading the records";
+    let message = "detecting your IP address and reading the records";
     let mut outcome = progress::show_while(message, output, round.run()).await;
 
     for (event, record) in outcome.records.iter_mut().zip(&settings.records) {
@@ -392,7 +397,7 @@ fn save(
     };
     if !state.is_usable() && records.iter().any(is_new_failure) {
         outcome.notes.push(note(
-            "without a saved state, each run sends a failed update again, and providers ban \
+            "without a state file, each run sends a failed update again, and providers ban \
              clients for that; make `state_dir` writable",
         ));
     }

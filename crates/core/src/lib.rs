@@ -109,6 +109,8 @@ pub mod suspension;
 pub mod uplink;
 #[doc(hidden)]
 pub mod waits;
+#[doc(hidden)]
+pub mod wording;
 
 #[doc(hidden)]
 #[expect(deprecated, reason = "the modules are exported under their old names")]

@@ -23,6 +23,7 @@ use crate::serialization::{is_default, rows};
 use crate::service_names::{ServiceNames, ServiceNeed};
 use crate::suspension::Suspensions;
 use crate::uplink::UplinkHistory;
+use crate::wording::Wording;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -165,6 +166,12 @@ pub struct SavedState {
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
     details: BTreeMap<AccountRrSetKey, RecordDetails>,
+    /// Of the warnings in `details`.
+    #[cfg_attr(
+        feature = "serde",
+        serde(with = "rows", default, skip_serializing_if = "is_default")
+    )]
+    wordings: BTreeMap<AccountRrSetKey, Wording>,
     #[cfg_attr(
         feature = "serde",
         serde(with = "rows", default, skip_serializing_if = "is_default")
@@ -504,6 +511,7 @@ impl SavedState {
         let is_kept =
             |key: &AccountRrSetKey| self.places.contains_key(key) || is_used(&key.key.name);
         self.details.retain(|key, _| is_kept(key));
+        self.wordings.retain(|key, _| is_kept(key));
         self.dns.retain(|key, _| is_kept(key));
         self.dns_states.retain(|key, _| is_kept(key));
         self.waits.retain(|key, _| is_kept(key));
@@ -542,6 +550,7 @@ impl SavedState {
             && self.notices == other.notices
             && self.services == other.services
             && self.details == other.details
+            && self.wordings == other.wordings
             && self.has_same_dns(other)
             && self.unmanaged == other.unmanaged
             && self.other_addresses == other.other_addresses
@@ -570,6 +579,7 @@ impl SavedState {
         (self.places, self.stops, self.troubles, self.services) =
             (places, stops, troubles, services);
         (self.details, self.unmanaged, self.refusals) = (details, unmanaged, refusals);
+        self.wordings = shared.wordings;
         self.kept = shared.kept;
         self.dropped = shared.dropped;
         self.outdated = shared.outdated;

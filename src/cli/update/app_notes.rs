@@ -41,6 +41,5 @@ fn note_shown(notes: &[String], state: &mut SavedState) -> bool {
 
     let mut hasher = DefaultHasher::new();
     notes.hash(&mut hasher);
-    let key = format!("notes about apps {:x}", hasher.finish());
-    state.notices.note_shown(&key, dynflare_engine::now())
+    state.notices.note_app_hints(hasher.finish(), dynflare_engine::now())
 }

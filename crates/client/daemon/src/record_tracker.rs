@@ -9,6 +9,7 @@ mod dns;
 mod outdated;
 #[cfg(test)]
 pub(crate) mod tests;
+mod warnings;
 
 use crate::translate;
 use dynflare_config::RecordSettings;
@@ -29,7 +30,7 @@ use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, Reco
 use dynflare_report::existing_names::reason_of_hostname;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
 use dynflare_report::status::{RecordCondition, RecordState, RecordStatus, ServiceStatus};
-use dynflare_report::warning::{correction_warning, explain_warnings, warnings};
+use dynflare_report::warning::explain_warnings;
 use dynflare_report::words::clean_all;
 
 /// How many seconds must be between two notifications that a change waits. An address can alternate
@@ -270,7 +271,7 @@ impl RecordTracker {
             self.outdated_since = None;
         }
 
-        let correction = correction_warning(state.changes(&record_key), now);
+        let mut news = warnings::note_warnings(event, state, now, cleaner);
         self.note_left_name(event, state, cleaner);
         let keeps_source = has_values_of_earlier_source(event, state);
 
@@ -287,7 +288,6 @@ impl RecordTracker {
             (_, Some(existing)) => Some(clean_all(&existing.values, cleaner)),
             (_, None) => details.values.take(),
         };
-        let mut news = note_warnings(event, correction, details, cleaner);
         let must_wait =
             matches!(&event.outcome, RecordOutcome::Guarded(refusal) if refusal.wait().is_some());
         if must_wait
@@ -430,29 +430,4 @@ fn lacks_values(event: &RecordEvent, state: &SavedState) -> bool {
     has_failed
         && !desired.values.is_empty()
         && !current.iter().any(|value| desired.contains_value(value))
-}
-
-/// Replaces the warnings about which the check has learned something. Returns the new ones.
-fn note_warnings(
-    event: &RecordEvent,
-    correction: Option<RecordWarning>,
-    details: &mut RecordDetails,
-    cleaner: &Cleaner,
-) -> Vec<RecordWarning> {
-    let knows_differences = match event.outcome {
-        RecordOutcome::Unchanged(_) => event.existing.is_some(),
-        RecordOutcome::Changed(..) | RecordOutcome::Absent(_) | RecordOutcome::LeftAlone(_) => true,
-        _ => return Vec::new(),
-    };
-    let mut current = warnings(event, cleaner);
-    current.extend(correction);
-    let is_new = |warning: &&RecordWarning| {
-        details.warnings.iter().all(|known| known.cause != warning.cause)
-    };
-    let new = current.iter().filter(is_new).cloned().collect();
-    if !knows_differences && !current.iter().any(|warning| warning.differs) {
-        current.splice(..0, details.warnings.iter().filter(|warning| warning.differs).cloned());
-    }
-    details.warnings = current;
-    new
 }

@@ -44,7 +44,7 @@ pub(super) struct RecordNews {
     pub(super) warnings: Vec<HistoryEvent>,
     /// The start or the end of a difference in DNS.
     pub(super) dns: Option<HistoryEvent>,
-    /// The warning that the record has become outdated. The log says that in its own words.
+    /// The warning that the record is outdated, or its end. The log says that in its own words.
     pub(super) outdated: Option<HistoryEvent>,
 }
 
@@ -170,7 +170,8 @@ impl Recorder {
         let changes = history::unreported_changes(event, state, now, cleaner);
         let warnings = tracker.note_details(event, state, now, cleaner);
         let dns = tracker.note_dns(event, state, now, cleaner);
-        let outdated = tracker.note_outdated(event, state, now, cleaner);
+        let has_other_news = !changes.is_empty() || dns.is_some();
+        let outdated = tracker.note_outdated(event, has_other_news, state, now, cleaner);
         RecordNews { is_new, changes, warnings, dns, outdated }
     }
 

@@ -6,6 +6,7 @@ use crate::record::{AccountRrSetKey, RecordAttributes};
 use crate::saved_state::SavedState;
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
+use crate::wording::Wording;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -83,6 +84,21 @@ impl SavedState {
         self.details.entry(key.clone()).or_default()
     }
 
+    /// Whether this version has written all saved warnings of a record set.
+    pub fn has_current_wording(&self, key: &AccountRrSetKey) -> bool {
+        self.wordings.get(key).is_some_and(Wording::is_current)
+    }
+
+    /// Replaces the warnings of a record set by some that this version has written.
+    pub fn note_warnings(&mut self, key: &AccountRrSetKey, warnings: Vec<RecordWarning>) {
+        if warnings.is_empty() {
+            self.wordings.remove(key);
+        } else {
+            self.wordings.insert(key.clone(), Wording::current());
+        }
+        self.details_mut(key).warnings = warnings;
+    }
+
     /// The details of all record sets, in order.
     pub fn all_details(&self) -> impl Iterator<Item = (&AccountRrSetKey, &RecordDetails)> {
         self.details.iter()
@@ -109,6 +125,8 @@ impl SavedState {
 
         self.details.remove(key);
         self.details.extend(other.details(key).map(|details| (key.clone(), details.clone())));
+        self.wordings.remove(key);
+        self.wordings.extend(other.wordings.get(key).map(|wording| (key.clone(), wording.clone())));
         self.note_dns_state(key, other.dns_state(key));
 
         self.note_seen_addresses(key, other.other_addresses.get(key).cloned().unwrap_or_default());
@@ -127,6 +145,7 @@ impl SavedState {
     /// Applies the changes of details between `before` and `after`.
     pub fn merge_details(&mut self, before: &Self, after: &Self) {
         apply_changes(&mut self.details, &before.details, &after.details);
+        apply_changes(&mut self.wordings, &before.wordings, &after.wordings);
         apply_changes(&mut self.waits, &before.waits, &after.waits);
         apply_changes(&mut self.other_addresses, &before.other_addresses, &after.other_addresses);
         apply_changes(&mut self.kept, &before.kept, &after.kept);

@@ -26,6 +26,11 @@ impl SavedState {
         is_first
     }
 
+    /// When the user was warned about an outdated record, in seconds since 1970-01-01 UTC.
+    pub fn outdated_warning_time(&self, key: &AccountRrSetKey) -> Option<u64> {
+        self.outdated.get(key).map(|warning| warning.at)
+    }
+
     /// Notes that a record has an address again, or no values, so that the next loss is reported.
     pub fn forget_outdated_warning(&mut self, key: &AccountRrSetKey) {
         self.outdated.remove(key);

@@ -83,7 +83,8 @@ fn take_news(
             let correction =
                 event.notes.iter().find(|note| matches!(note, PlanNote::Overwritten { .. }))?;
             let cause = format!("{}; the update was sent again", words::note(correction, cleaner)?);
-            let hint = "if this happens again, stop other devices that update it".to_owned();
+            let hint =
+                "if this happens again, stop other devices that update this hostname".to_owned();
             Some(HistoryEventDetails::Warning { cause, hint: Some(hint) })
         }
         None => None,

@@ -8,10 +8,12 @@ use dynflare_core::app_names::LeftName;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{PlanEffect, Steps};
 use dynflare_core::record_policy::GraceState;
+use dynflare_core::saved_state::RecordWarning;
 use dynflare_engine::event::ExistingValues;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::event::{ApplyProgress, RecordOutcome};
 use dynflare_report::event::{ProviderFacts, ReadableFacts};
+use dynflare_report::history_event::HistoryEventDetails;
 use dynflare_report::status::RecordCondition;
 use std::path::Path;
 use strum::VariantArray as _;
@@ -35,13 +37,21 @@ impl Runs {
         Self { settings: loaded.expect("it is valid").0, state: SavedState::default(), now: 1_000 }
     }
 
-    /// Returns the condition after a run with these results, and the number of notifications.
-    fn run(&mut self, events: &[RecordEvent]) -> (RecordCondition, usize) {
+    fn evaluate(&mut self, events: &[RecordEvent]) -> SingleRunOutcome {
         self.now += 3600;
         let setup = RoundSetup::new(&self.settings, &RequestBudgets::new());
-        let (state, cleaner) = (&mut self.state, &Cleaner::default());
+        let cleaner = Cleaner::default();
+        evaluate_single_run(&self.settings, &setup, events, &mut self.state, self.now, &cleaner)
+    }
 
-        let outcome = evaluate_single_run(&self.settings, &setup, events, state, self.now, cleaner);
+    fn news(&mut self, event: RecordEvent) -> Vec<HistoryEventDetails> {
+        let SingleRunOutcome { events, remembered_events, .. } = self.evaluate(&[event]);
+        events.into_iter().chain(remembered_events).map(|event| event.details).collect()
+    }
+
+    /// Returns the condition after a run with these results, and the number of notifications.
+    fn run(&mut self, events: &[RecordEvent]) -> (RecordCondition, usize) {
+        let outcome = self.evaluate(events);
         let count = outcome.events.len() + outcome.remembered_events.len();
         (outcome.status.records[0].condition(), count)
     }
@@ -55,6 +65,22 @@ fn left_over(grace: GraceState) -> RecordEvent {
     without_address(RecordOutcome::LeftOver(Family::V4, vec!["203.0.113.7".to_owned()], grace))
 }
 
+fn with_non_addresses(values: &[&str]) -> RecordEvent {
+    RecordEvent {
+        provider: ProviderFacts::Readable(ReadableFacts {
+            non_addresses: values.iter().map(|value| (*value).to_owned()).collect(),
+            ..ReadableFacts::default()
+        }),
+        existing: Some(ExistingValues::default()),
+        ..unchanged()
+    }
+}
+
+fn failed(class: FaultClass, cause: &str) -> RecordEvent {
+    let outcome = RecordOutcome::Failed(Fault::new(class, cause), ApplyProgress::Nothing);
+    RecordEvent { outcome, ..unchanged() }
+}
+
 /// The results of a run that leave the record in this condition.
 fn results_for(condition: RecordCondition, state: &SavedState) -> Vec<RecordEvent> {
     let event = match condition {
@@ -63,14 +89,7 @@ fn results_for(condition: RecordCondition, state: &SavedState) -> Vec<RecordEven
             without_address(RecordOutcome::Failed(fault, ApplyProgress::Nothing))
         }
         RecordCondition::WrongInDns => after_looks(state, &answers(&["198.51.100.4"])),
-        RecordCondition::Different => RecordEvent {
-            provider: ProviderFacts::Readable(ReadableFacts {
-                non_addresses: vec!["Parked".to_owned()],
-                ..ReadableFacts::default()
-            }),
-            existing: Some(ExistingValues::default()),
-            ..unchanged()
-        },
+        RecordCondition::Different => with_non_addresses(&["Parked"]),
         RecordCondition::Outdated => left_over(GraceState::Already),
         RecordCondition::AwaitsWriter => {
             let key = unchanged().key;
@@ -146,4 +165,77 @@ fn an_outdated_record_is_only_reported_again_after_it_has_had_an_address() {
     count(unchanged());
     assert_eq!(count(left_over(GraceState::NotYet)), 0);
     assert_eq!(count(left_over(GraceState::SinceNow)), 1);
+}
+
+/// The runs until the warning about an outdated record.
+fn after_outdated_warning() -> Runs {
+    let mut runs = Runs::new("");
+    runs.state.note_published(&unchanged().account_rrset_key(), &["203.0.113.7".to_owned()], 0);
+    assert_eq!(runs.news(left_over(GraceState::SinceNow)).len(), 1);
+    runs
+}
+
+#[test]
+fn the_return_of_the_same_address_is_one_recovery() {
+    let mut runs = after_outdated_warning();
+    let recovery =
+        HistoryEventDetails::Recovered { since: runs.now, skipped: false, left_alone: false };
+    assert_eq!(runs.news(unchanged()), [recovery]);
+    assert_eq!(runs.news(unchanged()), []);
+
+    // A brief loss has no warning, and therefore no recovery.
+    assert_eq!(runs.news(left_over(GraceState::NotYet)), []);
+    assert_eq!(runs.news(unchanged()), []);
+}
+
+#[test]
+fn a_failure_at_the_return_neither_drops_nor_doubles_the_recovery() {
+    for failures in [1, 5] {
+        let mut runs = after_outdated_warning();
+        for _ in 0..failures {
+            let news = runs.news(failed(FaultClass::Unavailable, "no answer"));
+            assert!(!news.iter().any(HistoryEventDetails::is_recovered), "{news:?}");
+        }
+
+        let news = runs.news(unchanged());
+        assert!(matches!(news[..], [HistoryEventDetails::Recovered { .. }]), "{news:?}");
+    }
+}
+
+#[test]
+fn deleting_an_outdated_record_is_no_recovery() {
+    let deleted = without_address(RecordOutcome::Absent(Family::V4));
+    assert_eq!(after_outdated_warning().news(deleted), []);
+}
+
+fn with_warning_of_earlier_version() -> Runs {
+    let mut runs = Runs::new("");
+    let warning = RecordWarning { cause: "other words".to_owned(), hint: None, differs: true };
+    runs.state.details_mut(&unchanged().account_rrset_key()).warnings = vec![warning];
+    runs
+}
+
+#[test]
+fn a_reworded_warning_is_not_reported_again_but_a_later_one_is() {
+    let mut runs = with_warning_of_earlier_version();
+
+    // The first checks after the upgrade do not read the record.
+    assert_eq!(runs.news(failed(FaultClass::Unavailable, "no answer")), []);
+    assert_eq!(runs.news(unchanged()), []);
+
+    assert_eq!(runs.news(with_non_addresses(&["Parked"])), []);
+    assert_eq!(runs.news(with_non_addresses(&["Forwarded"])).len(), 1);
+}
+
+#[test]
+fn an_upgrade_does_not_hide_an_additional_warning() {
+    let news = with_warning_of_earlier_version().news(with_non_addresses(&["Parked", "Forwarded"]));
+    assert_eq!(news.len(), 2);
+}
+
+#[test]
+fn a_reworded_failure_is_not_reported_again() {
+    let mut runs = Runs::new("");
+    assert_eq!(runs.news(failed(FaultClass::Denied, "old words")).len(), 1);
+    assert_eq!(runs.news(failed(FaultClass::Denied, "new words")), []);
 }

@@ -9,14 +9,8 @@ pub(super) fn merge(mut merged: SavedState, base: &SavedState, current: &SavedSt
     merged.zones.merge(&base.zones, &current.zones);
     merged.services.merge(&base.services, &current.services);
     merged.routes_mut().merge(base.routes(), current.routes());
+    merged.notices.merge(&base.notices, &current.notices);
 
-    // Removals are not applied: a removed hint has not applied for a long time, so every other
-    // process removes it as well.
-    for (text, last) in current.notices.all() {
-        if base.notices.last_applied_at(text) != Some(last) {
-            merged.notices.put(text.to_owned(), last);
-        }
-    }
     for (uplink, family, last_seen) in current.uplinks.observations() {
         if base.uplinks.observation(uplink, family) != Some(last_seen) {
             merged.uplinks.restore(uplink.to_owned(), family, last_seen);

@@ -4,6 +4,7 @@ use crate::alarm_log::{AlarmLog, AlarmState};
 use crate::losses::MessageLosses;
 use crate::retry::MAX_DELAY;
 use dynflare_core::incident::FORGOTTEN_AFTER;
+use dynflare_core::wording::Wording;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::fault_text::waiting_hint;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
@@ -21,6 +22,8 @@ pub(super) struct MissingAlarm {
     /// When it is sent again, in seconds since 1970-01-01 UTC.
     due: u64,
     event: HistoryEvent,
+    #[serde(flatten)]
+    wording: Wording,
 }
 
 /// A target needs only the latest alarm of each kind about a record.
@@ -78,8 +81,13 @@ impl MissingAlarm {
                 HistoryEventDetails::Warning { .. },
                 Some(RecordCondition::Outdated | RecordCondition::AddressGone),
             ) => {}
-            (HistoryEventDetails::Warning { cause, .. }, _) => {
-                record?.problems().find(|(current, _)| current == cause)?;
+            (HistoryEventDetails::Warning { cause, .. }, _)
+                if record?.problems().any(|(current, _)| current == cause) => {}
+            // Another version may have described the same warning in other words.
+            (HistoryEventDetails::Warning { cause, hint }, _)
+                if !self.wording.is_current() && !record?.warnings.is_empty() =>
+            {
+                (*cause, *hint) = problem?;
             }
             _ => return None,
         }
@@ -101,7 +109,12 @@ impl MessageLosses {
             for step in &steps {
                 for event in &step.message.events {
                     let event = HistoryEvent { ballots: Vec::new(), ..event.clone() };
-                    let alarm = MissingAlarm { target: step.target.to_string(), due: 0, event };
+                    let alarm = MissingAlarm {
+                        target: step.target.to_string(),
+                        due: 0,
+                        event,
+                        wording: Wording::current(),
+                    };
                     let key = alarm.key();
 
                     // A newer alarm may wait behind this one.
@@ -164,5 +177,33 @@ impl MessageLosses {
     /// Whether the next process will know the current results.
     pub fn is_saved(&self) -> bool {
         !self.is_unsaved
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::saved_state::RecordWarning;
+    use dynflare_report::status::RecordState;
+    use serde_json::json;
+
+    #[test]
+    fn a_missing_warning_of_an_earlier_version_is_sent_in_the_new_words() {
+        let details = HistoryEventDetails::Warning { cause: "old words".into(), hint: None };
+        let event = HistoryEvent::new(1, RecordIdentity::default(), details);
+        let saved = json!({ "target": "phone", "due": 2, "event": event });
+        let mut alarm: MissingAlarm = serde_json::from_value(saved).expect("an alarm");
+        let record = RecordStatus {
+            state: RecordState::Unchanged,
+            warnings: vec![RecordWarning { cause: "new words".into(), hint: None, differs: true }],
+            ..RecordStatus::default()
+        };
+        let status = DaemonStatus::default();
+
+        let event = alarm.current_event(&status, Some(&record)).expect("the warning lasts");
+        assert_eq!(event.details.cause(), Some("new words"));
+
+        alarm.wording = Wording::current();
+        assert_eq!(alarm.current_event(&status, Some(&record)), None);
     }
 }
