@@ -264,7 +264,7 @@ fn requested_names(
                 (Ok(_), Some(ServiceObstacle::Target(target))) => {
                     format!(
                         "gets no record, because `target` requests `{target}` instead of this \
-                         machine's address"
+                         machine's IP address"
                     )
                 }
                 (Err(problem), _) if service.is_explicit => problem,
@@ -278,13 +278,16 @@ fn requested_names(
 
 /// Parses a name that services may have. The error continues a sentence that begins with the name.
 fn allowed_name(settings: &DiscoverySettings, text: &str) -> Result<DomainName, String> {
-    match settings.parse_name(text).map_err(|reason| format!("is not a valid name: {reason}"))? {
+    match settings
+        .parse_name(text)
+        .map_err(|reason| format!("is not a valid hostname: {reason}"))?
+    {
         Some(name) if settings.is_excluded(&name) => {
             Err("gets no record, because it is in `exclude` of `[discovery]`".to_owned())
         }
         Some(name) => Ok(name),
         None => Err(format!(
-            "gets no record, because `[discovery]` only allows names in {}",
+            "gets no record, because `[discovery]` only allows hostnames in {}",
             settings.domain_names().join(", ")
         )),
     }

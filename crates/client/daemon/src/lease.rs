@@ -12,6 +12,9 @@
 //! The replicas have separate state directories. What the next writer must know is therefore stored
 //! with the lease (`shared`): which records Dynflare has created, recent changes, and sent
 //! notifications.
+//!
+//! At write-only providers and those without comments, only the state shows what Dynflare has
+//! written. An update there waits until the API server has stored that state.
 
 mod keeper;
 mod object;

@@ -225,7 +225,7 @@ impl Daemon {
     pub(super) async fn run(mut self) {
         let mut event = DaemonEvent::Tick;
         let names: BTreeSet<_> = self.settings.records.iter().map(RecordSettings::name).collect();
-        let (version, names) = (env!("CARGO_PKG_VERSION"), pluralize(names.len(), "name"));
+        let (version, names) = (env!("CARGO_PKG_VERSION"), pluralize(names.len(), "hostname"));
         self.log_lifecycle(format!("dynflare {version} started, managing {names}"));
         self.detect_for_first_screen();
         loop {

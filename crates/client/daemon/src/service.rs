@@ -153,7 +153,7 @@ pub fn status_line(status: &DaemonStatus) -> String {
         parts.push("the first check is running".to_owned());
     } else {
         let up_to_date = status.count_names(&[RecordCondition::UpToDate]);
-        let names = pluralize(status.name_conditions().len(), "name");
+        let names = pluralize(status.name_conditions().len(), "hostname");
         parts.push(format!("{up_to_date} of {names} up to date"));
     }
     parts.extend(status.all_problems(status.at).iter().map(DaemonProblem::sentence));

@@ -112,8 +112,8 @@ impl ConfigGuard {
             lock.map_err(|error| fault(error.to_string()).with_hint(LockTimeoutError::HINT))?;
 
         if self.is_outdated() {
-            let description = "the configuration was changed during this check".to_owned();
-            return Err(fault(description).with_hint("the next check uses the new one"));
+            let description = "the configuration was changed during this update check".to_owned();
+            return Err(fault(description).with_hint("the next check uses the new configuration"));
         }
         Ok(lock)
     }

@@ -336,7 +336,8 @@ impl DetectionReport {
 
         if let Some(TemporaryAddress::Replaced(seen)) = self.temporary {
             notes.push(format!(
-                "the services see the temporary address {seen}; the permanent one is used instead"
+                "the IP lookup services see the temporary address {seen}; the permanent one is \
+                 used instead"
             ));
         }
         notes

@@ -46,7 +46,7 @@ pub enum StateFileWarning {
     /// The file exists, but cannot be read. It is not changed, and nothing is saved until it can be
     /// read.
     #[error(
-        "cannot read state from {}: {}; continuing without it",
+        "cannot read the state file {}: {}; continuing without it",
         path.display(),
         plain_os_error_text(error)
     )]
@@ -105,7 +105,7 @@ pub enum StateFileWarning {
         error: io::Error,
     },
     /// The file could not be written, and has its previous content.
-    #[error("cannot save state to {}: {}", path.display(), plain_os_error_text(error))]
+    #[error("cannot save the state file {}: {}", path.display(), plain_os_error_text(error))]
     Unwritable {
         /// The file.
         path: PathBuf,

@@ -82,8 +82,10 @@ impl NotificationJob {
     pub(super) fn title(&self) -> &str {
         match self {
             Self::Message(message) => &message.title,
-            Self::Ping(Ping::Started) => "the ping at the start of a check",
-            Self::Ping(Ping::Succeeded | Ping::Failed(_)) => "the ping at the end of a check",
+            Self::Ping(Ping::Started) => "the ping at the start of an update check",
+            Self::Ping(Ping::Succeeded | Ping::Failed(_)) => {
+                "the ping at the end of an update check"
+            }
             Self::Ping(Ping::Test) => "a test",
             Self::RecordStates(_) => "the state of the records",
         }

@@ -11,6 +11,9 @@
 //! each: `mail`, `mqtt` and `program`.
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
+//!
+//! After a failure ping, no success follows while one of its records still fails, even after a
+//! restart. Skipped and paused records, a hold for a VPN and a standby replica are no failures.
 
 mod alarm_log;
 pub mod channel;

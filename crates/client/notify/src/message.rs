@@ -84,7 +84,8 @@ impl NotificationMessage {
             | HistoryEventDetails::ConfigRight => (None, false),
             HistoryEventDetails::Warning { hint, .. } => (hint.as_deref(), true),
             HistoryEventDetails::Failing { hint, .. } => (
-                hint.as_deref().or(Some("run `dynflare status` to see whether it still fails")),
+                hint.as_deref()
+                    .or(Some("run `dynflare status` to see whether the problem continues")),
                 true,
             ),
             HistoryEventDetails::Refused { hint, .. } => {
@@ -96,7 +97,7 @@ impl NotificationMessage {
         };
         let mut hint = hint.map(adapt_commands);
         if let Some(hint) = hint.as_mut().filter(|_| has_hints_for_each_name(&events)) {
-            hint.push_str("; do the same for the other names");
+            hint.push_str("; do the same for the other hostnames");
         }
         let (at, kind) = (first.at, first.details.kind().as_str());
         Self { id: random_id(), at, kind, title, text, hint, is_urgent, events }

@@ -20,7 +20,7 @@ pub const VARIABLES: &[(&str, &str)] = &[
     ("DYNFLARE_ACCOUNT", "the account of the record"),
     ("DYNFLARE_FROM", "the values before a change, separated by commas"),
     ("DYNFLARE_KIND", "`changed`, `failing`, `recovered`, `refused`, `config` or `test`"),
-    ("DYNFLARE_NAME", "the name of the record"),
+    ("DYNFLARE_NAME", "the hostname of the record"),
     ("DYNFLARE_TEXT", "the text, in one sentence"),
     ("DYNFLARE_TITLE", "the title"),
     ("DYNFLARE_TO", "the values after a change, separated by commas"),

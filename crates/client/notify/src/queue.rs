@@ -202,7 +202,11 @@ mod tests {
         }
         assert_eq!(
             titles,
-            [message(1).title(), "the ping at the end of a check", "the state of the records"]
+            [
+                message(1).title(),
+                "the ping at the end of an update check",
+                "the state of the records"
+            ]
         );
     }
 

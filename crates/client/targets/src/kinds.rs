@@ -60,7 +60,9 @@ impl ChannelKind {
                 format!("in {title}, set the {interval_setting} to {count} {unit}{further_advice}")
             }
             None => {
-                format!("set `interval`, because {title} raises an alarm without regular checks")
+                format!(
+                    "set `interval`, because {title} raises an alarm without regular update checks"
+                )
             }
         };
         Some(Hint::from(advice).with_detail(for_cron))
@@ -101,7 +103,7 @@ pub const PLACES: &[(&str, &str)] = &[
     ("json", "the whole message, as the JSON object below"),
     ("kind", "`changed`, `failing`, `recovered`, `refused`, `config` or `test`"),
     ("message", "the text and, on a separate line, what to do"),
-    ("name", "the name of the record"),
+    ("name", "the hostname of the record"),
     ("text", "the text, in one sentence; several changed addresses have a line each"),
     ("time", "the time of the event, such as `2026-11-23 08:00 UTC`"),
     ("title", "the title"),

@@ -46,10 +46,10 @@ pub(super) fn stop_note(
     let wait = format_wait(state.services.grace_period(name, discovery.grace));
     let end = match (deleted.is_empty(), kept.is_empty()) {
         (true, true) => return None,
-        (true, false) => "the record is kept, but no longer updated".to_owned(),
-        (false, true) => format!("the record is deleted in {wait} unless it does so again"),
+        (true, false) => "its record stays at the provider, but is no longer updated".to_owned(),
+        (false, true) => format!("its record is deleted in {wait} unless the app comes back"),
         (false, false) => format!(
-            "unless it does so again, Dynflare deletes {} in {wait}, and keeps {} without updates",
+            "unless the app comes back, Dynflare deletes {} in {wait}, and stops updating {}",
             join_and(&deleted),
             join_and(&kept)
         ),

@@ -13,16 +13,18 @@ const HIDDEN_GROUP: u32 = 65534;
 /// The problem of a platform that has failed for this reason.
 pub(crate) fn silent_platform(platform: &PlatformSettings, reason: &str) -> DaemonProblem {
     let (title, hint) = if let PlatformSettings::Nginx(folder) = platform {
-        let title = "cannot read the sites of nginx, so their records are kept";
+        let title = "cannot read the sites of nginx, so their records are not deleted";
         (title.to_owned(), folder_hint(&folder.path).to_owned())
     } else {
         let id = platform.id();
         let name = id.split(' ').next().unwrap_or_default();
         let hint = match platform.resources().first() {
             Some(Resource::Socket(path)) => socket_hint(path),
-            _ => format!("check that {name} is running, and its address in `[discovery]`"),
+            _ => format!(
+                "check that {name} is running, and that its address in `[discovery]` is correct"
+            ),
         };
-        (format!("cannot ask {name} for services, so their records are kept"), hint)
+        (format!("cannot ask {name} for its apps, so their records are not deleted"), hint)
     };
     let reason = without_commands(reason);
     DaemonProblem { is_failure: true, ..DaemonProblem::new(title, reason, Some(&hint)) }

@@ -33,9 +33,10 @@ impl Daemon {
         }
         if let Some(cause) = self.state.failure() {
             let hint = format!(
-                "check the disk and the state directory; if that was deleted, {restart_hint}"
+                "check the disk and the state directory; if the directory was deleted, \
+                 {restart_hint}"
             );
-            problems.push(DaemonProblem::new("the state is not saved", cause, Some(&hint)));
+            problems.push(DaemonProblem::new("the state file cannot be saved", cause, Some(&hint)));
         }
         problems.extend(self.refused_service_names());
         problems
@@ -46,8 +47,9 @@ impl Daemon {
         let refused = &self.settings.refused_service_names;
         let cause = quote_labels(refused.first()?, &self.cleaner);
 
-        let title = format!("no updates for {} of apps", pluralize(refused.len(), "name"));
-        let hint = "correct the app's name or label; `dynflare plan` shows all errors";
+        let title =
+            format!("cannot update {} found in your apps", pluralize(refused.len(), "hostname"));
+        let hint = "correct the app's hostname or label; `dynflare plan` shows all errors";
         Some(DaemonProblem { is_warning: true, ..DaemonProblem::new(title, cause, Some(hint)) })
     }
 

@@ -177,8 +177,8 @@ fn the_status_is_one_line_and_sent_when_it_changes() {
     service.status(&DaemonStatus { at: 5, ..status.clone() });
     status.records.push(record("mail.example.org", Some("the token was rejected\nREADY=1")));
     service.status(&status);
-    assert_eq!(manager.receive(), "STATUS=1 of 1 name up to date; 203.0.113.7");
-    let expected = "STATUS=1 of 2 names up to date; mail.example.org A: the token was rejected \
+    assert_eq!(manager.receive(), "STATUS=1 of 1 hostname up to date; 203.0.113.7");
+    let expected = "STATUS=1 of 2 hostnames up to date; mail.example.org A: the token was rejected \
                     READY=1; 203.0.113.7";
     assert_eq!(manager.receive(), expected);
     let values = Some(vec!["203.0.113.9".to_owned()]);
@@ -189,7 +189,7 @@ fn the_status_is_one_line_and_sent_when_it_changes() {
         round: status.round.clone(),
         ..DaemonStatus::default()
     };
-    assert_eq!(status_line(&lost), "0 of 1 name up to date");
+    assert_eq!(status_line(&lost), "0 of 1 hostname up to date");
     status.config_mistake = Some("x".repeat(1_000));
     assert_eq!(status_line(&status).chars().count(), STATUS_LENGTH);
 }

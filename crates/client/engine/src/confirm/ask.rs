@@ -179,7 +179,8 @@ impl ConfirmationProbe {
             (Err(reason), None) => match check_origin(self.server, &message) {
                 Ok(()) => ConfirmationAnswer::Unconfirmed(reason),
                 Err(DnsObstacle::LocalAnswer) => ConfirmationAnswer::Unknown(
-                    "cannot be checked, because the local network answers".to_owned(),
+                    "cannot be checked, because the local network intercepts DNS queries"
+                        .to_owned(),
                 ),
                 Err(_) => ConfirmationAnswer::Unknown(reason),
             },

@@ -319,7 +319,7 @@ fn a_named_pipe_instead_of_the_file_does_not_block() {
     std::thread::spawn(move || sender.send(load(&path).2.map(|warning| warning.to_string())));
     let warning = receiver.recv_timeout(std::time::Duration::from_secs(20)).expect("reading ends");
     let expected = format!(
-        "cannot read state from {}: it is not a regular file; continuing without it",
+        "cannot read the state file {}: it is not a regular file; continuing without it",
         state_path(&directory).display()
     );
     assert_eq!(warning, Some(expected));

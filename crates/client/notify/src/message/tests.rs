@@ -39,8 +39,7 @@ fn a_change_names_the_record_and_both_values() {
         title_and_text(&changed(&[], &["203.0.113.7", "203.0.113.8"])),
         [
             "home.example.org A changed",
-            "home.example.org A at cloudflare is now 203.0.113.7 and 203.0.113.8; there was none \
-             before"
+            "home.example.org A at cloudflare is now 203.0.113.7 and 203.0.113.8 (newly added)"
         ]
     );
     assert_eq!(
@@ -70,20 +69,20 @@ fn a_failure_contains_its_start_and_cause() {
     assert_eq!(
         title_and_text(&event(failing(3))),
         [
-            "home.example.org A is failing",
-            "home.example.org A at cloudflare has failed since 2026-11-23 08:00 \
-             UTC: the token was rejected (HTTP 403, 9109 \"Invalid access token\")\n\
-             hint: run `dynflare status` to see whether it still fails"
+            "cannot update home.example.org A",
+            "updates of home.example.org A at cloudflare have failed since 2026-11-23 08:00 UTC: \
+             the token was rejected (HTTP 403, 9109 \"Invalid access token\")\nhint: run \
+             `dynflare status` to see whether the problem continues"
         ]
     );
     let program_event = HistoryEvent { record: None, ..event(failing(1)) };
     assert_eq!(
         title_and_text(&program_event),
         [
-            "dynflare is failing",
-            "dynflare has failed since 2026-11-23 08:00 UTC: the token was rejected (HTTP 403, \
-             9109 \"Invalid access token\")\n\
-             hint: run `dynflare status` to see whether it still fails"
+            "dynflare has a problem",
+            "dynflare has had a problem since 2026-11-23 08:00 UTC: the token was rejected (HTTP \
+             403, 9109 \"Invalid access token\")\nhint: run `dynflare status` to see whether the \
+             problem continues"
         ]
     );
 }
@@ -114,9 +113,9 @@ fn a_record_whose_address_is_gone_is_not_called_up_to_date() {
             left_alone: false
         })),
         [
-            "home.example.org A is skipped now",
-            "home.example.org A at cloudflare is skipped after failing for 3 hours: there is no \
-             address for it"
+            "no IPv4 address for home.example.org A",
+            "there is no IPv4 address for home.example.org A at cloudflare now, so Dynflare skips \
+             this record; updates had failed for 3 hours"
         ]
     );
 }
@@ -146,9 +145,8 @@ fn a_configuration_error_says_that_the_old_one_stays_active() {
         title_and_text(&config),
         [
             "dynflare's new configuration is invalid",
-            "the new configuration is invalid; the previous one stays active until a restart: \
-             unknown setting `pannel`\n\
-             hint: run `dynflare check` to see the errors"
+            "the new configuration is invalid, so Dynflare keeps using the previous one until it \
+             restarts: unknown setting `pannel`\nhint: run `dynflare check` to see the errors"
         ]
     );
     let config_event = HistoryEvent { record: None, ..event(HistoryEventDetails::ConfigRight) };
@@ -196,9 +194,9 @@ fn records_that_fail_for_the_same_cause_share_a_message() {
     assert_eq!(
         combined(&events),
         [[
-            "4 records are failing".to_owned(),
+            "cannot update 4 records".to_owned(),
             format!(
-                "{names} have failed since 2026-11-23 08:01 UTC: the token was \
+                "updates of {names} have failed since 2026-11-23 08:01 UTC: the token was \
                  rejected (HTTP 403)"
             )
         ]]
@@ -217,16 +215,16 @@ fn records_that_fail_for_the_same_cause_share_a_message() {
         combined(&events),
         [
             [
-                "5 records are failing".to_owned(),
+                "cannot update 5 records".to_owned(),
                 format!(
-                    "{names} have failed since 2026-11-23 08:00 UTC: the token was rejected (HTTP \
-                     403)"
+                    "updates of {names} have failed since 2026-11-23 08:00 UTC: the token was \
+                     rejected (HTTP 403)"
                 )
             ],
             [
-                "old.example.org A is failing".to_owned(),
-                "old.example.org A at cloudflare has failed since 2026-11-23 \
-                 08:00 UTC: no route"
+                "cannot update old.example.org A".to_owned(),
+                "updates of old.example.org A at cloudflare have failed since 2026-11-23 08:00 \
+                 UTC: no route"
                     .to_owned()
             ]
         ]
@@ -376,5 +374,5 @@ fn warnings_with_a_command_for_each_name_share_a_message() {
     let messages = NotificationMessage::for_causes(&events.each_ref(), &Cleaner::default());
     let [message] = &messages[..] else { panic!("one message") };
     let hint = message.hint.as_deref();
-    assert_eq!(hint, Some("set a.example.org; do the same for the other names"));
+    assert_eq!(hint, Some("set a.example.org; do the same for the other hostnames"));
 }

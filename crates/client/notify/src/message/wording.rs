@@ -60,32 +60,39 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
             (format!("{short} changed"), format!("{full}: {change}"))
         }
         HistoryEventDetails::Warning { cause, .. } => (attention, format!("{full}: {cause}")),
+        HistoryEventDetails::Failing { cause, .. } if events[0].record.is_none() => (
+            "dynflare has a problem".to_owned(),
+            format!("dynflare has had a problem since {}: {cause}", first_failure(&events)),
+        ),
         HistoryEventDetails::Failing { cause, .. } => {
-            let text = format!(
-                "{full} {} failed since {}: {cause}",
-                subject.verb("has", "have"),
-                first_failure(&events)
-            );
-            (format!("{short} {is} failing"), text)
+            let since = first_failure(&events);
+            let text = format!("updates of {full} have failed since {since}: {cause}");
+            (format!("cannot update {short}"), text)
         }
         HistoryEventDetails::Refused { cause, .. } => {
             (attention, format!("{full} {was} not updated and {needs} your attention: {cause}"))
         }
         HistoryEventDetails::Recovered { left_alone: true, .. } => {
             let text = format!(
-                "{full} {is} left alone after failing for {}, and {needs} no update",
+                "{full} no longer {needs} an update from Dynflare; updates had failed for {}",
                 outage(&events)
             );
             (format!("{short} {is} no longer failing"), text)
         }
         HistoryEventDetails::Recovered { skipped: true, .. } => {
             let text = format!(
-                "{full} {is} skipped after failing for {}: there is no address for {}",
-                outage(&events),
-                subject.verb("it", "them")
+                "there is no {} address for {full} now, so Dynflare skips {}; updates had failed \
+                 for {}",
+                ip_version(&events),
+                subject.verb("this record", "these records"),
+                outage(&events)
             );
-            (format!("{short} {is} skipped now"), text)
+            (format!("no {} address for {short}", ip_version(&events)), text)
         }
+        HistoryEventDetails::Recovered { .. } if events[0].record.is_none() => (
+            "dynflare works again".to_owned(),
+            format!("dynflare works again after {}", outage(&events)),
+        ),
         HistoryEventDetails::Recovered { skipped: false, .. } => {
             let text = format!("{full} {is} up to date again after {}", outage(&events));
             (format!("{short} {is} up to date again"), text)
@@ -93,8 +100,8 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
         HistoryEventDetails::Config { cause } => (
             "dynflare's new configuration is invalid".to_owned(),
             format!(
-                "the new configuration is invalid; the previous one stays active until a \
-                 restart: {cause}"
+                "the new configuration is invalid, so Dynflare keeps using the previous one until \
+                 it restarts: {cause}"
             ),
         ),
         HistoryEventDetails::Task { summary, .. } => {
@@ -131,11 +138,25 @@ fn change((from, to): &(Option<Vec<String>>, Vec<String>), events: &[&HistoryEve
     let were = subject.verb("it was", "they were");
     match (from.as_deref(), to.as_slice()) {
         (None, to) => format!("{full} {is} now {}", join_and(to)),
-        (Some([]), to) => format!("{full} {is} now {}; there was none before", join_and(to)),
+        (Some([]), to) => format!("{full} {is} now {} (newly added)", join_and(to)),
         (Some(from), []) => {
             format!("{full} {} removed; {were} {}", subject.verb("was", "were"), join_and(from))
         }
         (Some(from), to) => format!("{full} {is} now {}; {were} {}", join_and(to), join_and(from)),
+    }
+}
+
+/// `IPv4` or `IPv6` if all records have that kind of address, or else `IP`.
+fn ip_version(events: &[&HistoryEvent]) -> &'static str {
+    let records = events.iter().filter_map(|event| event.record.as_ref());
+    let are_all = |rtype: &str| records.clone().all(|record| record.rtype == rtype);
+
+    if are_all("A") {
+        "IPv4"
+    } else if are_all("AAAA") {
+        "IPv6"
+    } else {
+        "IP"
     }
 }
 

@@ -34,7 +34,7 @@ const HEADERS: ChannelField = field(
     "headers",
     Headers,
     Optional("none"),
-    "additional headers, as a table; values may be references to secrets",
+    "additional headers, as a table; a value can be read with `env:` or `file:`",
 );
 
 /// The defaults of a kind.

@@ -84,7 +84,7 @@ fn a_folder_that_may_lack_sites_is_a_failure_with_its_path() {
     let (directory, mut reader) = read(&[("readme", "")]);
     let mut error = || reader.read_names().expect_err("a failure");
     let path = |name| directory.path().join(name);
-    assert!(error().ends_with("has no configuration of nginx"));
+    assert!(error().ends_with("has no nginx configuration"));
 
     fs::write(path("a.conf"), "server {").expect("a new file");
     assert!(error().ends_with("a.conf: a block lacks its `}`"));

@@ -134,7 +134,7 @@ pub(crate) fn unlisted_fault() -> Fault {
 
 /// The fault of a record whose service may have moved to another machine.
 fn unconfirmed_service_fault() -> Fault {
-    let what = "its service is not known to run, and the record was deleted or changed elsewhere";
+    let what = "the record was deleted or changed elsewhere, and its app may no longer run here";
     Fault::new(FaultClass::Unavailable, what)
-        .with_hint("check that the platform in `[discovery]` answers and lists the service")
+        .with_hint("check that the platform in `[discovery]` answers and lists the app")
 }

@@ -108,21 +108,23 @@ fn refusal_hint(pause: &Pause, has_worked: bool) -> Option<String> {
     let is_final = pause.attempt.kind == FailureKind::Final;
     match (&pause.reach, pause.fault.class) {
         (_, FaultClass::Barred) if !is_final => {
-            Some("stop other clients that update this name, such as the router".to_owned())
+            Some("stop other clients that update this hostname, such as the router".to_owned())
         }
         (PauseReach::NewRecords(name), _) if has_worked => Some(format!(
             "{}; until then, new records of this account wait",
             own_account_advice(name)
         )),
-        (PauseReach::Name, FaultClass::Denied) => Some("check the name in your account".to_owned()),
+        (PauseReach::Name, FaultClass::Denied) => {
+            Some("check the hostname in your account at the provider".to_owned())
+        }
         _ => None,
     }
 }
 
 fn own_account_advice(name: &DomainName) -> String {
     format!(
-        "check that these credentials are also for {name} and have not changed; if it has its own, \
-         give it a separate account"
+        "check that these credentials are also valid for {name} and have not changed; if that \
+         hostname has its own credentials, give it a separate account"
     )
 }
 

@@ -4,6 +4,11 @@
 //! This module looks at DNS before such an update is sent again.
 //!
 //! The first pass of a round holds such an update back, so that no new address waits for the look.
+//!
+//! Slow DNS can still have an address from an earlier time. If the address has returned, two
+//! servers must therefore answer, and the update in between must be an hour old, plus the
+//! provider's time to publish. One false success remains until `corrections.rs` repairs it: an
+//! address returns whose first update was unclear, and another one was accepted in between.
 
 mod value_history;
 

@@ -2,6 +2,11 @@
 //! send the same update again, and write-only providers ban users for that.
 //!
 //! This module limits the updates of a single run that cannot save its state.
+//!
+//! With `confirm=false`, such a run sends nothing if the address returns to the saved one.
+//!
+//! A record with `refresh_after`, or at a provider that deletes unused hostnames, is still sent in
+//! every run, so that it does not expire.
 
 use crate::event::RepeatObstacle;
 use crate::round::dns::look::look_once_at;

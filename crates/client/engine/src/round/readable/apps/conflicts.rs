@@ -29,7 +29,7 @@ pub(super) fn conflict_event(
     };
 
     let mut event = if key.name != *record.name() {
-        let cause = format!("the name already leads to {content} through the wildcard {key}");
+        let cause = format!("the hostname already leads to {content} through the wildcard {key}");
         record.failed_event(Fault::invalid(cause).with_hint(hint.clone()))
     } else if is_parked {
         record.event(RecordOutcome::Refused(PlanRefusal::Cname(first.into())))
