@@ -6,6 +6,8 @@ mod forms;
 mod login;
 #[cfg(target_os = "linux")]
 mod port;
+#[cfg(target_os = "linux")]
+mod removed_hostnames;
 #[cfg(unix)]
 mod setup;
 #[cfg(unix)]

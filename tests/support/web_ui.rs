@@ -13,7 +13,7 @@ pub(crate) async fn start_web_ui(
     variables: &[(&str, &str)],
 ) -> (TestProcess, Visitor) {
     let daemon = dynflare(words).args(["--listen", "127.0.0.1:0"]).envs(variables).spawn();
-    let line = daemon.warns("status pages at http://").await;
+    let line = daemon.warns("web UI at http://").await;
     let (_, address) = line.split_once("http://").expect("the line contains this");
     (daemon, Visitor { address: address.to_owned(), ..Visitor::default() })
 }

@@ -16,6 +16,7 @@ mod history;
 mod icon;
 mod month;
 mod other_addresses;
+mod outage;
 mod overview;
 mod problems;
 mod recent_events;
@@ -71,7 +72,10 @@ pub fn status_page(page: PageContent<'_>) -> PageBody {
             (first_screen::render_first_screen(page))
             (other_addresses::render_other_addresses(page))
         };
-        return PageBody { has_problem: !problems.is_empty(), ..live_page("No names yet", &main) };
+        return PageBody {
+            has_problem: !problems.is_empty(),
+            ..live_page("No hostnames yet", &main)
+        };
     }
     let state = OverallStatus::new(page.status, problems.len());
 

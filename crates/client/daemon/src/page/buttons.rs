@@ -32,13 +32,18 @@ impl PageButton {
     }
 
     pub(super) fn add_name() -> Self {
-        Self::new("Add a name", PageRoute::Add, Request::Link)
+        Self::new("Add a hostname", PageRoute::Add, Request::Link)
     }
 
     /// During a problem, the check also tries the records that wait after a refusal.
     pub(super) fn check_now(has_problems: bool) -> Self {
         let fields = if has_problems { vec![("retry", "true".to_owned())] } else { Vec::new() };
         Self::new("Check now", PageRoute::Check, Request::Form(fields))
+    }
+
+    /// Opens the form for a new hostname with one that is no longer updated.
+    pub(super) fn add_again(name: &str) -> Self {
+        Self::new("Add it again", PageRoute::Add, Request::Query("names", name.to_owned()))
     }
 
     /// Ends the note about these removed records, and leaves DNS as it is.
@@ -55,10 +60,10 @@ impl PageButton {
     pub(super) fn of(action: &HintAction) -> Option<Self> {
         Some(match action.clone() {
             HintAction::AddName(name) => {
-                Self::new("Add this name", PageRoute::Add, Request::Query("names", name))
+                Self::new("Add this hostname", PageRoute::Add, Request::Query("names", name))
             }
             HintAction::CheckPort => {
-                Self::new("Check a port of a name", PageRoute::Home, Request::Link)
+                Self::new("Choose a hostname to check a port", PageRoute::Home, Request::Link)
             }
             HintAction::Diagnose => Self::doctor(),
             HintAction::LogIn(account) => Self::new(
@@ -68,7 +73,7 @@ impl PageButton {
             ),
             HintAction::ShowAccounts => Self::new("Accounts", PageRoute::Accounts, Request::Link),
             HintAction::ShowAnswers => {
-                Self::new("Show the answers", PageRoute::Diagnosis, Request::Link)
+                Self::new("Show the IP lookups", PageRoute::Diagnosis, Request::Link)
             }
             HintAction::SetOptions { selector, options } => Self::for_options(selector, options)?,
             HintAction::TryAgain => Self::new(
@@ -91,7 +96,7 @@ impl PageButton {
             [("paused", "false")] => format!("Resume {name}"),
             [("proxied", "true")] => format!("Turn the proxy on for {name}"),
             [("proxied", "false")] => format!("Turn the proxy off for {name}"),
-            [("ttl", seconds)] => format!("Set a TTL of {seconds} for {name}"),
+            [("ttl", seconds)] => format!("Set the TTL of {name} to {seconds}"),
             [("type", "A")] => format!("Only publish IPv4 for {name}"),
             [("type", "AAAA")] => format!("Only publish IPv6 for {name}"),
             [("type", _)] => format!("Publish IPv4 and IPv6 for {name}"),
@@ -138,9 +143,9 @@ impl PageFrame {
         }
     }
 
-    /// A row with one button that the user need not press.
-    pub(super) fn secondary_button(&self, button: &PageButton) -> Markup {
-        html! { div.buttons { (self.button(button, false)) } }
+    /// A row of buttons that the user need not press. The caller decides who gets them.
+    pub(super) fn optional_buttons(&self, buttons: &[PageButton]) -> Markup {
+        html! { div.buttons { @for button in buttons { (self.button(button, false)) } } }
     }
 
     fn button(&self, PageButton { label, route, request }: &PageButton, is_first: bool) -> Markup {

@@ -27,20 +27,20 @@ pub(super) fn render_detection(
     }
     let id = format!("detection-{index}");
     let title = format!("{id}-title");
-    let columns = [("service", "Service"), ("answer", "Answer"), ("number", "Duration")];
+    let columns = [("service", "Source"), ("answer", "Answer"), ("number", "Duration")];
     let ballots =
         address.ballots.iter().sorted_by_key(|ballot| (!ballot.is_opinion(), ballot.took_ms));
     let rows = html! { @for ballot in ballots { (render_answer(ballot)) } };
     html! {
         details id=(id) open[address.verdict != AddressVerdict::Agreed] {
             summary id=(title) {
-                "Vote on " (address.label()) span.quiet { (Vote::of(address).summary()) }
+                "Last lookup of " (address.label()) span.quiet { (Vote::of(address).summary()) }
             }
             (table(&title, &columns, &rows))
             @if address.panel > 0 {
                 p.quiet {
-                    "An address is accepted if " (address.quorum) " of " (address.panel)
-                        " services agree."
+                    "Dynflare accepts an IP address if at least " (address.quorum) " of "
+                    (address.panel) " sources report it."
                 }
             }
             (render_durations(&address.recent))
@@ -79,9 +79,9 @@ fn render_durations(recent: &[DetectionSummary]) -> Markup {
             durations.get(durations.len() / 2), durations.last()
         ) {
             p.quiet {
-                "Duration of the last " (pluralize(recent.len(), "check")) ": median "
+                "Duration of " (pluralize(recent.len(), "recent lookup")) ": median "
                     (format_millis(*median)) ", slowest " (format_millis(*slowest))
-                @if failed > 0 { ", " (failed) " without agreement" }
+                @if failed > 0 { ", " (failed) " without a result" }
                 "."
             }
         }

@@ -39,7 +39,7 @@ pub(super) fn render_diagnosis(page: PageContent<'_>) -> Markup {
                 )
             }
             p {
-                "For programs: " a href=(PageRoute::Status.address()) { "status" } ", " a
+                "For monitoring: " a href=(PageRoute::Status.address()) { "status" } ", " a
                     href=(PageRoute::Metrics.address()) { "metrics" } ", " a
                         href=(PageRoute::Health.address()) { "health" }
             }
@@ -76,11 +76,11 @@ fn render_services(page: PageContent<'_>) -> Markup {
             let counts = html! {
                 (format_count(*answers, "answer"))
                 @if *failures > 0 { ", " (format_count(*failures, "failure")) }
-                @if *dissents > 0 { ", " (dissents) " different from the others" }
+                @if *dissents > 0 { ", " (dissents) " disagreed with the majority" }
             };
             (source.clone(), counts)
         });
-    render_list("services", "Reliability of the services", Some("since Dynflare started"), rows)
+    render_list("services", "Reliability of IP lookups", Some("since Dynflare started"), rows)
 }
 
 /// Whether the name servers return the current values.
@@ -98,7 +98,7 @@ fn render_triggers(page: PageContent<'_>) -> Markup {
         .triggers
         .iter()
         .map(|trigger| (trigger.name.clone(), render_trigger(page, trigger)));
-    render_list("triggers", "Triggers", Some("start a check between the regular ones"), rows)
+    render_list("triggers", "Triggers", Some("events that start an extra update check"), rows)
 }
 
 fn render_trigger(page: PageContent<'_>, trigger: &TriggerStatus) -> Markup {
@@ -118,8 +118,8 @@ fn render_trigger(page: PageContent<'_>, trigger: &TriggerStatus) -> Markup {
 fn render_counters(page: PageContent<'_>) -> Markup {
     let counters = &page.status.counters;
     let totals = [
-        ("Checks", counters.rounds),
-        ("Checks with errors", counters.rounds_failed),
+        ("Update checks", counters.rounds),
+        ("Update checks with errors", counters.rounds_failed),
         ("Changed records", counters.changes),
         ("Notifications sent", counters.notifications[0]),
         ("Notifications failed", counters.notifications[1]),
@@ -133,7 +133,7 @@ fn render_counters(page: PageContent<'_>) -> Markup {
     }
     if let Some(round) = &page.status.round {
         let duration = html! { (format_millis(round.took_ms)) };
-        rows.push(("Duration of the last check".to_owned(), duration));
+        rows.push(("Duration of the last update check".to_owned(), duration));
     }
 
     render_list("counters", "Counters", Some("since Dynflare started"), rows.into_iter())

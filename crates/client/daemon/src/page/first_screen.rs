@@ -10,11 +10,11 @@ pub(super) fn render_first_screen(page: PageContent<'_>) -> Markup {
 
     html! {
         @if page.frame.is_for_owner() {
-            h1 { label for="names" { "Which name should point to this machine?" } }
+            h1 { label for="names" { "Which hostname should point to this machine?" } }
             div.card.panel { (page.frame.form(PageRoute::Add, &render_fields())) }
         } @else {
-            h1 { "There are no names yet" }
-            div.card.panel { (paragraph("to add one, run `dynflare add NAME`")) }
+            h1 { "There are no hostnames yet" }
+            div.card.panel { (paragraph("to add one, run `dynflare add HOSTNAME`")) }
         }
         @if has_address {
             section.card.overview #overview aria-labelledby="overview-title"
@@ -27,7 +27,7 @@ fn render_fields() -> Markup {
     html! {
         div.field {
             p.quiet #names-hint {
-                "A name in your own domain, such as " code { "home.example.org" }
+                "Enter a hostname in your own domain, such as " code { "home.example.org" }
                     ", or a free one from "
                 a href="https://www.duckdns.org/" target="_blank" rel="noreferrer"
                     { "Duck DNS (new tab)" } "."

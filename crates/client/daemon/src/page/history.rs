@@ -45,8 +45,8 @@ pub(super) fn render_history(page: PageContent<'_>) -> Markup {
     };
     html! {
         h1 { "History" }
-        (section("changes", "Addresses", &render_long_list(addresses)))
-        (section("tasks", "Tasks and other changes", &render(changes)))
+        (section("changes", "IP addresses", &render_long_list(addresses)))
+        (section("tasks", "Other changes", &render(changes)))
         (section("incidents", "Past problems", &render(problems)))
     }
 }
@@ -92,7 +92,8 @@ fn render_period(page: PageContent<'_>, period: &AddressPeriod<'_>) -> Markup {
             span.event {
                 b { (value(period.address)) } " "
                 span.duration {
-                    @if period.end.is_some() { "lasted " (duration) } @else { (duration) " so far" }
+                    @if period.end.is_some() { "used for " (duration) }
+                    @else { (duration) " so far" }
                 }
             } " "
             span.quiet { (format_names(&period.names)) }
@@ -158,7 +159,7 @@ fn describe(event: &HistoryEvent) -> String {
         HistoryEventDetails::Changed { from: Some(from), to }
             if from.is_empty() && !to.is_empty() =>
         {
-            format!("created the record for {}", join_and(to))
+            format!("created the record with {}", join_and(to))
         }
         details => details.sentence_with_arrow(event.at, "→"),
     }
@@ -167,6 +168,6 @@ fn describe(event: &HistoryEvent) -> String {
 fn format_names(names: &BTreeSet<&str>) -> String {
     match names.iter().at_most_one() {
         Ok(name) => name.map(|name| text(name)).unwrap_or_default(),
-        Err(_) => pluralize(names.len(), "name"),
+        Err(_) => pluralize(names.len(), "hostname"),
     }
 }

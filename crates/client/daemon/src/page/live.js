@@ -58,7 +58,7 @@
   let events = null;
 
   function showDisconnected() {
-    show("Disconnected: Dynflare does not respond, so this page may be out of date. Check that it runs.");
+    show("Disconnected: Dynflare does not respond, so this page may be out of date. Check that Dynflare is running.");
     document.body.classList.add("disconnected");
     document.title = "Disconnected · Dynflare";
     status = null;

@@ -215,7 +215,7 @@ fn render_strip(page: PageContent<'_>, scale: Scale, family: &str, segments: &[S
             @let class = if index % 2 == 0 { "even" } else { "odd" };
             @let label = match segment.count {
                 1 => text(&segment.address),
-                count => format!("{count} addresses"),
+                count => format!("{count} IP addresses"),
             };
             (render_shape(page, scale, class, &segment.time, &label))
         }
@@ -281,7 +281,7 @@ fn summarize(families: &[(&str, Vec<Segment>)], problems: usize) -> String {
             1 => "once".to_owned(),
             count => format!("{count} times"),
         };
-        let address = if has_both_families { &format!("{family} address") } else { "address" };
+        let address = if has_both_families { &format!("{family} address") } else { "IP address" };
         sentences.push(format!("The {address} has changed {times}."));
     }
 

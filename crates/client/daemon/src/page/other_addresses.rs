@@ -26,7 +26,8 @@ pub(super) fn render_other_addresses(page: PageContent<'_>) -> Markup {
             }
         }
     };
-    let title = if notes.iter().all(is_removed) { "No longer updated" } else { "Other addresses" };
+    let title =
+        if notes.iter().all(is_removed) { "No longer updated" } else { "Other IP addresses" };
     section("other-addresses", title, &content)
 }
 
@@ -40,10 +41,21 @@ fn render_note(note: &NoteGroup<'_>, page: PageContent<'_>) -> Markup {
             (paragraph(&note.message()))
             @if is_removed(note) && page.frame.is_for_owner() {
                 (paragraph(&note.first().page_advice))
-                (page.frame.secondary_button(&PageButton::dismiss_note(note.selector())))
+                (render_buttons(note, page))
             } @else {
                 (paragraph(&note.first().hint))
             }
         }
+    }
+}
+
+fn render_buttons(note: &NoteGroup<'_>, page: PageContent<'_>) -> Markup {
+    let add_again = PageButton::add_again(&note.first().record.name);
+    let dismiss = PageButton::dismiss_note(note.selector());
+
+    if note.is_removed_hostname() && page.frame.offers(&add_again) {
+        page.frame.optional_buttons(&[add_again, dismiss])
+    } else {
+        page.frame.optional_buttons(&[dismiss])
     }
 }

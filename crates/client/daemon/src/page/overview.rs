@@ -1,12 +1,12 @@
 //! The top of the page: the current address, and whether the records are up to date.
 
 use crate::page::icon::StatusIcon;
+use crate::page::outage::is_offline;
 use crate::page::problems::PageProblem;
 use crate::page::vote::Vote;
 use crate::page::{PageButton, PageContent, ago, capitalize, detection, records, text, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_report::address_notes::text::count_clauses;
-use dynflare_report::history_event::StoredBallot;
 use dynflare_report::status::{
     AddressStatus, AddressVerdict, DaemonStatus, RecordCondition, RecordState,
 };
@@ -28,7 +28,7 @@ pub(super) enum OverallStatus {
 
 impl OverallStatus {
     pub(super) fn new(status: &DaemonStatus, problems: usize) -> Self {
-        use RecordCondition::{AddressGone, EndsSoon, Paused, Skipped, UpToDate};
+        use RecordCondition::{AddressGone, EndsSoon, LeftAlone, Paused, Skipped, UpToDate};
         let is_each = |expected: &[RecordCondition]| {
             status.records.iter().all(|record| expected.contains(&record.condition()))
         };
@@ -36,9 +36,9 @@ impl OverallStatus {
             Self::Problems(problems)
         } else if status.is_starting() {
             Self::Starting
-        } else if is_each(&[UpToDate, Skipped, Paused]) {
+        } else if is_each(&[UpToDate, Skipped, Paused, LeftAlone]) {
             Self::UpToDate
-        } else if is_each(&[UpToDate, Skipped, Paused, AddressGone, EndsSoon]) {
+        } else if is_each(&[UpToDate, Skipped, Paused, LeftAlone, AddressGone, EndsSoon]) {
             Self::AddressGone
         } else {
             Self::Updating
@@ -50,7 +50,7 @@ impl OverallStatus {
             Self::Starting => "Starting".to_owned(),
             Self::UpToDate => "Up to date".to_owned(),
             Self::Updating => "Updating".to_owned(),
-            Self::AddressGone => "Address is gone".to_owned(),
+            Self::AddressGone => "IP address is gone".to_owned(),
             Self::Problems(problems) => pluralize(problems, "problem"),
         }
     }
@@ -74,8 +74,9 @@ pub(super) fn render_overview(
             div {
                 p { (icon.with_text(&summary)) }
                 @if !counts.is_empty() { p.quiet { (counts) } }
-                @if state == OverallStatus::AddressGone { p.quiet { "Its record stays for now, \
-                    because the address may return." } }
+                @if state == OverallStatus::AddressGone {
+                    p.quiet { "The DNS record stays for now, because the address may come back." }
+                }
                 p.quiet { (render_checks(page)) }
                 @if let Some(lease) = &page.status.lease {
                     p.quiet { (capitalize(&text(&lease.description()))) }
@@ -100,8 +101,8 @@ pub(super) fn render_addresses(page: PageContent<'_>) -> Markup {
     let has_uplinks = known.iter().any(|address| address.uplink.is_some());
     let title = match known.len() {
         _ if page.status.addresses.is_empty() => "Status",
-        0 | 1 => "Public address",
-        _ => "Public addresses",
+        0 | 1 => "Public IP address",
+        _ => "Public IP addresses",
     };
 
     html! {
@@ -124,11 +125,10 @@ fn render_start(page: PageContent<'_>) -> Markup {
         section.card.overview #starting aria-labelledby="starting-title" {
             div {
                 h2 #starting-title { "Dynflare is starting" }
-                p { (StatusIcon::Waiting.with_text("Checking the public address")) }
-                p { "Dynflare asks several services for the address of this connection. This \
-                     usually takes a few seconds." }
+                p { (StatusIcon::Waiting.with_text("Looking up your public IP address")) }
+                p { "This usually takes a few seconds." }
                 @if !status.records.is_empty() {
-                    p.quiet { "Then it updates " (records::list_names(&status.records)) "." }
+                    p.quiet { "Then Dynflare updates " (records::list_names(&status.records)) "." }
                 }
                 (page.frame.buttons(&[PageButton::add_name()]))
             }
@@ -148,7 +148,9 @@ fn render_address(status: &AddressStatus, has_label: bool) -> Markup {
                 @if status.verdict != AddressVerdict::Agreed {
                     " " span.quiet.note { "not confirmed by the last check" }
                 }
-                @else if status.quorum == 1 { " " span.quiet.note { "one source decides" } }
+                @else if status.quorum == 1 {
+                    " " span.quiet.note { "a single answer is enough" }
+                }
                 " " (Vote::of(status).render())
             }
         }
@@ -179,10 +181,10 @@ fn summarize(
     let waiting = active.iter().filter(|condition| !condition.is_accepted()).count();
     let unconfirmed = status.count_names(&[RecordCondition::AwaitsDns]);
     let names = |number: usize, singular: &str, plural: &str| match (number, total) {
-        (_, 1) => format!("The name {singular}"),
-        _ if number == total => format!("{total} names {plural}"),
-        (1, _) => format!("1 of {total} names {singular}"),
-        _ => format!("{number} of {total} names {plural}"),
+        (_, 1) => format!("The hostname {singular}"),
+        _ if number == total => format!("{total} hostnames {plural}"),
+        (1, _) => format!("1 of {total} hostnames {singular}"),
+        _ => format!("{number} of {total} hostnames {plural}"),
     };
     let not_up_to_date = |number| names(number, "is not up to date", "are not up to date");
     match (problems.first(), waiting, total) {
@@ -198,22 +200,20 @@ fn summarize(
             StatusIcon::Waiting,
             names(unconfirmed, "is not confirmed by DNS", "are not confirmed by DNS"),
         ),
-        (None, 0, 0) => (StatusIcon::Waiting, "No names to update".to_owned()),
-        (None, 0, 1) => (StatusIcon::Good, "The name is up to date".to_owned()),
-        (None, 0, 2) => (StatusIcon::Good, "Both names are up to date".to_owned()),
-        (None, 0, _) => (StatusIcon::Good, format!("All {total} names are up to date")),
-        (None, ..) if state == OverallStatus::AddressGone => {
-            (StatusIcon::Waiting, names(waiting, "has lost an address", "have lost an address"))
+        (None, 0, 0) => (StatusIcon::Waiting, "No hostnames to update".to_owned()),
+        // "The hostname" would be unclear above the count of those that are no longer updated.
+        (None, 0, 1) if !status.other_addresses.is_empty() => {
+            (StatusIcon::Good, "1 hostname is up to date".to_owned())
         }
+        (None, 0, 1) => (StatusIcon::Good, "The hostname is up to date".to_owned()),
+        (None, 0, 2) => (StatusIcon::Good, "Both hostnames are up to date".to_owned()),
+        (None, 0, _) => (StatusIcon::Good, format!("All {total} hostnames are up to date")),
+        (None, ..) if state == OverallStatus::AddressGone => (
+            StatusIcon::Waiting,
+            names(waiting, "has lost an IP address", "have lost an IP address"),
+        ),
         (None, ..) => (StatusIcon::Waiting, not_up_to_date(waiting)),
     }
-}
-
-/// Whether no connection works. If one IP version or uplink does, the Internet is reachable.
-fn is_offline(status: &DaemonStatus) -> bool {
-    let has_answer = |address: &AddressStatus| address.ballots.iter().any(StoredBallot::is_opinion);
-    status.addresses.iter().any(|address| address.line_down)
-        && !status.addresses.iter().any(has_answer)
 }
 
 /// Whether the address is unknown for all records with a problem. They may well be up to date.

@@ -2,7 +2,7 @@
 
 use crate::page::explanation::main_sentence;
 use crate::page::icon::StatusIcon;
-use crate::page::{PageContent, ago, capitalize, detection, prose, records, section, text};
+use crate::page::{PageContent, ago, capitalize, detection, outage, prose, records, section, text};
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_report::status::text::next_step;
@@ -36,9 +36,9 @@ pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
 
     let is_missing = |address| detection::is_missing(status, address);
     if !status.addresses.is_empty() && status.addresses.iter().all(is_missing) {
-        let cause = "this machine has no public address, or cannot reach the Internet";
-        let solution = "check the connection; Dynflare continues when it is back";
-        problems.push(general("No public address", Explanation::new(cause, solution)));
+        let cause = "this machine has no public IP address, or cannot reach the Internet";
+        let solution = "check the Internet connection; updates resume as soon as it works again";
+        problems.push(general("No public IP address", Explanation::new(cause, solution)));
     }
     problems.extend(find_record_problems(status));
     if let (true, Err(reason)) = (problems.is_empty(), status.health(page.now)) {
@@ -52,19 +52,34 @@ pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
     problems
 }
 
-/// The problems of the records. Those whose texts only differ in the name are one.
+/// The problems of the records. An outage is one, and so are those that only differ in the name.
 pub(super) fn find_record_problems(status: &DaemonStatus) -> Vec<PageProblem<'_>> {
-    let mut all = Vec::new();
+    let mut in_outage = Vec::new();
+    let mut others = Vec::new();
     for record in &status.records {
         let without_name = |text: &str| text.replace(&record.record.name, "");
         for explanation in record.explain_problems() {
+            let is_warning = record.cause.as_ref() != Some(&explanation.cause);
+            if !is_warning && outage::is_affected(status, record) {
+                in_outage.push((record, explanation));
+                continue;
+            }
+
             let key =
                 (without_name(&explanation.cause), explanation.hint.as_deref().map(without_name));
-            all.push((key, (record, explanation)));
+            others.push((key, (record, explanation)));
         }
     }
 
-    group(all).into_iter().map(|(_, members)| shared_problem(&members)).collect()
+    let mut problems = Vec::new();
+    let (records, explanations): (Vec<_>, Vec<_>) = in_outage.into_iter().unzip();
+    if let Some(explanation) = outage::explain(status, &explanations) {
+        let title = "The public IP address is unknown".to_owned();
+        problems.push(PageProblem { title, records, explanation });
+    }
+
+    problems.extend(group(others).into_iter().map(|(_, members)| shared_problem(&members)));
+    problems
 }
 
 fn shared_problem<'a>(members: &[(&'a RecordStatus, Explanation)]) -> PageProblem<'a> {

@@ -32,7 +32,7 @@ pub(super) fn render_names(page: PageContent<'_>) -> Markup {
         folded = rows.split_off(VISIBLE_NAMES);
     }
 
-    let mut columns = vec![("name", "Name"), ("values", "Address")];
+    let mut columns = vec![("name", "Hostname"), ("values", "IP address")];
     if has_several_accounts {
         columns.push(("account", "Account"));
     }
@@ -46,18 +46,18 @@ pub(super) fn render_names(page: PageContent<'_>) -> Markup {
     };
 
     let content = html! {
-        @if page.status.records.is_empty() { p.quiet { "There are no names yet." } }
+        @if page.status.records.is_empty() { p.quiet { "There are no hostnames yet." } }
         @if !rows.is_empty() { (render("records-title", &rows)) }
         @if !folded.is_empty() {
             details #further-names {
-                summary #further-title { (folded.len()) " more names" }
+                summary #further-title { (folded.len()) " more hostnames" }
                 (render("further-title", &folded))
             }
         }
         (render_left_names(page.status))
         (render_footnote(page))
     };
-    section("records", "Names", &content)
+    section("records", "Hostnames", &content)
 }
 
 /// The hostnames of apps that are left alone. Those with the same reason are folded into one line.
@@ -66,16 +66,21 @@ fn render_left_names(status: &DaemonStatus) -> Markup {
     let mut groups =
         group(records.map(|(reason, record)| ((reason, &record.account), &record.name)));
     groups.sort_by_key(|&((_, account), _)| account);
+    if groups.is_empty() {
+        return html! {};
+    }
 
     html! {
-        @for (index, ((reason, account), names)) in groups.into_iter().enumerate() {
-            @let names = names.into_iter().unique().map(|name| to_unicode(name)).collect_vec();
-            details id={ "left-alone-" (index) } {
-                summary {
-                    (words::pluralize(names.len(), "hostname")) " left alone at " (text(account))
-                    ": " (text(reason))
+        div.card.folds #left-alone {
+            @for (index, ((reason, account), names)) in groups.into_iter().enumerate() {
+                @let names = names.into_iter().unique().map(|name| to_unicode(name)).collect_vec();
+                details id={ "left-alone-" (index) } {
+                    summary {
+                        (words::pluralize(names.len(), "hostname")) " left alone at "
+                        (text(account)) ": " span.quiet { (text(reason)) }
+                    }
+                    ul.choices { @for name in &names { li { (text(name)) } } }
                 }
-                p.quiet { (text(&words::join_and(&names))) }
             }
         }
     }
@@ -85,7 +90,7 @@ fn render_left_names(status: &DaemonStatus) -> Markup {
 pub(super) fn render_name(page: PageContent<'_>, account: &str) -> Markup {
     let Some(row) = NameRow::all(page.status).pop() else {
         return html! {
-            p.card.panel { (StatusIcon::Waiting.with_text("The daemon has not loaded this name")) }
+            p.card.panel { (StatusIcon::Waiting.with_text("This hostname is not loaded yet")) }
         };
     };
 
@@ -93,7 +98,7 @@ pub(super) fn render_name(page: PageContent<'_>, account: &str) -> Markup {
         div.card.panel {
             p.headline { (row.render_state(page)) }
             dl.facts {
-                dt { "Address" } dd.values { (row.render_values()) }
+                dt { "IP address" } dd.values { (row.render_values()) }
                 dt { "Account" } dd { a href=(PageRoute::Accounts.address()) { (text(account)) } }
                 dt { "Last change" } dd { (row.render_last_change(page)) }
             }
@@ -237,11 +242,11 @@ fn describe_source(source: &str) -> String {
 fn describe_state(record: &RecordStatus) -> &'static str {
     match record.condition() {
         RecordCondition::UpToDate => "Up to date",
-        RecordCondition::Skipped => "No address",
+        RecordCondition::Skipped => "No IP address",
         RecordCondition::AddressGone => match record.record.rtype.as_str() {
             "A" => "IPv4 is gone",
             "AAAA" => "IPv6 is gone",
-            _ => "Address is gone",
+            _ => "IP address is gone",
         },
         RecordCondition::EndsSoon => "Will be deleted",
         RecordCondition::NotChecked => "Not checked yet",

@@ -194,10 +194,10 @@ fn without_names_the_first_screen_asks_for_one() {
     let page = shown_to_owner(&checked(Vec::new()));
 
     assert!(
-        page.contains("Which name should point to this machine?")
+        page.contains("Which hostname should point to this machine?")
             && page.contains("name=\"names\"")
     );
-    assert!(!page.contains("Up to date") && !page.contains("Public address"), "{page}");
+    assert!(!page.contains("Up to date") && !page.contains("Public IP address"), "{page}");
     assert!(!shown(&checked(Vec::new()), &[]).contains("<form"), "a reader cannot add a name");
 }
 
@@ -217,10 +217,10 @@ fn the_history_folds_the_reply_of_a_provider_away() {
 #[test]
 fn says_first_whether_all_records_are_up_to_date() {
     for (records, title, sentence) in [
-        (vec![up_to_date("a")], "Up to date", "The name is up to date"),
-        (vec![up_to_date("a"), up_to_date("b")], "Up to date", "Both names are up to date"),
-        (vec![up_to_date("a"), failing("b")], "1 problem", "1 of 2 names is not up to date"),
-        (vec![failing("a")], "1 problem", "The name is not up to date"),
+        (vec![up_to_date("a")], "Up to date", "The hostname is up to date"),
+        (vec![up_to_date("a"), up_to_date("b")], "Up to date", "Both hostnames are up to date"),
+        (vec![up_to_date("a"), failing("b")], "1 problem", "1 of 2 hostnames is not up to date"),
+        (vec![failing("a")], "1 problem", "The hostname is not up to date"),
     ] {
         let page = shown(&checked(records), &[]);
         assert!(page.contains(&format!("<title>{title} · Dynflare</title>")), "{page}");
@@ -245,24 +245,32 @@ fn the_headline_never_contradicts_a_record_or_a_problem() {
     let skipped =
         RecordStatus { values: Some(Vec::new()), ..with_state(RecordState::Absent, true) };
     let records = [
-        (up_to_date("a"), "Both names are up to date", "Up to date"),
-        (skipped, "The name is up to date", "No address"),
-        (with_state(RecordState::Absent, true), "1 of 2 names has lost an address", "IPv4 is gone"),
+        (up_to_date("a"), "Both hostnames are up to date", "Up to date"),
+        (skipped, "The hostname is up to date", "No IP address"),
+        (
+            with_state(RecordState::Absent, true),
+            "1 of 2 hostnames has lost an IP address",
+            "IPv4 is gone",
+        ),
         (
             with_state(RecordState::Grace, true),
-            "1 of 2 names has lost an address",
+            "1 of 2 hostnames has lost an IP address",
             "Will be deleted",
         ),
-        (with_state(RecordState::New, false), "1 of 2 names is not up to date", "Not checked yet"),
+        (
+            with_state(RecordState::New, false),
+            "1 of 2 hostnames is not up to date",
+            "Not checked yet",
+        ),
         (
             with_state(RecordState::Pending, false),
-            "1 of 2 names is not up to date",
+            "1 of 2 hostnames is not up to date",
             "Waiting for another replica",
         ),
-        (unanswered, "1 of 2 names is not up to date", "Waiting for the provider"),
-        (outdated, "1 of 2 names is not up to date", "Outdated"),
-        (failing("a"), "1 of 2 names is not up to date", "Failing"),
-        (warned(true), "1 of 2 names is not up to date", "Not up to date"),
+        (unanswered, "1 of 2 hostnames is not up to date", "Waiting for the provider"),
+        (outdated, "1 of 2 hostnames is not up to date", "Outdated"),
+        (failing("a"), "1 of 2 hostnames is not up to date", "Failing"),
+        (warned(true), "1 of 2 hostnames is not up to date", "Not up to date"),
     ];
     for (record, expected, state) in records {
         let status = checked(vec![record.clone(), up_to_date("b")]);
@@ -292,7 +300,7 @@ fn the_headline_never_contradicts_a_record_or_a_problem() {
                 DaemonStatus { config_mistake: Some("line 3".into()), ..status.clone() },
                 "The new configuration is invalid",
             ),
-            (DaemonStatus { addresses: vec![address], ..status.clone() }, "No public address"),
+            (DaemonStatus { addresses: vec![address], ..status.clone() }, "No public IP address"),
             (
                 DaemonStatus { lease: Some(lease), ..status.clone() },
                 "This replica cannot update the records",
@@ -387,8 +395,8 @@ fn before_the_first_check_the_page_shows_no_errors_and_no_tables() {
     let status = DaemonStatus { round: None, in_round: true, ..checked(vec![record]) };
     let page = shown(&status, &[]);
     let text = visible_text(&page);
-    assert!(text.contains("Dynflare is starting Checking the public address"), "{text}");
-    assert!(text.contains("Then it updates a.example.org."), "{text}");
+    assert!(text.contains("Dynflare is starting Looking up your public IP address"), "{text}");
+    assert!(text.contains("Then Dynflare updates a.example.org."), "{text}");
     assert!(!page.contains("<table") && !text.contains("problem"), "{page}");
 }
 
@@ -420,7 +428,7 @@ fn a_missing_address_family_is_one_line_without_errors() {
     status.addresses = vec![v4, v6];
     let text = visible_text(&shown(&status, &[]));
     assert!(
-        text.contains("IPv4 203.0.113.7 No IPv6 on this connection The name is up to date"),
+        text.contains("IPv4 203.0.113.7 No IPv6 on this connection The hostname is up to date"),
         "{text}"
     );
     assert!(!text.contains("AAAA"), "{text}");
@@ -460,7 +468,7 @@ fn a_name_is_not_called_outdated_while_its_address_is_unknown() {
         assert!(!shown_to_owner(&status).contains("class=\"primary\" href=\"add"));
 
         let text = visible_text(&page);
-        assert!(text.contains("12 services failed") && !text.contains("No IPv4"), "{text}");
+        assert!(text.contains("12 IP lookups failed") && !text.contains("No IPv4"), "{text}");
     }
 
     let left_over = RecordStatus { state: RecordState::LeftOver, ..failing("a") };
@@ -469,7 +477,70 @@ fn a_name_is_not_called_outdated_while_its_address_is_unknown() {
     assert!(text.contains("Not confirmed") && !text.contains("Outdated"), "{text}");
 
     let with_other_problem = checked(vec![not_agreed, failing("b")]);
-    assert_eq!(headline(&shown(&with_other_problem, &[])).1, "2 names are not up to date");
+    assert_eq!(headline(&shown(&with_other_problem, &[])).1, "2 hostnames are not up to date");
+}
+
+/// The status of a machine with IPv4 and IPv6 whose Internet connection is down.
+fn offline() -> DaemonStatus {
+    let mut status = checked(Vec::new());
+    for (family, rtype) in [(4, "A"), (6, "AAAA")] {
+        let failure = |number: u8| StoredBallot {
+            source: format!("service-{number}"),
+            operator: format!("service-{number}"),
+            family,
+            said: "timeout".into(),
+            took_ms: None,
+        };
+        status.addresses.push(AddressStatus {
+            family,
+            verdict: AddressVerdict::Unknown,
+            line_down: true,
+            ballots: (0..12).map(failure).collect(),
+            ..AddressStatus::default()
+        });
+        status.records.push(RecordStatus {
+            record: RecordIdentity { rtype: rtype.into(), ..subject("a") },
+            state: RecordState::NotAgreed,
+            cause: Some(format!("no connection over IPv{family}")),
+            hint: Some("check the router".into()),
+            ..failing("a")
+        });
+    }
+    status
+}
+
+#[test]
+fn an_outage_is_one_problem_and_the_failed_lookups_are_only_counted() {
+    let page = shown(&offline(), &[]);
+    assert!(page.contains("<title>1 problem · "), "{page}");
+    assert!(page.contains("12 IP lookups failed") && !page.contains("<i class="), "{page}");
+
+    let problem = "Problems This machine cannot reach the Internet a.example.org Check the router \
+                   Details No connection over IPv4; no connection over IPv6 Started";
+    assert!(visible_text(&page).contains(problem), "{page}");
+}
+
+#[test]
+fn without_any_route_the_advice_for_each_ip_version_is_only_a_detail() {
+    let mut status = offline();
+    for (address, record) in status.addresses.iter_mut().zip(&mut status.records) {
+        address.line_down = false;
+        record.hint = Some(format!("turn off IPv{}", address.family));
+    }
+
+    let text = visible_text(&shown(&status, &[]));
+    let problem = "Problems Cannot look up the public IP address a.example.org Check the Internet \
+                   connection Details";
+    assert!(text.contains(problem) && text.contains("Turn off IPv4; turn off IPv6"), "{text}");
+}
+
+#[test]
+fn an_outage_hides_neither_a_warning_nor_a_problem_that_waits_for_the_user() {
+    let mut status = offline();
+    status.records[0].warnings = warned(false).warnings;
+    status.records.push(RecordStatus { waits_for_user: true, ..failing("b") });
+
+    assert_eq!(shown(&status, &[]).matches("<article").count(), 3);
 }
 
 #[test]
@@ -483,7 +554,7 @@ fn a_machine_without_any_address_has_a_problem() {
         RecordStatus { state: RecordState::Absent, values: Some(Vec::new()), ..up_to_date("a") };
     let status = DaemonStatus { addresses: vec![address(4), address(6)], ..checked(vec![skipped]) };
     let text = visible_text(&shown(&status, &[]));
-    assert!(text.contains("Problems No public address"), "{text}");
+    assert!(text.contains("Problems No public IP address"), "{text}");
 }
 
 #[test]
@@ -496,7 +567,7 @@ fn a_name_that_a_name_server_does_not_confirm_is_not_green() {
     let page = shown(&checked(vec![record, up_to_date("b")]), &[]);
     assert_eq!(
         headline(&page),
-        ("waiting".to_owned(), "1 of 2 names is not confirmed by DNS".to_owned())
+        ("waiting".to_owned(), "1 of 2 hostnames is not confirmed by DNS".to_owned())
     );
 }
 
@@ -531,7 +602,7 @@ fn the_action_of_a_hint_decides_about_the_button_whatever_its_words_are() {
             "Stop comparing a.example.org with public DNS",
         ),
         (HintAction::set("work:a.example.org", "type", "A"), "Only publish IPv4 for a.example.org"),
-        (HintAction::ShowAnswers, "Show the answers"),
+        (HintAction::ShowAnswers, "Show the IP lookups"),
     ] {
         for words in ["type something; then press Enter", "run `dynflare add b.example.org`"] {
             let status = explained(Hint::from("be careful").and_command(words, action.clone()));
@@ -627,9 +698,9 @@ fn the_timeline_only_has_changes_of_the_address() {
 
     let text =
         visible_text(&shown_to(PageViewer::Reader, &checked(Vec::new()), &events, history_page));
-    let addresses = "Addresses 1970-01-01 00:01 UTC 203.0.113.1 10 s so far a.example.org \
-                     1970-01-01 00:00 UTC 203.0.113.2 lasted 50 s 2 names \
-                     1970-01-01 00:00 UTC 203.0.113.1 lasted 30 s 2 names Tasks and other changes";
+    let addresses = "IP addresses 1970-01-01 00:01 UTC 203.0.113.1 10 s so far a.example.org \
+                     1970-01-01 00:00 UTC 203.0.113.2 used for 50 s 2 hostnames \
+                     1970-01-01 00:00 UTC 203.0.113.1 used for 30 s 2 hostnames Other changes";
     assert!(text.contains(addresses), "{text}");
     assert!(
         text.contains("Changed b") && text.contains("198.51.100.9 → 192.168.1.5 c.example.org"),
@@ -666,7 +737,7 @@ fn an_address_ends_when_only_new_names_get_another_one() {
     let status = checked(vec![up_to_date("new")]);
     let text = visible_text(&shown_to(PageViewer::Reader, &status, &events, history_page));
     assert!(
-        text.contains("203.0.113.2 60 s so far") && text.contains("203.0.113.1 lasted 30 s"),
+        text.contains("203.0.113.2 60 s so far") && text.contains("203.0.113.1 used for 30 s"),
         "{text}"
     );
 }
@@ -717,7 +788,10 @@ fn hostnames_that_are_left_alone_share_a_line_and_are_not_called_up_to_date() {
         ..up_to_date(name)
     };
 
-    let text = visible_text(&shown(&checked(vec![up_to_date("a"), alias("b"), alias("c")]), &[]));
+    let page = shown(&checked(vec![up_to_date("a"), alias("b"), alias("c")]), &[]);
+    assert!(page.contains("<title>Up to date · "), "no update is pending: {page}");
+
+    let text = visible_text(&page);
     assert!(
         text.contains("2 hostnames left alone at cloudflare: alias of tunnel.example.net"),
         "{text}"

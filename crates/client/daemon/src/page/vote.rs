@@ -1,4 +1,4 @@
-//! The last vote of the address services, as a row of dots and as a clause.
+//! The last vote of the IP lookup services, as a row of dots and as a clause.
 
 use crate::page::text;
 use dynflare_core::quantity::pluralize;
@@ -50,12 +50,12 @@ impl Part {
     fn describe(self, count: usize, has_majority: bool) -> String {
         let ending = if count == 1 { "s" } else { "" };
         match self {
-            Self::Agreed => format!("{} agree{ending}", pluralize(count, "service")),
+            Self::Agreed => format!("{} agree{ending}", pluralize(count, "IP lookup")),
             Self::Disagreed => format!("{count} disagree{ending}"),
-            Self::Undecided => format!("{} without agreement", pluralize(count, "answer")),
+            Self::Undecided => format!("{} without a majority", pluralize(count, "answer")),
             Self::Detour => format!("{} through a VPN or proxy", pluralize(count, "answer")),
             Self::Failed if has_majority => format!("{count} failed"),
-            Self::Failed => format!("{} failed", pluralize(count, "service")),
+            Self::Failed => format!("{} failed", pluralize(count, "IP lookup")),
             Self::NotNeeded => format!("{count} not needed"),
         }
     }
@@ -87,7 +87,7 @@ impl<'a> Vote<'a> {
         self.0.contains_key(&Part::Agreed)
     }
 
-    /// The answers as a clause: `3 services agree, 1 disagrees, 1 failed`.
+    /// The answers as a clause: `3 IP lookups agree, 1 disagrees, 1 failed`.
     pub(super) fn summary(&self) -> String {
         self.0
             .iter()
@@ -98,6 +98,11 @@ impl<'a> Vote<'a> {
     /// One dot for each operator. The words after each group explain its dots, also to a screen
     /// reader. With a majority, a failed service is no problem, so it is not red.
     pub(super) fn render(&self) -> Markup {
+        // During an outage, all services are tried, and a long row of crosses would add nothing.
+        if self.0.keys().eq([&Part::Failed]) {
+            return html! { span.vote { (self.summary()) } };
+        }
+
         html! {
             @if !self.0.is_empty() {
                 span.vote.majority[self.has_majority()] {
@@ -158,7 +163,7 @@ mod tests {
         let status = status(AddressVerdict::Agreed, &answers);
 
         assert_eq!(dots(&status), ["agreed", "agreed", "agreed", "unneeded", "unneeded"]);
-        assert_eq!(Vote::of(&status).summary(), "3 services agree, 2 not needed");
+        assert_eq!(Vote::of(&status).summary(), "3 IP lookups agree, 2 not needed");
     }
 
     #[test]
@@ -172,6 +177,6 @@ mod tests {
     #[test]
     fn without_a_majority_no_answer_counts_as_agreeing() {
         let status = status(AddressVerdict::Split, &[("a", "203.0.113.7"), ("b", "198.51.100.9")]);
-        assert_eq!(Vote::of(&status).summary(), "2 answers without agreement");
+        assert_eq!(Vote::of(&status).summary(), "2 answers without a majority");
     }
 }

@@ -27,10 +27,11 @@ pub(super) fn answer<'a>(
 ) -> EventualResponse<'a> {
     // A page of another site could occupy all connections, although it cannot read the responses.
     if header_values(request.headers, "sec-fetch-site").any(|site| site == "cross-site") {
-        return ServerResponse::text(403, "only the status page can receive events").into();
+        return ServerResponse::text(403, "only the web UI can receive events").into();
     }
     let Ok(permit) = Arc::clone(watchers).try_acquire_owned() else {
-        return ServerResponse::text(503, "too many open status pages; try again later").into();
+        return ServerResponse::text(503, "the web UI is open in too many tabs; try again later")
+            .into();
     };
     let last_seen =
         header_values(request.headers, "last-event-id").next().and_then(|id| id.parse().ok());

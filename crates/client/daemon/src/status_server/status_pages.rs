@@ -221,18 +221,18 @@ impl HttpService for StatusPageService {
 pub fn unknown_host(host: &str) -> ServerResponse {
     let name = text(&host_name(host));
     let content = html! {
-        p { "This page does not answer to " b { (name) } ", because another web site could use \
-            such a name to reach it." }
-        p { "Use the IP address of the machine. Or, if this name is yours, allow it in the first \
-             lines of the configuration:" }
+        p { "The web UI is not set up for the hostname " b { (name) } ". It refuses unknown \
+             hostnames, because a malicious website could use one to reach it." }
+        p { "Open the web UI with the machine's IP address. Or, if this hostname is yours, add \
+             this line at the top of the configuration file:" }
         pre { "listen_names = [\"" (name) "\"]" }
-        p { "In a Compose file, add this variable to the environment instead, and start the \
-             container again:" }
+        p { "With Docker Compose, add this environment variable instead, and recreate the \
+             container:" }
         pre { "DYNFLARE_LISTEN_NAMES: " (name) }
     };
     PageFrame::new(PageViewer::Outsider, PageRoute::Unknown).message(
         421,
-        "Unknown host name",
+        "Unknown hostname",
         &content,
     )
 }

@@ -6,11 +6,12 @@ use dynflare_core::record::RecordType;
 use dynflare_messages::container;
 use dynflare_messages::shell::{CommandReader, quote};
 
-const DELETE: &str = "delete it at the provider";
+const DELETE: &str = "delete the record at your DNS provider";
 const IGNORE: &str = "if you need it, ignore this note";
-const UNNOTICED: &str = "Dynflare cannot see the deletion in DNS, so an update may undo it";
+const UNNOTICED: &str =
+    "Dynflare cannot see the deletion in DNS, so an update may restore the record";
 const ADD_AGAIN: &str =
-    "add it again, because at this provider, each update restores a deleted A record";
+    "add the record again, because this provider restores a deleted A record with each update";
 const OTHER_FAMILY_URL: &str = "https://github.com/dynflare/dynflare/blob/main/docs/reference/rules.md#the-other-family-at-write-only-providers";
 
 /// The marks for an address of another machine. This instance can only have one of them itself.
@@ -24,8 +25,8 @@ pub(super) fn for_unmanaged_value(owner: Option<&OwnerMark>) -> String {
 
     match OTHER_MARKS.into_iter().find(is_of_others) {
         Some(mark) => format!(
-            "{DELETE}; to keep it, write `{mark}` into its comment, or set `owner` at the Dynflare \
-             that updates it"
+            "{DELETE}; to keep it, write `{mark}` into its comment, or set `owner` in the Dynflare \
+             instance that updates it"
         ),
         None => format!("{DELETE}; {IGNORE}"),
     }
@@ -52,17 +53,22 @@ pub(super) struct RemovedRecords {
 
 impl RemovedRecords {
     pub(super) fn hint(&self, settings: &Settings) -> String {
-        let keep =
-            format!("to keep it, {}", remove_step(&self.selector, "--keep-records", settings));
+        let keep = remove_step(&self.selector, "--keep-records", settings);
+        let dismiss = format!("to dismiss this note, {keep}");
         let delete = remove_step(&self.selector, "--delete-records", settings);
 
         self.with_condition(match self.deletion {
-            DeletionMethod::Command => format!("{delete}; {keep}"),
-            DeletionMethod::ByHand => format!("{DELETE}; afterwards, or {keep}"),
-            DeletionMethod::ByHandUnnoticed => {
-                format!("{DELETE}; afterwards, or {keep}; {UNNOTICED}: see {OTHER_FAMILY_URL}")
+            DeletionMethod::Command => {
+                format!("to delete the record, {delete}; to keep it, {keep}")
             }
-            DeletionMethod::Impossible => format!("{ADD_AGAIN}; {keep}"),
+            DeletionMethod::ByHand => format!("{DELETE} if you no longer need it; {dismiss}"),
+            DeletionMethod::ByHandUnnoticed => {
+                format!(
+                    "{DELETE} if you no longer need it; {dismiss}; {UNNOTICED}: see \
+                         {OTHER_FAMILY_URL}"
+                )
+            }
+            DeletionMethod::Impossible => format!("{ADD_AGAIN}; {dismiss}"),
         })
     }
 
@@ -80,7 +86,7 @@ impl RemovedRecords {
 
     fn with_condition(&self, steps: String) -> String {
         if self.may_have_other_job {
-            format!("unless another job updates it, {steps}")
+            format!("another job may still update it; otherwise, {steps}")
         } else {
             steps
         }

@@ -31,6 +31,12 @@ impl<'n> NoteGroup<'n> {
         self.notes[0]
     }
 
+    /// Whether these are the addresses of a hostname that has left the configuration completely.
+    pub fn is_removed_hostname(&self) -> bool {
+        let first = self.first();
+        first.kind == AddressNoteKind::Removed && first.is_address() && !first.name_configured
+    }
+
     /// The word with which a command selects exactly these records.
     pub fn selector(&self) -> String {
         selector(

@@ -2,6 +2,10 @@
 //!
 //! Two jobs that both have their records in variables look like one job whose variables have
 //! changed. Their records get the note until the user keeps them, and its hint allows for that.
+//!
+//! A record belongs to another job if it was last checked with another file, as an argument, or
+//! with variables instead of the file. Earlier versions drop this fact when they write the state,
+//! so the note appears until the other job has run once.
 
 use dynflare_config::record::RecordDefinition;
 use dynflare_config::{Origin, RecordSettings, Settings};
@@ -35,6 +39,12 @@ pub(super) fn absolute_text(path: &Path) -> Option<String> {
 
 /// Whether this is not the job of these settings. A file can have several paths.
 pub(super) fn is_other(job: &RecordJob, settings: &Settings) -> bool {
+    // The daemon of a container has the state directory to itself. If a record came from `RECORDS`
+    // and there is a file now, the user has switched to the web UI, and nothing updates the record.
+    if container::has_daemon() && !job.is_argument {
+        return false;
+    }
+
     let own = of_settings(settings);
     let real_path = |job: &RecordJob| Path::new(job.file.as_ref()?).canonicalize().ok();
 

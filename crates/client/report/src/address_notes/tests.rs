@@ -79,7 +79,10 @@ fn the_headline_counts_records_if_their_name_is_still_configured() {
 
     let notes = notes(&state, &in_file(&[IPV4]));
     assert_eq!(notes.len(), 2);
-    assert_eq!(text::with_count("fine", &notes), "fine; 1 name and 1 record are no longer updated");
+    assert_eq!(
+        text::with_count("fine", &notes),
+        "fine; 1 hostname and 1 record are no longer updated"
+    );
 }
 
 #[test]
@@ -143,7 +146,7 @@ fn the_new_spelling_keeps_the_options_that_the_other_family_can_have() {
     let settings = in_variable("cloudflare:example.org:A+AAAA:@?ttl=60&host_id=::1&proxied=true");
     assert_eq!(
         advice::for_skipped_record(&settings.records[1], &settings),
-        "delete it at the provider; to keep it, write the record as \
+        "delete the record at your DNS provider; to keep it, write the record as \
          `cloudflare:example.org:A:@?ttl=60&proxied=true`"
     );
 }
@@ -168,5 +171,8 @@ fn a_short_report_explains_the_first_notes_and_counts_the_others() {
     assert_eq!(short.len(), 4);
     assert_eq!(short[3].title, "2 more records have notes; `-v` shows all");
     assert_eq!(text::problems(&notes, DetailLevel::Verbose).len(), 5);
-    assert_eq!(text::with_count("up to date", &notes), "up to date; 5 names are no longer updated");
+    assert_eq!(
+        text::with_count("up to date", &notes),
+        "up to date; 5 hostnames are no longer updated"
+    );
 }

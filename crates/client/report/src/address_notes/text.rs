@@ -19,7 +19,7 @@ impl AddressNote {
         if self.values.is_empty() { "(hidden)".to_owned() } else { join_some(&self.values) }
     }
 
-    fn is_address(&self) -> bool {
+    pub(super) fn is_address(&self) -> bool {
         matches!(self.record.rtype.parse(), Ok(RecordType::A | RecordType::Aaaa))
     }
 }
@@ -35,12 +35,13 @@ impl NoteGroup<'_> {
         let message = match first.kind {
             AddressNoteKind::Removed => {
                 let was_written = self.notes().iter().all(|note| note.written.is_some());
-                let verb = if was_written { "written" } else { "seen" };
+                let verb = if was_written { "set to" } else { "seen as" };
                 let subject = self.subject();
-                format!("{subject} is not in this configuration, and was last {verb} as {values}")
+                format!("{subject} is no longer updated, and was last {verb} {values}")
             }
             AddressNoteKind::Unmanaged => {
-                let effect = if first.proxied { PROXY_EFFECT } else { "some visitors go there" };
+                let effect =
+                    if first.proxied { PROXY_EFFECT } else { "some visitors are sent there" };
                 describe(name, rtype, &values, effect)
             }
             AddressNoteKind::Skipped | AddressNoteKind::NotConfigured => {
@@ -53,7 +54,7 @@ impl NoteGroup<'_> {
     /// The name with the types, unless both families have left with the whole name.
     pub fn subject(&self) -> String {
         let first = self.first();
-        if self.notes().len() > 1 && first.is_address() && !first.name_configured {
+        if self.notes().len() > 1 && self.is_removed_hostname() {
             return first.record.name.clone();
         }
 
@@ -79,9 +80,9 @@ pub fn describe_other_family(name: &str, rtype: &str, values: &str, is_proxied: 
     let effect = if is_proxied {
         PROXY_EFFECT
     } else if rtype == RecordType::A.as_str() {
-        "visitors with IPv4 go there"
+        "visitors with IPv4 are sent there"
     } else {
-        "visitors with IPv6 go there"
+        "visitors with IPv6 are sent there"
     };
     describe(name, rtype, values, effect)
 }
@@ -104,8 +105,8 @@ pub fn count_clauses(notes: &[AddressNote]) -> Vec<String> {
     let mut clauses = Vec::new();
     match count_names(&others) {
         0 => {}
-        1 => clauses.push("1 name has other addresses".to_owned()),
-        names => clauses.push(format!("{names} names have other addresses")),
+        1 => clauses.push("1 hostname also has other IP addresses".to_owned()),
+        names => clauses.push(format!("{names} hostnames also have other IP addresses")),
     }
     clauses.extend(removed_clause(&removed));
     clauses
@@ -118,10 +119,10 @@ fn removed_clause(removed: &[&AddressNote]) -> Option<String> {
 
     let subject = match (names, records.len()) {
         (0, 0) => return None,
-        (names, 0) => pluralize(names, "name"),
+        (names, 0) => pluralize(names, "hostname"),
         (0, records) => pluralize(records, "record"),
         (names, records) => {
-            format!("{} and {}", pluralize(names, "name"), pluralize(records, "record"))
+            format!("{} and {}", pluralize(names, "hostname"), pluralize(records, "record"))
         }
     };
     let verb = if names + records.len() == 1 { "is" } else { "are" };

@@ -64,7 +64,7 @@ fn older_addresses_are_left_out_or_cut() {
     let picture = picture(&changes([NOW - 60 * DAY, NOW - 40 * DAY, NOW - 6 * DAY]));
 
     assert_eq!(shapes(&picture), ["even 0.00% 80.00%", "odd 80.00% 20.00%"]);
-    assert!(picture.contains(">The address has changed once.<"), "{picture}");
+    assert!(picture.contains(">The IP address has changed once.<"), "{picture}");
 }
 
 #[test]
@@ -98,7 +98,7 @@ fn addresses_that_are_too_short_to_be_seen_share_a_segment() {
     let picture = picture(&changes((0..2000).map(|number| NOW - MONTH + number * 1200)));
 
     assert!(shapes(&picture).len() < 130, "{picture}");
-    assert!(picture.contains("The address has changed 1999 times."), "{picture}");
+    assert!(picture.contains("The IP address has changed 1999 times."), "{picture}");
 }
 
 #[test]

@@ -1,0 +1,38 @@
+//! A container's user switches from `RECORDS` to the web UI, and only adds one of two hostnames.
+
+use crate::support::configured_user::ConfiguredUser;
+use crate::support::web_ui::{PASSWORD, log_in, start_web_ui};
+use dynflare_testkit::harness::wait_for;
+
+const IN_CONTAINER: (&str, &str) = ("DYNFLARE_IN_CONTAINER", "true");
+
+#[tokio::test]
+async fn a_hostname_from_the_variable_stays_listed_until_it_is_added_again() {
+    let home = ConfiguredUser::new().await;
+    let records = ("RECORDS", "cloudflare:example.org:A:home,cloudflare:example.org:A:nas");
+    home.run_with(&["update"], &[IN_CONTAINER, records]).await.exits(0);
+
+    let variables = [IN_CONTAINER, ("DYNFLARE_PAGE_PASSWORD", PASSWORD)];
+    let (_daemon, mut visitor) = start_web_ui(home.words(&["run"]), &variables).await;
+    log_in(&mut visitor).await;
+
+    let load = async || visitor.send("GET", "/", "", "").await;
+    let page = wait_for(load, |page| page.body.contains("Last check")).await;
+    page.shows(&[
+        "1 hostname is up to date",
+        "nas.example.org A is no longer updated",
+        "href=\"add?names=nas.example.org&amp;",
+        "Add it again",
+    ]);
+
+    let form = visitor.get("/add?names=nas.example.org").await;
+    form.shows(&["value=\"nas.example.org\""]);
+
+    let added = visitor.submit(&form, "/add", "names=nas.example.org").await;
+    added.shows(&["Added nas.example.org"]);
+    wait_for(
+        async || visitor.send("GET", "/", "", "").await,
+        |page| page.body.contains("Both hostnames") && !page.body.contains("no longer updated"),
+    )
+    .await;
+}
