@@ -4,14 +4,17 @@ use dynflare_core::name::DomainName;
 
 /// The hint if Dynflare is known to update the target.
 pub fn for_configured(target: &DomainName) -> String {
-    format!("remove this name from the list, because it already follows {target}")
+    format!(
+        "remove this hostname from your configuration, because it already gets the IP address of \
+         {target}"
+    )
 }
 
 /// The hint if the target may be updated by any configuration. `None` if it is not a name.
 pub fn for_target(target: &str) -> Option<String> {
     let target = DomainName::parse(target).ok()?;
     Some(format!(
-        "if Dynflare updates {target}, remove this name from the list, because it already follows \
-         {target}; otherwise, delete the alias"
+        "if Dynflare updates {target}, remove this hostname from your configuration, because it \
+         already gets the IP address of {target}; otherwise, delete the alias"
     ))
 }

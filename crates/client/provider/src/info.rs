@@ -350,20 +350,23 @@ impl ProviderInfo {
 
     /// The record types that it supports, as text.
     pub fn types_text(&self) -> String {
-        let remark =
-            if self.is_ipv6_on_request { " (a name without a type only gets A)" } else { "" };
+        let remark = if self.is_ipv6_on_request {
+            " (by default, a hostname only gets an A record)"
+        } else {
+            ""
+        };
         format!("{}{remark}", self.types.iter().join(", "))
     }
 
     /// The features that it does not support, as text.
     pub fn limitations(&self) -> Vec<&'static str> {
         let columns = [
-            (self.capabilities.multiple_values, "several values per name"),
+            (self.capabilities.multiple_values, "several values per hostname"),
             (
                 self.capabilities.wildcard || self.is_unknown(ProviderFeature::Wildcards),
                 "wildcards",
             ),
-            (self.capabilities.apex, "the zone's own name"),
+            (self.capabilities.apex, "the domain itself"),
             // Push providers receive the full name and do not need its zone.
             (self.capabilities.zone_lookup || self.adapter == AdapterKind::Push, "zone `auto`"),
         ];

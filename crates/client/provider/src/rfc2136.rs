@@ -211,8 +211,8 @@ impl Rfc2136 {
 
         let description = "the server accepted the update, but does not return the new values";
         Err(Fault::new(FaultClass::Unconfirmed, description).with_hint(
-            "in the server's update policy, allow this key to change this name and type, and set \
-             `server` to the primary server itself",
+            "in the server's update policy, allow this key to change this hostname and record \
+             type, and set `server` to the primary server itself",
         ))
     }
 
@@ -245,7 +245,7 @@ fn without_alias(set: RrSet, key: &RrSetKey) -> Result<RrSet, Fault> {
             key.name
         );
         let hint = alias_hint::for_target(target).filter(|_| key.rtype.is_address());
-        let hint = hint.as_deref().unwrap_or("delete the CNAME record, or use another name");
+        let hint = hint.as_deref().unwrap_or("delete the CNAME record, or use another hostname");
         return Err(Fault::invalid(description).with_hint(hint));
     }
     Ok(set)

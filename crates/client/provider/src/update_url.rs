@@ -89,7 +89,7 @@ pub fn excess_records(
 
     Some(match reach {
         CredentialReach::Account | CredentialReach::Zone => "zone",
-        CredentialReach::Name => "name",
+        CredentialReach::Name => "hostname",
         CredentialReach::Record => "record",
     })
 }
@@ -134,7 +134,7 @@ pub fn omitted_family(id: &str) -> OmittedFamily {
 /// What [`OmittedFamily::Reset`] means for a name that only gets an IPv6 address.
 pub fn ipv6_only_warning(id: &str) -> &'static str {
     let own_words = builtin(id).and_then(|known| known.stored.ipv6_only_warning.as_deref());
-    own_words.unwrap_or("the provider then gives its A record a wrong address")
+    own_words.unwrap_or("the provider then gives its A record a wrong IP address")
 }
 
 /// Opens an account. Nothing is sent until the first update. `None` if the provider does not belong

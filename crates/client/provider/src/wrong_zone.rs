@@ -25,7 +25,7 @@ impl Adapter {
         }
 
         let cause = if configured.is_within(&zone) {
-            format!("{configured} is not a zone, but a name in the zone {zone}")
+            format!("{configured} is not a zone, but a subdomain in the zone {zone}")
         } else {
             format!("{zone} is a zone of its own, and not a part of {configured}")
         };

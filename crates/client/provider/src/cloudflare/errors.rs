@@ -54,7 +54,7 @@ const fn row(
 const REJECTED: &str = "your Cloudflare {who} has expired or is invalid";
 const REJECTED_OR_LIMITED: &str = "your {who} is expired, revoked or lacks access";
 
-const GIVE_EDIT: &str = "{give} Zone.DNS:Edit on {zone} ({page})";
+const GIVE_EDIT: &str = "{give} the permission Zone.DNS:Edit on {zone} ({page})";
 const USE_ONE_KIND: &str =
     "set either a token alone, or a global API key and the e-mail address of its user";
 
@@ -76,7 +76,7 @@ const CODES: &[Row] = &[
         "move {zone} to another provider, or change {record} in the dashboard"),
     row(1043, "", FaultClass::Invalid, "{record} belongs to a Cloudflare product, such as a \
                                         Worker, and is read-only",
-        "remove the name from that product in the dashboard, or remove {record} from the \
+        "remove the hostname from that product in the dashboard, or remove {record} from the \
          configuration"),
     row(6003, "", FaultClass::Denied, "the HTTP headers with the {who} were rejected",
         "copy the {who} again, without quotes or line breaks"),
@@ -90,12 +90,12 @@ const CODES: &[Row] = &[
     row(7001, "", FaultClass::Unexpected, "Cloudflare does not allow this method here",
         "check `base_url`"),
     row(7003, "", FaultClass::NoSuchZone, "Cloudflare does not know this zone ID",
-        "set `zone_id` to the ID of 32 characters on the overview page of {zone}"),
+        "set `zone_id` to the 32-character ID on the overview page of {zone}"),
     row(
-        9000, "", FaultClass::Invalid, "the name was rejected as invalid",
-        "check the name of {record}"
+        9000, "", FaultClass::Invalid, "the hostname was rejected as invalid",
+        "check the spelling of {record}"
     ),
-    row(9003, "", FaultClass::Invalid, "this address cannot be proxied",
+    row(9003, "", FaultClass::Invalid, "this IP address cannot be proxied",
         "set `proxied=false` for {record}, because the proxy cannot reach a private address"),
     row(
         9004, "", FaultClass::Invalid, "a record of this type cannot be proxied",
@@ -118,7 +118,7 @@ const CODES: &[Row] = &[
         "remove the client IP address filter of the {who}, because the address of this machine \
          changes ({page})"),
     row(9109, "Unauthorized", FaultClass::Denied, "the {who} has no access to {zone}",
-        "check `zone_id` if it is set, or {give} Zone.DNS:Edit on {zone} ({page})"),
+        "check `zone_id` if it is set, or {give} the permission Zone.DNS:Edit on {zone} ({page})"),
     row(9109, "", FaultClass::Denied, REJECTED, ""),
     row(9207, "", FaultClass::Invalid, "Cloudflare could not read the request",
         "check the settings of {record}; if they are correct, please report this as a bug"),
@@ -132,9 +132,11 @@ const CODES: &[Row] = &[
     row(81044, "", FaultClass::Unconfirmed, "the record no longer exists", ""),
     row(81045, "", FaultClass::Invalid, "{zone} has reached the record limit of its plan",
         "delete records that are not needed"),
-    row(81053, "", FaultClass::Invalid, "{record} conflicts with another record of this name",
+    row(81053, "", FaultClass::Invalid,
+        "{record} conflicts with another record of the same hostname",
         "delete the other record, or remove {record} from the configuration"),
-    row(81054, "", FaultClass::Invalid, "{record} conflicts with a CNAME record of this name",
+    row(81054, "", FaultClass::Invalid,
+        "{record} conflicts with a CNAME record of the same hostname",
         "delete the CNAME record, or remove {record} from the configuration"),
     row(81057, "", FaultClass::Unconfirmed, "the record already exists", ""),
     row(81058, "", FaultClass::Unconfirmed, "an identical record already exists", ""),
@@ -406,8 +408,8 @@ fn not_the_api(response: &HttpResponse, effect: RequestEffect) -> Fault {
             None => "the response does not come from the API".to_owned(),
         };
     Fault::new(effect.unclear_class(), description).with_hint(
-        "wait; if this lasts, look for a proxy or login page in your network, or a wrong \
-         `base_url`; `--debug` shows the reply",
+        "if this continues, look for a proxy or login page in your network, or a wrong `base_url`; \
+         `--debug` shows the reply",
     )
 }
 

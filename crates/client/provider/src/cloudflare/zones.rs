@@ -245,7 +245,7 @@ fn missing_zone_fault(
         zones => format!(", only to {}", list_names(zones, total)),
     };
     fault(format!("the {credential} has no access to {name}{known}"))
-        .with_hint(format!("correct the name in your settings, or {prefix} access to that domain"))
+        .with_hint(format!("check the spelling of the hostname, or {prefix} access to that domain"))
 }
 
 /// Lists names, for example `a`, `a and b`, or `a, b and 3 more`.

@@ -54,8 +54,8 @@ impl Rfc2136Response {
 fn tsig_fault(error: TsigRcode) -> Option<Fault> {
     Some(match error {
         TsigRcode::BADKEY => Fault::new(FaultClass::Denied, "the TSIG key was rejected").with_hint(
-            "check the key's name and algorithm, and that the server allows it to change this name \
-             and type",
+            "check the key's name and algorithm, and that the server allows it to change this \
+             hostname and record type",
         ),
         TsigRcode::BADSIG => Fault::new(FaultClass::Denied, "the TSIG signature was rejected")
             .with_hint("use the same secret and algorithm as the server"),
@@ -94,12 +94,12 @@ fn update_fault(rcode: Rcode) -> Fault {
     match rcode {
         Rcode::REFUSED => Fault::new(FaultClass::Denied, "the server refused the update").with_hint(
             "in the server's update policy, allow this key (or this machine's address) to change \
-             this name and type",
+             this hostname and record type",
         ),
         Rcode::NOTAUTH => Fault::new(FaultClass::NoSuchZone, "the server is not authoritative for \
             this zone")
             .with_hint("set `server` to the zone's primary server, and check the zone"),
-        Rcode::NOTZONE => Fault::invalid("the name is not in the zone")
+        Rcode::NOTZONE => Fault::invalid("the hostname is not in the zone")
             .with_hint("correct the zone of this record, or use `auto`"),
         Rcode::NOTIMP => Fault::invalid("the server does not accept updates")
             .with_hint("allow dynamic updates (RFC 2136) for this zone on the server"),
@@ -181,7 +181,7 @@ mod tests {
                 Rcode::NOTZONE,
                 NONE,
                 ResponseAuthentication::Valid,
-                "invalid: the name is not in the zone (NOTZONE)",
+                "invalid: the hostname is not in the zone (NOTZONE)",
             ),
             (
                 Rcode::NOTIMP,

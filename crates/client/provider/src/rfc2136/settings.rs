@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 /// The environment variables for an account, each with a description.
 pub(super) const VARIABLES: &[(&str, &str)] = &[
-    ("RFC2136_SERVER", "the zone's primary server: name or address, with an optional port"),
+    ("RFC2136_SERVER", "the zone's primary server: hostname or IP address, with an optional port"),
     ("RFC2136_KEY", "the TSIG key: the output of tsig-keygen, or [ALGORITHM:]NAME:SECRET"),
 ];
 
@@ -23,7 +23,7 @@ pub(super) const VARIABLES: &[(&str, &str)] = &[
 pub(super) const SETUP_FIELDS: &[AccountField] = &[
     AccountField::plain(
         "server",
-        "the zone's primary server: name or address, with an optional port",
+        "the zone's primary server: hostname or IP address, with an optional port",
     ),
     AccountField::key_file(
         "key",

@@ -89,7 +89,7 @@ pub(super) fn server(
                 |reason: String| UpdateUrlAccountError::Invalid { key: key.clone(), why: reason };
             let server = written.strip_prefix("https://").unwrap_or(written);
             if server.contains("://") {
-                return Err(invalid("expected the name of an HTTPS server".to_owned()));
+                return Err(invalid("expected the hostname of an HTTPS server".to_owned()));
             }
             format!("https://{server}").parse().map_err(|error| invalid(format!("{error}")))
         }

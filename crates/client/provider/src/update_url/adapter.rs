@@ -32,10 +32,10 @@ use std::time::{Duration, SystemTime};
 /// address.
 const GROUP_NAMES: [&str; 2] = ["all.ddnskey.com", "all.dnsomatic.com"];
 
-const ONE_ADDRESS_HINT: &str = "if this server accepts only one address per request, set `per_call \
-                                = \"one-family\"` for this account; if it has a separate parameter \
-                                for IPv6 addresses, set `ipv6_parameter` to its name, such as \
-                                \"myipv6\"";
+const ONE_ADDRESS_HINT: &str = "if this server accepts only one IP address per request, set \
+                                `per_call = \"one-family\"` for this account; if it has a separate \
+                                parameter for IPv6 addresses, set `ipv6_parameter` to its name, \
+                                such as \"myipv6\"";
 
 const HTTP_SERVER_HINT: &str = "write the port for HTTPS in `server`; to send the credentials \
                                 unencrypted, set `base_url` to http://SERVER:PORT";
@@ -340,6 +340,6 @@ impl PushAdapter for UpdateUrlAdapter {
 }
 
 fn ignored_address_error() -> PushUpdateError {
-    let fault = Fault::invalid("the server only accepted the other address");
+    let fault = Fault::invalid("the server only accepted the address of the other IP version");
     PushUpdateError::retryable(fault.with_hint(ONE_ADDRESS_HINT))
 }

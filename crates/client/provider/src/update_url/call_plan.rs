@@ -36,8 +36,8 @@ pub(super) fn plan(
                       each record";
         planner.refuse(&indices, reason);
     } else if names.len() > 1 && !variant.contains_names() {
-        let reason =
-            "these credentials are for one name only: configure a separate account for each name";
+        let reason = "these credentials are for one hostname only: configure a separate account \
+                      for each hostname";
         planner.refuse(&indices, reason);
     } else {
         for updates in &names {
@@ -154,7 +154,7 @@ impl Planner<'_> {
     ) -> Result<(), String> {
         let name = &self.definition.name;
         let Some(offline) = &self.variant.offline else {
-            return Err(format!("{name} cannot remove addresses"));
+            return Err(format!("{name} cannot remove IP addresses"));
         };
         if let Some(family) = families.iter().find(|family| !offline.removes(**family)) {
             return Err(format!("{name} cannot remove {family} addresses"));
@@ -165,8 +165,8 @@ impl Planner<'_> {
                 Family::BOTH.into_iter().find(|family| updates.has_final_address(*family))
             {
                 return Err(format!(
-                    "{name} can only remove both addresses of a name, and the {left} address is \
-                     still needed"
+                    "{name} can only remove both IP addresses of a hostname together, and the \
+                     {left} address is still needed"
                 ));
             }
             self.add(self.call_without_addresses(updates, families, UpdateUrlCallKind::Offline));
@@ -293,18 +293,20 @@ fn check_support(
         family.ok_or_else(|| format!("{name} does not support {} records", step.key.rtype))?;
     let count = step.values.len();
     if count > 1 {
-        return Err(format!("{name} supports one address per name, but this record has {count}"));
+        return Err(format!(
+            "{name} supports one IP address per hostname, but this record has {count}"
+        ));
     }
 
     if step.key.name.is_wildcard() && matches!(variant.wildcard, WildcardHandling::None) {
-        return Err(format!("{name} does not support wildcard names"));
+        return Err(format!("{name} does not support wildcard hostnames"));
     }
     if let Some(description) = definition.unsupported_name_reason(&step.key.name) {
         return Err(format!("{name} does not support {description}"));
     }
     if definition.needs_zone() && zone(definition, step).is_none() {
         return Err(format!(
-            "{name} needs a zone that contains the name: set it in the record instead of `auto`"
+            "{name} needs a zone that contains the hostname: set it in the record instead of `auto`"
         ));
     }
     Ok(family)

@@ -187,7 +187,7 @@ fn check_variant(
     if matches!(variant.urls, PerFamily::Each { .. })
         && definition.per_call != PushFamilyScope::OneFamily
     {
-        errors.add(&url_key, "set a single URL, because one request updates both address families");
+        errors.add(&url_key, "set a single URL, because one request updates both IPv4 and IPv6");
     }
 
     for family in &definition.families {
@@ -208,7 +208,8 @@ fn check_variant(
     let depends_on_apex =
         variant.query.iter().any(|entry| matches!(entry.value, QueryParameterValue::ByApex { .. }));
     if depends_on_apex && (definition.names_per_call > 1 || !variant.contains_zones()) {
-        errors.add(&query_key, "`apex` and `below` require a request with one name and its zone");
+        errors
+            .add(&query_key, "`apex` and `below` require a request with one hostname and its zone");
     }
 
     if definition.stored.scope == CredentialReach::Record
@@ -218,7 +219,7 @@ fn check_variant(
             .add("per_call", "expected \"one-family\", because the credentials are for one record");
     }
     if !variant.contains_names() && definition.names_per_call > 1 {
-        errors.add("limits.hosts", "expected 1, because requests do not contain names");
+        errors.add("limits.hosts", "expected 1, because requests do not contain hostnames");
     }
 }
 

@@ -84,7 +84,7 @@ impl UpdateUrlDefinition {
         if self.zones.is_empty() || name.longest_zone(&self.zones).is_some() {
             return None;
         }
-        Some(format!("names outside {}", self.zones.iter().join(", ")))
+        Some(format!("hostnames outside {}", self.zones.iter().join(", ")))
     }
 
     /// Why a name gets no update of its own, if it always has the addresses of a name above it.
@@ -95,7 +95,9 @@ impl UpdateUrlDefinition {
         let zone = name.longest_zone(&self.zones)?;
         let (_, label) = name.relative_to(zone)?.rsplit_once('.')?;
 
-        let fault = Fault::invalid(format!("names below {label}.{zone} already follow it"));
+        let fault = Fault::invalid(format!(
+            "subdomains of {label}.{zone} get its IP address automatically"
+        ));
         Some(fault.with_hint(format!("use only {label}.{zone}, and leave out {name}")))
     }
 

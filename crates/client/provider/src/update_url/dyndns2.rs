@@ -40,7 +40,7 @@ const CODES: &[Code] = &[
         "!yours",
         ReplyMeaning::NoSuchName,
         ReplyScope::Name,
-        "the name belongs to another account",
+        "the hostname belongs to another account",
     ),
     Code(
         "911",
@@ -52,7 +52,7 @@ const CODES: &[Code] = &[
         "abuse",
         ReplyMeaning::Abuse,
         ReplyScope::Name,
-        "{provider} has blocked the name for abuse",
+        "{provider} has blocked the hostname for abuse",
     ),
     Code(
         "badagent",
@@ -73,19 +73,19 @@ const CODES: &[Code] = &[
         "nohost",
         ReplyMeaning::NoSuchName,
         ReplyScope::Name,
-        "{provider} does not have this name in your account",
+        "{provider} does not have this hostname in your account",
     ),
     Code(
         "notfqdn",
         ReplyMeaning::Rejected,
         ReplyScope::Name,
-        "the name is not a complete domain name",
+        "the hostname is not a complete domain name",
     ),
     Code(
         "numhost",
         ReplyMeaning::Rejected,
         ReplyScope::Account,
-        "the request contains more names than the server accepts",
+        "the request contains more hostnames than the server accepts",
     ),
 ];
 
@@ -156,7 +156,7 @@ pub(super) fn read(body: &str, names: usize, sent: &[IpAddr]) -> Option<Vec<Pars
 
     // It is unclear which names the lines are about, so the result of every name is unknown.
     let count = pluralize(lines.len(), "line");
-    let description = format!("{{provider}} answered with {count} for {names} names");
+    let description = format!("{{provider}} answered with {count} for {names} hostnames");
     Some(vec![ParsedReply::new(None, ReplyScope::Name, &description, body); names])
 }
 
@@ -169,7 +169,7 @@ fn parse_line(line: &str, sent: &[IpAddr]) -> Option<ParsedReply> {
         let scope = ReplyScope::Account;
         return Some(ParsedReply {
             wait: Some(wait),
-            ..ParsedReply::new(meaning, scope, "{provider} asks to wait", line)
+            ..ParsedReply::new(meaning, scope, "{provider} asks Dynflare to wait", line)
         });
     }
 

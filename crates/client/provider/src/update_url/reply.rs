@@ -157,8 +157,8 @@ impl UpdateUrlDefinition {
         }
 
         let description = format!(
-            "this token is for {}, which has got the address instead; list that name if this one \
-             is its alias",
+            "this token is for {}, so that hostname was updated instead; if this hostname is an \
+             alias of it, configure only that one",
             names.iter().join(", ")
         );
         ParsedReply::new(
@@ -245,12 +245,12 @@ fn describe(meaning: ReplyMeaning, scope: ReplyScope) -> &'static str {
     match meaning {
         ReplyMeaning::Updated | ReplyMeaning::Unchanged => "",
         ReplyMeaning::Denied if scope == ReplyScope::Name => {
-            "{provider} rejected the credentials or the name"
+            "{provider} rejected the credentials or the hostname"
         }
         ReplyMeaning::Denied => "{provider} rejected the credentials",
-        ReplyMeaning::NoSuchName => "{provider} does not have this name in your account",
-        ReplyMeaning::Abuse => "{provider} has blocked the account or the name for abuse",
-        ReplyMeaning::RetryLater => "{provider} asks to wait",
+        ReplyMeaning::NoSuchName => "{provider} does not have this hostname in your account",
+        ReplyMeaning::Abuse => "{provider} has blocked the account or the hostname for abuse",
+        ReplyMeaning::RetryLater => "{provider} asks Dynflare to wait",
         ReplyMeaning::Rejected => "{provider} rejected the request",
     }
 }

@@ -348,7 +348,7 @@ fn limits_the_names_of_an_account_to_those_that_its_credentials_can_update() {
     for (reach, expected) in [
         (CredentialReach::Account, None),
         (CredentialReach::Zone, Some("zone")),
-        (CredentialReach::Name, Some("name")),
+        (CredentialReach::Name, Some("hostname")),
         (CredentialReach::Record, Some("record")),
     ] {
         assert_eq!(super::excess_records(reach, &records), expected);

@@ -61,7 +61,7 @@ const SENTENCES: &[Sentence] = &[
         "set `zone_id` for example.org, or give the token Zone.Zone:Read on all zones"),
     (0, "Actor 'x' requires permission 'com.cloudflare.api.account.zone.dns'",
         "the token lacks a permission",
-        "give the token Zone.DNS:Edit on example.org \
+        "give the token the permission Zone.DNS:Edit on example.org \
          (https://dash.cloudflare.com/profile/api-tokens)"),
     (971, "Please wait and consider throttling your request speed",
         "Cloudflare received too many requests",
@@ -78,8 +78,8 @@ const SENTENCES: &[Sentence] = &[
         "move example.org to another provider, or change www.example.org A in the dashboard"),
     (1043, "Unable to edit this record as this has been configured as read only.",
         "www.example.org A belongs to a Cloudflare product, such as a Worker, and is read-only",
-        "remove the name from that product in the dashboard, or remove www.example.org A from the \
-         configuration"),
+        "remove the hostname from that product in the dashboard, or remove www.example.org A from \
+         the configuration"),
     (6003, "Invalid request headers",
         "the HTTP headers with the token were rejected",
         "copy the token again, without quotes or line breaks"),
@@ -101,12 +101,12 @@ const SENTENCES: &[Sentence] = &[
         "check `base_url`"),
     (7003, "Could not route to /zones/x/dns_records, perhaps your object identifier is invalid?",
         "Cloudflare does not know this zone ID",
-        "set `zone_id` to the ID of 32 characters on the overview page of example.org"),
+        "set `zone_id` to the 32-character ID on the overview page of example.org"),
     (9000, "DNS name is invalid.",
-        "the name was rejected as invalid",
-        "check the name of www.example.org A"),
+        "the hostname was rejected as invalid",
+        "check the spelling of www.example.org A"),
     (9003, "Target 192.168.1.2 is not allowed for a proxied record.",
-        "this address cannot be proxied",
+        "this IP address cannot be proxied",
         "set `proxied=false` for www.example.org A, because the proxy cannot reach a private \
          address"),
     (9004, "This record type cannot be proxied.",
@@ -133,8 +133,8 @@ const SENTENCES: &[Sentence] = &[
          changes (https://dash.cloudflare.com/profile/api-tokens)"),
     (9109, "Unauthorized to access requested resource",
         "the token has no access to example.org",
-        "check `zone_id` if it is set, or give the token Zone.DNS:Edit on example.org \
-         (https://dash.cloudflare.com/profile/api-tokens)"),
+        "check `zone_id` if it is set, or give the token the permission Zone.DNS:Edit on \
+         example.org (https://dash.cloudflare.com/profile/api-tokens)"),
     (9109, "Invalid access token",
         "your Cloudflare token has expired or is invalid",
         "create a token with Zone.DNS:Edit for your domain \
@@ -160,10 +160,10 @@ const SENTENCES: &[Sentence] = &[
         "example.org has reached the record limit of its plan",
         "delete records that are not needed"),
     (81053, "An A, AAAA, or CNAME record with that host already exists.",
-        "www.example.org A conflicts with another record of this name",
+        "www.example.org A conflicts with another record of the same hostname",
         "delete the other record, or remove www.example.org A from the configuration"),
     (81054, "A CNAME record with that host already exists.",
-        "www.example.org A conflicts with a CNAME record of this name",
+        "www.example.org A conflicts with a CNAME record of the same hostname",
         "delete the CNAME record, or remove www.example.org A from the configuration"),
     (81057, "The record already exists.",
         "the record already exists",
@@ -241,11 +241,9 @@ fn only_a_token_that_cannot_read_may_be_invalid() {
     assert_eq!(read.what, "your token is expired, revoked or lacks access");
     assert!(read.hint.is_some_and(|hint| hint.starts_with("create a token")));
     assert_eq!(write.what, "the token lacks a permission");
-    assert!(
-        write
-            .hint
-            .is_some_and(|hint| hint.starts_with("give the token Zone.DNS:Edit on example.org"))
-    );
+    assert!(write.hint.is_some_and(|hint| {
+        hint.starts_with("give the token the permission Zone.DNS:Edit on example.org")
+    }));
 }
 
 #[test]

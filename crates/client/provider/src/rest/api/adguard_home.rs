@@ -98,7 +98,7 @@ fn restriction(query: &RecordQuery<'_>, response: &ApiResponse) -> Option<Record
             let hint = "delete that rewrite in AdGuard Home, under Filters, DNS rewrites";
             RecordRestriction::Conflict(fault.with_hint(hint))
         } else {
-            let hint = "give that wildcard an IP address instead of a name in AdGuard Home, or \
+            let hint = "give that wildcard an IP address instead of a hostname in AdGuard Home, or \
                         leave this hostname out";
             RecordRestriction::BelowWildcard(domain, fault.with_hint(hint))
         });

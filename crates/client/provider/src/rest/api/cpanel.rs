@@ -18,7 +18,7 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::secret("token", "an API token, created under Security, Manage API Tokens"),
         AccountField::plain(
             "server",
-            "the URL of cPanel, with the name in its certificate, such as \
+            "the URL of cPanel, with the hostname in its certificate, such as \
              https://host.example.org:2083",
         )
         .also_from_env(&["CPANEL_BASE_URL"]),

@@ -27,7 +27,8 @@ const INFO: ProviderInfo = ProviderInfo {
     ],
     quota: Some(RequestQuota::daily(2_000)),
     note: Some(
-        "most domains get a TTL of at least an hour here, and one of a minute with `desec-dyndns`",
+        "with this API, most domains have a TTL of at least an hour; the provider `desec-dyndns` \
+         sets a TTL of one minute",
     ),
     docs: "https://desec.readthedocs.io/en/latest/dns/rrsets.html",
     credential_page: Some("https://desec.io/tokens"),
@@ -124,13 +125,12 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
     Some(match response.optional_text("/detail") {
         Some("Invalid token.") => refusal.explained(
-            "deSEC rejected the credentials; the token may have expired, or only allow certain \
+            "deSEC rejected the credentials; the token may have expired, or only allow certain IP \
              addresses",
-            "create a token that never expires and allows all addresses, and use it as `token`",
+            "create a token that never expires and allows all IP addresses, and use it as `token`",
         ),
-        Some("Insufficient token permissions.") => {
-            refusal.with_hint("add a policy that allows `token` to write this name and type")
-        }
+        Some("Insufficient token permissions.") => refusal
+            .with_hint("add a policy that allows `token` to write this hostname and record type"),
         // The RRset has been created since it was read.
         _ if refusal.message.contains("Another RRset with the same subdomain and type exists") => {
             refusal.with_class(FaultClass::Unconfirmed)

@@ -13,7 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 30,
     // <https://github.com/digitalocean/openapi>
     rates: &[RequestRate::requests(250, 60), RequestRate::requests(5_000, 3_600)],
-    usual_mistakes: Some("the token may only read"),
+    usual_mistakes: Some("the token is read-only"),
     docs: "https://docs.digitalocean.com/reference/api/digitalocean/#tag/Domain-Records",
     credential_page: Some("https://cloud.digitalocean.com/account/api/tokens"),
     fields: &[AccountField::secret(

@@ -20,7 +20,7 @@ const INFO: ProviderInfo = ProviderInfo {
         ),
         AccountField::plain(
             "server",
-            "the URL of DirectAdmin, with the name in its certificate, such as \
+            "the URL of DirectAdmin, with the hostname in its certificate, such as \
              https://host.example.org:2222",
         )
         .also_from_env(&["DIRECTADMIN_API_URL"]),

@@ -19,7 +19,7 @@ const INFO: ProviderInfo = ProviderInfo {
     },
     unknown_features: &[ProviderFeature::Wildcards],
     note: Some(
-        "use `dynu-dyndns` for a domain itself, which includes free names such as \
+        "use `dynu-dyndns` for a domain itself, which includes free hostnames such as \
          `example.dynu.net`",
     ),
     docs: "https://www.dynu.com/Support/API",

@@ -29,7 +29,7 @@ const INFO: ProviderInfo = ProviderInfo {
             .also_from_env(&["AKAMAI_CLIENT_TOKEN"]),
         AccountField::plain(
             "host",
-            "the host name of the API client, such as akab-….luna.akamaiapis.net",
+            "the hostname of the API client, such as akab-….luna.akamaiapis.net",
         )
         .also_from_env(&["AKAMAI_HOST"]),
     ],

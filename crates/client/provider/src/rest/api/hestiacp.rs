@@ -23,7 +23,7 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::secret("secret_key", "the secret key that belongs to the access key"),
         AccountField::plain(
             "server",
-            "the URL of HestiaCP, with the name in its certificate, such as \
+            "the URL of HestiaCP, with the hostname in its certificate, such as \
              https://host.example.org:8083",
         ),
         AccountField::plain("username", "the HestiaCP user who owns the zone"),

@@ -23,7 +23,7 @@ const INFO: ProviderInfo = ProviderInfo {
          zone; tokens of the old DNS Console do not work",
     )
     .also_from_env(&["HCLOUD_TOKEN", "HETZNER_API_TOKEN"])],
-    usual_mistakes: Some("the token is from the old DNS Console, or may only read"),
+    usual_mistakes: Some("the token is from the old DNS Console, or is read-only"),
     evidence: ProviderTestEvidence::Recorded("2026"),
     ..ProviderInfo::DEFAULT
 };
@@ -122,7 +122,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(match code {
         Some("protected") => refusal.with_hint(PROTECTION_HINT),
         Some("token_readonly") => refusal.explained(
-            "Hetzner rejected the credentials, because the token may only read",
+            "Hetzner rejected the credentials, because the token is read-only",
             "create a token with the permission Read & Write, and use it as `token`",
         ),
         // The old API is closed (<https://github.com/acmesh-official/acme.sh/issues/6554>).

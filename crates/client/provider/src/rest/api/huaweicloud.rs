@@ -90,7 +90,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         ApiRefusal::from_members(response, &["/error_msg", "/message"], &["/error_code", "/code"])?;
     if matches!(refusal.code.as_deref(), Some("DNS.0312" | "DNS.0335")) {
         return Some(
-            refusal.with_hint("look for a conflicting record with the same name at Huawei Cloud"),
+            refusal
+                .with_hint("look for a conflicting record with the same hostname at Huawei Cloud"),
         );
     }
     Some(refusal)

@@ -15,7 +15,7 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::secret("password", "the password of the user"),
         AccountField::plain(
             "server",
-            "the URL of the grid master, with the name in its certificate, such as \
+            "the URL of the grid master, with the hostname in its certificate, such as \
              https://grid.example.org",
         )
         .also_from_env(&["INFOBLOX_HOST"]),

@@ -21,8 +21,8 @@ const INFO: ProviderInfo = ProviderInfo {
             .also_from_env(&["ROUTEROS_PASSWORD"]),
         AccountField::plain(
             "server",
-            "the URL of the router's service www-ssl (or www), with the name in its certificate, \
-             such as https://router.lan",
+            "the URL of the router's service www-ssl (or www), with the hostname in its \
+             certificate, such as https://router.lan",
         )
         .also_from_env(&["MIKROTIK_BASEURL", "ROUTEROS_HOSTURL"]),
         AccountField::plain(

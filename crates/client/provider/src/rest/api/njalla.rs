@@ -14,7 +14,8 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Njalla",
     min_ttl: 60,
     usual_mistakes: Some(
-        "the token is limited to other methods, names or record types, such as a token for ACME",
+        "the token is limited to other methods, hostnames or record types, such as a token for \
+         ACME",
     ),
     docs: "https://njal.la/api/",
     credential_page: Some("https://njal.la/settings/api/"),

@@ -172,7 +172,8 @@ struct Extras;
 
 impl ApiExtras for Extras {
     fn exclusive_entry_fault(&self, name: &DomainName) -> Option<Fault> {
-        let cause = format!("Pi-hole's entry for {name} also contains other names or a comment");
+        let cause =
+            format!("Pi-hole's entry for {name} also contains other hostnames or a comment");
         let hint = "split the entry in Pi-hole's setting `dns.hosts`, so that this hostname has a \
                     line of its own";
         Some(Fault::invalid(cause).with_hint(hint))

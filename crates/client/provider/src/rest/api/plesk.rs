@@ -18,7 +18,7 @@ const INFO: ProviderInfo = ProviderInfo {
         ),
         AccountField::plain(
             "server",
-            "the URL of Plesk, with the name in its certificate, such as \
+            "the URL of Plesk, with the hostname in its certificate, such as \
              https://host.example.org:8443",
         )
         .also_from_env(&["PLESK_SERVER_BASE_URL"]),

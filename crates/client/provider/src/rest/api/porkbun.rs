@@ -23,7 +23,7 @@ const INFO: ProviderInfo = ProviderInfo {
     fields: &[
         AccountField::secret(
             "api_key",
-            "an API key, which starts with `pk1_`; allow all addresses for it, and enable API \
+            "an API key, which starts with `pk1_`; allow all IP addresses for it, and enable API \
              access for the domain",
         ),
         AccountField::secret(
@@ -32,7 +32,7 @@ const INFO: ProviderInfo = ProviderInfo {
         ),
     ],
     usual_mistakes: Some(
-        "API access is not enabled for the domain; the key only allows certain addresses; the \
+        "API access is not enabled for the domain; the key only allows certain IP addresses; the \
          ALIAS record for the parking page still exists",
     ),
     evidence: ProviderTestEvidence::Recorded("2024"),
@@ -121,13 +121,13 @@ fn restriction(code: &str) -> Option<(&'static str, &'static str)> {
             "enable API access in the details of the domain on Porkbun's website",
         ),
         "IP_NOT_ALLOWED" => (
-            "Porkbun does not accept the API key from this machine's address",
-            "allow all addresses for the key at https://porkbun.com/account/api, because yours can \
-             change",
+            "Porkbun does not accept the API key from this machine's IP address",
+            "allow all IP addresses for the key at https://porkbun.com/account/api, because yours \
+             can change",
         ),
         "DOMAIN_NOT_ALLOWED" => (
             "Porkbun does not accept the API key for this domain",
-            "add the domain to those of the key at https://porkbun.com/account/api",
+            "allow this domain for the key at https://porkbun.com/account/api",
         ),
         "INSUFFICIENT_SCOPE" => (
             "the API key lacks a permission at Porkbun",

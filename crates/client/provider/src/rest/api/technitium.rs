@@ -21,7 +21,7 @@ const INFO: ProviderInfo = ProviderInfo {
         .also_from_env(&["TECHNITIUM_API_TOKEN"]),
         AccountField::plain(
             "server",
-            "the URL of the web console, with the name in its certificate, such as \
+            "the URL of the web console, with the hostname in its certificate, such as \
              https://dns.example.org:53443",
         )
         .also_from_env(&["TECHNITIUM_SERVER_BASE_URL"]),

@@ -25,7 +25,7 @@ const INFO: ProviderInfo = ProviderInfo {
         ),
         AccountField::plain(
             "server",
-            "the URL of the console, with the name in its certificate, such as \
+            "the URL of the console, with the hostname in its certificate, such as \
              https://unifi.local",
         )
         .also_from_env(&["UNIFI_HOST"]),

@@ -80,7 +80,7 @@ fn refuses_names_outside_the_zones_of_the_provider() {
     );
     assert_eq!(
         shown(more, &[step("a.example.org", "192.0.2.1", "")]),
-        ["0: Mine does not support names outside example.net"]
+        ["0: Mine does not support hostnames outside example.net"]
     );
 }
 
@@ -102,7 +102,7 @@ fn combines_names_with_equal_addresses_up_to_the_limit() {
 fn omits_the_removed_address_if_the_call_replaces_both() {
     let gone = [step("a.example.org", "6", "192.0.2.1")];
     assert_eq!(shown("per_call = \"whole-name\"", &gone), ["a.example.org[0] 192.0.2.1"]);
-    assert_eq!(shown("per_call = \"one-family\"", &gone), ["0: Mine cannot remove addresses"]);
+    assert_eq!(shown("per_call = \"one-family\"", &gone), ["0: Mine cannot remove IP addresses"]);
 }
 
 #[test]
@@ -113,8 +113,8 @@ fn refuses_to_remove_one_address_if_the_call_removes_both() {
     let one = [step("a.example.org", "6", "192.0.2.1")];
     assert_eq!(
         shown(offline, &one),
-        ["0: Mine can only remove both addresses of a name, and the IPv4 address is still \
-          needed"]
+        ["0: Mine can only remove both IP addresses of a hostname together, and the IPv4 address \
+          is still needed"]
     );
     let both = [step("a.example.org", "4", ""), step("a.example.org", "6", "")];
     assert_eq!(shown(offline, &both), ["!a.example.org[0, 1] "]);
@@ -125,7 +125,7 @@ fn sends_an_address_although_the_other_one_cannot_be_removed() {
     let steps = [step("a.example.org", "192.0.2.2", ""), step("a.example.org", "6", "")];
     assert_eq!(
         shown("per_call = \"both-families\"", &steps),
-        ["a.example.org[0] 192.0.2.2", "1: Mine cannot remove addresses"]
+        ["a.example.org[0] 192.0.2.2", "1: Mine cannot remove IP addresses"]
     );
 }
 
@@ -183,10 +183,13 @@ fn sends_nothing_for_two_records_with_credentials_for_one() {
 #[test]
 fn refuses_unsupported_updates_before_sending() {
     let wildcard = [step("*.example.org", "192.0.2.1", "")];
-    assert_eq!(shown("", &wildcard), ["0: Mine does not support wildcard names"]);
+    assert_eq!(shown("", &wildcard), ["0: Mine does not support wildcard hostnames"]);
     assert_eq!(shown("wildcard = \"as-is\"", &wildcard), ["*.example.org[0] 192.0.2.1"]);
     let v6 = [step("a.example.org", "2001:db8::1", "")];
     assert_eq!(shown("families = [\"ipv4\"]", &v6), ["0: Mine does not support AAAA records"]);
     let two = [step("a.example.org", "192.0.2.1 192.0.2.2", "")];
-    assert_eq!(shown("", &two), ["0: Mine supports one address per name, but this record has 2"]);
+    assert_eq!(
+        shown("", &two),
+        ["0: Mine supports one IP address per hostname, but this record has 2"]
+    );
 }
