@@ -41,8 +41,9 @@ declare_keys! {
 
     caddy: Vec<PlatformSettings> {
         parse: |value| parse_platform(value, PlatformSettings::Caddy),
-        description: "URL of Caddy's admin API, such as `http://127.0.0.1:2019`: the hosts of its \
-                      sites get records",
+        description:
+            "URL of Caddy's admin API, such as `http://127.0.0.1:2019`: the hostnames of its sites \
+             get records",
     }
     docker: Vec<PlatformSettings> {
         parse: |value| match value.boolean() {
@@ -56,24 +57,25 @@ declare_keys! {
     }
     domains: Vec<LocatedValue> {
         parse: LocatedValue::items,
-        description: "domains in which services may have records, such as `example.org`; if you \
-                      have several accounts, write `ACCOUNT:example.org`, and list a domain once \
-                      for each account that gets its names; an entry takes the options `source`, \
-                      `proxied`, `ttl`, `confirm` and `enforce`, as in `example.org?proxied=true`; \
-                      required",
+        description:
+            "domains in which apps may have records, such as `example.org`; if you have several \
+             accounts, write `ACCOUNT:example.org`, and list a domain once for each account that \
+             gets its hostnames; an entry takes the options `source`, `proxied`, `ttl`, `confirm` \
+             and `enforce`, as in `example.org?proxied=true`; required",
     }
     exclude: Vec<LocatedValue> {
         parse: LocatedValue::items,
-        description: "names that get no record although a service has them, such as \
-                      `admin.example.org`; `*.vpn.example.org` stands for all names below \
-                      `vpn.example.org`, and `ACCOUNT:admin.example.org` only applies to one \
-                      account",
+        description:
+            "hostnames that get no record even if an app uses them, such as `admin.example.org`; \
+             `*.vpn.example.org` stands for all subdomains of `vpn.example.org`, and \
+             `ACCOUNT:admin.example.org` only applies to one account",
     }
     grace: Duration {
         parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(7 * 24 * 60 * 60)),
         default: "10m",
-        description: "how long a service must have stopped before its record is deleted, up to 7d \
-                      (default: `{default}`); records that existed before are kept",
+        description:
+            "how long an app must be stopped before its record is deleted, up to 7d (default: \
+             `{default}`); records that existed before are kept",
     }
     kubernetes: bool {
         parse: LocatedValue::boolean,
@@ -83,20 +85,22 @@ declare_keys! {
     }
     nginx: Vec<PathBuf> {
         parse: |value| parse_folder(value, reader.environment),
-        description: "folder with the configuration of nginx, such as `/etc/nginx`, `data/nginx` \
-                      of Nginx Proxy Manager, or `config/nginx` of SWAG: the names in \
-                      `server_name` get records",
+        description:
+            "folder with the configuration of nginx, such as `/etc/nginx`, `data/nginx` of Nginx \
+             Proxy Manager, or `config/nginx` of SWAG: the hostnames in `server_name` get records",
     }
     take_over: bool {
         parse: LocatedValue::boolean,
-        description: "`true`: apps also get hostnames that have another address, or that a \
-                      wildcard leads elsewhere; `false`: they get no existing record; by default, \
-                      they adopt a record that already has their address",
+        description:
+            "whether apps may take over hostnames that already exist: by default, only if the \
+             record already has the app's IP address; `true`: also if the hostname or a wildcard \
+             points elsewhere; `false`: never",
     }
     traefik: Vec<PlatformSettings> {
         parse: |value| parse_platform(value, PlatformSettings::Traefik),
-        description: "URL of Traefik's API, such as `http://127.0.0.1:8080`: the hosts of its \
-                      routers get records",
+        description:
+            "URL of Traefik's API, such as `http://127.0.0.1:8080`: the hostnames of its routers \
+             get records",
     }
 }
 

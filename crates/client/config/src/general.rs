@@ -84,13 +84,16 @@ declare_settings! {
         default: "none",
         argument: "--record",
         variable: "RECORDS",
-        description: "records to update: names, or PROVIDER:ZONE:TYPE:NAME, with [?OPTION=VALUE&…]",
+        description:
+            "hostnames to update, or records as PROVIDER:ZONE:TYPE:NAME; add options with \
+             ?OPTION=VALUE&…",
     }
     owner {
         default: "none",
         argument: "--owner",
-        description: "name of this instance, if several instances manage the same record name; \
-                      part of the owner mark in the record's comment (Cloudflare only)",
+        description:
+            "name of this instance, if several instances update the same hostname; Dynflare writes \
+             it into the record's comment (Cloudflare only)",
     }
 
     "Detection":
@@ -98,77 +101,85 @@ declare_settings! {
     pool {
         default: "the built-in sources",
         argument: "--source",
-        description: "sources for address detection; the panel is chosen from them at random",
+        description:
+            "IP lookup services and other sources of your IP address; Dynflare picks `panel` of \
+             them at random",
     }
     panel {
         default: "5",
         argument: "--panel",
-        description: "how many services are asked for the address",
+        description: "how many IP lookup services are asked for your IP address",
     }
     quorum {
-        default: "more than half of the panel",
+        default: "more than half of those asked",
         argument: "--quorum",
-        description: "how many of these services must agree",
+        description: "how many IP lookup services must report the same address",
     }
     rule: VotingRule {
         parse: |value| value.one_of(RULES),
         default: "majority",
         argument: "--rule",
-        description: "`majority`: more than half of the panel must agree; `plurality`: the most \
-                      frequent address is accepted, unless there is a tie",
+        description:
+            "`majority`: more than half of the IP lookup services that are asked must agree; \
+             `plurality`: the most frequent address is accepted, unless there is a tie",
     }
     deadline: Duration {
         parse: |value| value.duration(SECOND..=5 * MINUTE),
         default: "12s",
         argument: "--deadline",
-        description: "how long one address detection may take, 1s to 5m; more than 12s also gives \
-                      each source and each request to a provider more time",
+        description:
+            "time limit for detecting your IP address, 1s to 5m; more than 12s also gives each \
+             source and each request to a provider more time",
     }
     privacy: AddressDisclosure {
         parse: |value| value.one_of(AddressDisclosure::WORDS),
         default: "open",
         argument: "--privacy",
-        description: "`provider-only`: only your own devices and servers and the DNS provider of \
-                      the records are asked for your address; `panel` and `quorum` then default to \
-                      1",
+        description:
+            "`provider-only`: only your own devices and servers and the DNS provider of the \
+             records are asked for your IP address; `panel` and `quorum` then default to 1",
     }
     allow: Vec<Prefix> {
         parse: |value| value.list(LocatedValue::parse),
         default: "none",
         argument: "--allow",
-        description: "address blocks to accept although they are not public",
+        description: "IP address ranges to accept although they are not public",
     }
     deny: Vec<Prefix> {
         parse: |value| value.list(LocatedValue::parse),
         default: "none",
         argument: "--deny",
-        description: "address blocks to reject; has priority over `allow`",
+        description: "IP address ranges to reject; has priority over `allow`",
     }
     allow_vpn: bool {
         parse: LocatedValue::boolean,
         default: "false",
-        description: "whether to publish an address that was detected through a VPN or a \
-                      transparent proxy; otherwise, the records keep their address when one starts",
+        description:
+            "whether to publish an IP address that was detected through a VPN or a transparent \
+             proxy; otherwise, the records keep their address when you connect to one",
     }
     temporary_ipv6: bool {
         parse: LocatedValue::boolean,
         default: "false",
-        description: "whether to publish the temporary IPv6 address that services see, instead of \
-                      the permanent one of the same interface and prefix",
+        description:
+            "whether to publish the temporary IPv6 address that IP lookup services see, instead of \
+             the permanent one of the same interface and prefix",
     }
 
     "Daemon":
 
     interval {
         default: "5m",
-        description: "time between regular checks of the daemon, 10s to 7d; varies at random by up \
-                      to 10 %",
+        description:
+            "time between the daemon's regular update checks, 10s to 7d; varies at random by up to \
+             10 %",
     }
     schedule {
         default: "none",
-        description: "cron expression (minute, hour, day of the month, month, day of the week) \
-                      that replaces `interval`, or `on events only`; checks are delayed at random \
-                      by up to 30 s to spread the load",
+        description:
+            "cron expression (minute, hour, day of the month, month, day of the week) that \
+             replaces `interval`, or `on events only`; update checks are delayed at random by up \
+             to 30 s to spread the load",
     }
     schedule_timezone {
         default: "the system's time zone",
@@ -177,33 +188,37 @@ declare_settings! {
     sentinel: Option<Duration> {
         parse: parse_sentinel,
         default: "30s",
-        description: "how often the daemon asks a single source for the address between checks, \
-                      10s to 1d, or `off`; a different answer triggers a normal check",
+        description:
+            "how often the daemon asks a single source for your IP address between update checks, \
+             10s to 1d, or `off`; a different answer starts an update check",
     }
     audit_interval: Duration {
         parse: |value| value.duration(MINUTE..=7 * DAY),
         default: "1h",
-        description: "how often the daemon reads records at the provider even if no address has \
-                      changed, 1m to 7d",
+        description:
+            "how often the daemon reads records at the provider even if your IP address has not \
+             changed, 1m to 7d",
     }
     router_events {
-        default: "`subscribe` if the pool contains the router, otherwise `listen`",
-        description: "how the daemon learns from the router that your address has changed: \
-                      `listen` only receives announcements (NAT-PMP and PCP, UDP port 5350), \
-                      `subscribe` also requests UPnP events, `off` does neither, and also stops \
-                      plain `doctor`, `init` and `add` from asking the router",
+        default: "`subscribe` if `pool` contains the router, otherwise `listen`",
+        description:
+            "how the daemon learns from the router that your IP address has changed: `listen` only \
+             receives announcements (NAT-PMP and PCP, UDP port 5350), `subscribe` also requests \
+             UPnP events, `off` does neither, and also stops plain `doctor`, `init` and `add` from \
+             asking the router",
     }
     confirm: bool {
         parse: LocatedValue::boolean,
         default: "true",
-        description: "whether to ask the zone's name servers for the records: after a change until \
-                      all of them return the new value (daemon only), and in checks that change \
-                      nothing",
+        description:
+            "whether to verify the records at the zone's name servers: after a change until all of \
+             them return the new value (daemon only), and in update checks that change nothing",
     }
     confirm_deadline: Duration {
         parse: |value| value.duration(SECOND..=HOUR),
         default: "60s",
-        description: "how long the daemon queries them, 1s to 1h",
+        description:
+            "how long the daemon waits for the name servers to return a new value, 1s to 1h",
     }
     lease: Option<String> {
         parse: cluster::parse_lease,
@@ -216,30 +231,33 @@ declare_settings! {
         parse: page_address::parse_list,
         default: "none",
         argument: "--listen",
-        description: "port of the page that `page_password` opens, such as `:8001`; or full \
-                      addresses, such as `127.0.0.1:9153`, where every sender can read /metrics \
-                      and /status, and without `page_password` the whole page; plain HTTP",
+        description:
+            "port of the web UI (plain HTTP), such as `:8001`, which needs `page_password`; with \
+             full addresses instead, such as `127.0.0.1:9153`, anyone who can connect can read \
+             /metrics and /status, and also view the web UI if it has no password",
     }
     listen_names: Vec<String> {
         parse: names::parse_hostnames,
         default: "none",
-        description: "further host names of the status page, such as `[\"nas.example.org\"]`; IP \
-                      addresses and names that public DNS cannot serve always work, and others are \
-                      rejected to prevent DNS rebinding",
+        description:
+            "hostnames under which you open the web UI, such as `[\"nas.example.org\"]`; IP \
+             addresses and local hostnames that cannot exist in public DNS always work, and others \
+             are rejected to prevent DNS rebinding",
     }
     listen_proxies: Vec<Prefix> {
         parse: |value| value.list(LocatedValue::parse),
         default: "none",
-        description: "address blocks of the reverse proxies in front of the status page, such as \
-                      `[\"127.0.0.1/32\"]`; wrong passwords then count for the sender in their \
-                      `X-Forwarded-For`",
+        description:
+            "IP address ranges of the reverse proxies in front of the web UI, such as \
+             `[\"127.0.0.1/32\"]`; wrong passwords then count against the client named in \
+             `X-Forwarded-For`",
     }
     page_password {
         default: "none",
         visibility: Secret,
-        description: "turns on changes in the browser: the hash that `dynflare page` saves, or the \
-                      password itself (a secret); without `listen`, the page is at port 9153 for \
-                      devices in your own network",
+        description:
+            "password that turns on the web UI (a secret), or its hash as saved by `dynflare \
+             page`; without `listen`, devices in your own network reach the web UI on port 9153",
     }
 
     "Proxy":
@@ -264,30 +282,35 @@ declare_settings! {
     max_changes_per_hour: u32 {
         parse: |value| value.integer(1..=3_600),
         default: "10",
-        description: "how often the content of one name may change within an hour",
+        description: "how often a record of one hostname may change within an hour",
     }
     flap_window: Duration {
         parse: |value| value.duration(Duration::ZERO..=DAY),
         default: "15m",
-        description: "how long a name waits if its address alternates, up to 1d; the first return \
-                      to the previous address is always published at once; `[serve]` has its own",
+        description:
+            "how long to delay updates of a hostname whose IP address keeps switching back and \
+             forth, up to 1d; the first return to the previous address is always published at \
+             once; `[serve]` has its own setting",
     }
     max_deletions: u32 {
         parse: |value| value.integer(0..=1_000),
         default: "1",
-        description: "how many values of one name a check may delete without adding a new one",
+        description:
+            "how many values of one hostname an update check may delete without adding a new one",
     }
     on_no_address: CleanupPolicy {
         parse: parse_cleanup_policy,
         default: "keep",
-        description: "`delete`: delete the records that Dynflare created if a local source reports \
-                      that there is no address; records that existed before are kept",
+        description:
+            "`delete`: delete the records that Dynflare created if a local source reports that \
+             there is no IP address; records that existed before are kept",
     }
     no_address_grace: Duration {
         parse: |value| value.duration(Duration::ZERO..=7 * DAY),
         default: "10m",
-        description: "how long an address must be missing before `on_no_address` deletes records, \
-                      up to 7d",
+        description:
+            "how long the IP address must be missing before `on_no_address` deletes records, up to \
+             7d",
     }
     on_stop: CleanupPolicy {
         parse: parse_cleanup_policy,
@@ -311,9 +334,10 @@ declare_settings! {
         default: "$STATE_DIRECTORY, $XDG_STATE_HOME/dynflare or ~/.local/state/dynflare; on macOS \
                   in ~/Library/Application Support, on Windows in %LOCALAPPDATA%",
         argument: "--state-dir",
-        description: "directory for state kept between runs; if root uses \
-                      /etc/dynflare/dynflare.toml, the default is the directory of the systemd \
-                      service, /var/lib/dynflare, if it exists",
+        description:
+            "state directory, where Dynflare saves its data between runs; if root uses \
+             /etc/dynflare/dynflare.toml, the default is the directory of the systemd service, \
+             /var/lib/dynflare, if it exists",
     }
     ca_file {
         default: "none",

@@ -13,8 +13,8 @@ use itertools::Itertools;
 use std::collections::BTreeMap;
 
 /// The hint for an attempt to choose the address families with a key or an option.
-pub(super) const FAMILY_HINT: &str = "remove this; to publish only IPv4, then run `dynflare set \
-                                      NAME type=A`, or use `type=AAAA` for only IPv6";
+pub(super) const FAMILY_HINT: &str = "remove this setting first; to publish only IPv4, run \
+                                      `dynflare set NAME type=A`, or use `type=AAAA` for only IPv6";
 
 /// The names of keys, by the place where they are valid.
 pub(super) struct KeyIndex {

@@ -135,8 +135,8 @@ pub fn service_notice(
 
     let message = format!("this command uses {path}, but the service uses {service}");
     let hint = format!(
-        "to move your names there, run `sudo dynflare service install --config {}`, and delete \
-         that file",
+        "to move your hostnames to the service, run `sudo dynflare service install --config {}`, \
+         and delete that file",
         quote_path(&file.path)
     );
     Some(ConfigNotice::new_note(message, None).with_hint(hint))

@@ -16,10 +16,10 @@ pub(super) fn parse_absolute(text: &str) -> Result<DomainName, String> {
 /// Parses a name in a zone. `@` or an empty text is the apex, a name that ends with the zone is
 /// absolute, and any other name is relative.
 pub(super) fn parse_in_zone(text: &str, zone: &DomainName) -> Result<DomainName, String> {
-    let ascii = to_ascii(text).map_err(|reason| format!("invalid name: {reason}"))?;
+    let ascii = to_ascii(text).map_err(|reason| format!("invalid hostname: {reason}"))?;
     DomainName::parse_in(&ascii, zone).map_err(|error| match error {
         DomainNameError::OutsideZone => format!("`{text}` is not in the zone `{zone}`"),
-        _ => format!("invalid name: {error}"),
+        _ => format!("invalid hostname: {error}"),
     })
 }
 
@@ -42,8 +42,8 @@ pub(super) fn to_ascii(text: &str) -> Result<Cow<'_, str>, String> {
     }
     idn::to_ascii(text).ok_or_else(|| {
         format!(
-            "`{text}` contains characters that are not allowed in an internationalised name (UTS \
-             #46)"
+            "`{text}` contains characters that are not allowed in an internationalised hostname \
+             (UTS #46)"
         )
     })
 }
@@ -95,16 +95,16 @@ mod tests {
             (
                 "a\u{2FF0}b",
                 "`a\u{2FF0}b` contains characters that are not allowed in an internationalised \
-                 name (UTS #46)",
+                 hostname (UTS #46)",
             ),
         ] {
-            let expected = format!("invalid name: {expected}");
+            let expected = format!("invalid hostname: {expected}");
             assert_eq!(parse_in_zone(text, &zone()).expect_err(text), expected, "{text}");
         }
         let long = "a".repeat(64);
         assert_eq!(
             parse_in_zone(&long, &zone()).expect_err("too long"),
-            "invalid name: a label is longer than 63 characters"
+            "invalid hostname: a label is longer than 63 characters"
         );
         assert_eq!(
             parse_in_zone("www.example.org.", &zone()).expect_err("another zone"),

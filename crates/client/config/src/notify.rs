@@ -97,7 +97,8 @@ fn read_target(
     let parse_on = |value: &LocatedValue| match kind.purpose {
         ChannelPurpose::Events => parse_events(value),
         ChannelPurpose::Pings => {
-            let message = "this target is pinged after every check and cannot select events";
+            let message = "this notification target is pinged after every update check, so you \
+                           cannot select events";
             Err(value.error(message))
         }
     };

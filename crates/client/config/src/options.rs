@@ -36,8 +36,8 @@ pub struct RecordOption {
 pub const OPTIONS: &[RecordOption] = &[
     RecordOption {
         key: "comment",
-        description: "comment of the record (Cloudflare); must contain the owner mark: `dynflare`, \
-                      or `dynflare:OWNER` if `owner` is set",
+        description: "comment of the record (Cloudflare); must contain the word `dynflare`, or \
+                      `dynflare:OWNER` if `owner` is set",
         set: |options, value| store(&mut options.attributes.comment, parse_comment(value)),
     },
     RecordOption {
@@ -107,9 +107,9 @@ pub const OPTIONS: &[RecordOption] = &[
     },
     RecordOption {
         key: "source",
-        description: "where the address comes from, instead of the public one: `interface:eth0`, a \
-                      fixed address, or the name of a table `[sources.NAME]`; a source on this \
-                      machine may report a private address",
+        description: "where this record's IP address comes from, if it is not your public one: \
+                      `interface:eth0`, a fixed address, or the name of a table `[sources.NAME]`; \
+                      a source on this machine may report a private address",
         // It is checked with the tables of the sources.
         set: |options, value| store(&mut options.source, Ok(value.clone())),
     },
@@ -295,7 +295,7 @@ impl RecordOptions {
         {
             let message = "`source` cannot be used together with `uplink`";
             let hint =
-                "remove `source` to get the public address of the uplink, or remove `uplink`";
+                "remove `source` to get the public IP address of the uplink, or remove `uplink`";
             errors.push(Diagnostic::error(message, location).with_hint(hint));
         }
 

@@ -86,10 +86,9 @@ pub(super) fn closed_page_notice(listen: &[PageAddress], layers: &Layers) -> Opt
         return None;
     }
 
-    let message =
-        "the page stays closed, because `listen` only has a port and there is no password";
+    let message = "the web UI is off, because it has no password and `listen` only sets a port";
     let read_only = format!(
-        "to only read the page, write a full address like `127.0.0.1:{port}`; to keep it closed, \
+        "for a read-only web UI, write a full address like `127.0.0.1:{port}`; to leave it off, \
          remove `listen`"
     );
     let hint = if cfg!(feature = "setup") {

@@ -64,7 +64,7 @@ impl AllowedOperators {
         for (source, item) in sources.iter().zip(items) {
             if !self.permits(source) {
                 let message = format!(
-                    "`pool`: `{}` would reveal this machine's address to {}, but `privacy` is \
+                    "`pool`: `{}` would reveal this machine's IP address to {}, but `privacy` is \
                      provider-only",
                     source.id, source.operator
                 );
@@ -101,7 +101,7 @@ impl AllowedOperators {
             }
 
             let message = format!(
-                "the pool has no voting source for {family}, and `privacy` is provider-only"
+                "`pool` has no trusted source for {family}, and `privacy` is provider-only"
             );
             let router = match family {
                 Family::V4 => "`router`, ",
@@ -129,7 +129,7 @@ impl AllowedOperators {
 
         let default_rules = QuorumRules::default();
         let default_rules = format!(
-            "{} of {} independent services must agree",
+            "{} of {} independent IP lookup services must agree",
             default_rules.quorum(),
             default_rules.panel_size()
         );
@@ -144,12 +144,13 @@ impl AllowedOperators {
                 operators.join(", otherwise ")
             };
             format!(
-                "with `privacy` = provider-only, a single operator determines the address: {order}"
+                "with `privacy` = provider-only, a single source determines your IP address: \
+                 {order}"
             )
         } else {
             let operators = suggest::quoted_list(operators.iter().copied());
             format!(
-                "with `privacy` = provider-only, {} of these operators must agree: {operators}",
+                "with `privacy` = provider-only, {} of these sources must agree: {operators}",
                 rules.quorum()
             )
         };

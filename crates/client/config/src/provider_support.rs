@@ -37,7 +37,7 @@ fn refusals(record: &RecordSettings, info: &ProviderInfo) -> Vec<String> {
         refuse("the zone `auto`; write the name of the zone");
     }
     if record.template.value_count() > 1 && !info.capabilities.multiple_values {
-        refuse("several values per name");
+        refuse("several values per hostname");
     }
     messages
 }
@@ -50,8 +50,9 @@ fn foreign_name(record: &RecordSettings, info: &ProviderInfo) -> Option<Diagnost
     let hint = match record.example_domain() {
         Some(domain) => format!("use an account at the provider of {domain}"),
         None => format!(
-            "if {} is an alias (CNAME) of your name at {}, remove it from the list, because it \
-             already follows that name; otherwise, use the provider of its domain",
+            "if {} is an alias (CNAME) of your hostname at {}, remove it from your configuration, \
+             because it already gets the same IP address; otherwise, use the provider of its \
+             domain",
             record.name(),
             info.name
         ),

@@ -139,7 +139,7 @@ pub(super) fn parse_proxy(value: &LocatedValue) -> Result<Option<Proxy>, Diagnos
         || LocatedValue::new_untyped(value.text()?, value.location.clone()).boolean().is_ok()
     {
         let hint = "write the URL of an HTTP or SOCKS proxy, or `none`; for Cloudflare's proxy, \
-                    add `?proxied=true` to a name";
+                    add `?proxied=true` to a hostname";
         return Err(value.error("expected a proxy, not `true` or `false`").with_hint(hint));
     }
     if value.trimmed_text()? == "none" { Ok(None) } else { value.parse().map(Some) }

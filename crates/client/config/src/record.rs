@@ -250,7 +250,7 @@ pub fn complete_notation(
 const FORMAT_HINT: &str = "write PROVIDER:ZONE:TYPE:NAME, such as `cloudflare:example.org:A:home`";
 
 /// The shortest form of a record, for hints.
-const NAME_HINT: &str = "write the complete name, such as `home.example.org`";
+const NAME_HINT: &str = "write the full hostname, such as `home.example.org`";
 
 /// The starts of the options that only an AAAA record can have.
 const IPV6_OPTIONS: [&str; 2] = ["host_id=", "prefix_len="];
@@ -459,14 +459,13 @@ pub fn full_name(record: &str) -> String {
 
 /// The error for a text that is neither a name nor has four fields.
 fn format_error(record: &str, location: &ConfigLocation) -> Diagnostic {
-    let host_hint = host_of_url(record).map(|host| format!("write only the name: `{host}`"));
+    let host_hint = host_of_url(record).map(|host| format!("write only the hostname: `{host}`"));
     let (message, hint) = match (record.trim(), record.split(':').count()) {
         ("", _) => ("the record is empty".to_owned(), NAME_HINT),
-        (_, 1) => ("this is not a complete name".to_owned(), NAME_HINT),
-        (text, _) if text.contains("://") => (
-            "this is a web address, not a name".to_owned(),
-            host_hint.as_deref().unwrap_or(NAME_HINT),
-        ),
+        (_, 1) => ("this is not a full hostname".to_owned(), NAME_HINT),
+        (text, _) if text.contains("://") => {
+            ("this is a URL, not a hostname".to_owned(), host_hint.as_deref().unwrap_or(NAME_HINT))
+        }
         (text, _) if has_port(text) => {
             ("a DNS record has no port".to_owned(), "remove the colon and the port")
         }
@@ -507,7 +506,7 @@ fn read_zone(text: &str, location: &ConfigLocation) -> Result<Option<DomainName>
         .map_err(|error| Diagnostic::error(format!("invalid zone: {error}"), location))?;
     if zone.is_wildcard() {
         return Err(Diagnostic::error("a zone cannot be a wildcard", location)
-            .with_hint("write the wildcard in the last field, the name"));
+            .with_hint("write the wildcard in the last field, the hostname"));
     }
     Ok(Some(zone))
 }
@@ -554,22 +553,23 @@ fn read_name(
 ) -> Result<DomainName, Diagnostic> {
     let Some(zone) = zone else {
         if !is_full_name(text) {
-            let message = format!("the zone `auto` requires a complete name, found `{text}`");
+            let message = format!("the zone `auto` requires a full hostname, found `{text}`");
             return Err(Diagnostic::error(message, location).with_hint(NAME_HINT));
         }
         if text.parse::<IpAddr>().is_ok() {
-            let message = format!("`{text}` is an address, not a name");
+            let message = format!("`{text}` is an IP address, not a hostname");
             return Err(Diagnostic::error(message, location).with_hint(NAME_HINT));
         }
-        let several = text.contains([',', ' ']).then_some("write each name as a separate record");
+        let several =
+            text.contains([',', ' ']).then_some("write each hostname as a separate record");
         return names::parse_absolute(text).map_err(|error| {
-            Diagnostic::error(format!("invalid name: {error}"), location)
+            Diagnostic::error(format!("invalid hostname: {error}"), location)
                 .with_optional_hint(several)
         });
     };
 
     if text.is_empty() {
-        return Err(Diagnostic::error("the name is empty", location)
+        return Err(Diagnostic::error("the hostname is empty", location)
             .with_hint("write `@` for the zone itself"));
     }
     names::parse_in_zone(text, zone).map_err(|message| Diagnostic::error(message, location))

@@ -55,7 +55,7 @@ fn keep_undeletable_records(records: &mut [RecordSettings], reader: &mut ConfigR
         record.policy.on_stop = CleanupPolicy::Keep;
         if noted_accounts.insert(record.account.clone()) {
             let message = format!(
-                "`{option}` has no effect: {} cannot delete records, so they keep their last \
+                "`{option}` has no effect: {} cannot delete records, so they keep their last IP \
                  address",
                 record.account
             );
@@ -144,9 +144,9 @@ pub(super) fn ineffective_on_no_address_notice(
     };
     let record = records.iter().find(is_ineffective)?;
     let subject =
-        if record.source.is_some() { "this source cannot" } else { "no source in the pool can" };
+        if record.source.is_some() { "this source cannot" } else { "no source in `pool` can" };
     let message =
-        format!("`on_no_address` has no effect: {subject} detect that there is no address");
+        format!("`on_no_address` has no effect: {subject} detect that there is no IP address");
     let hint = "add a source that reads the addresses of this machine, such as `interface:eth0`";
     Some(Diagnostic::note(message, &record.location).with_hint(hint))
 }

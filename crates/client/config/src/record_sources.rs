@@ -37,15 +37,15 @@ impl RecordSources {
         let source = match source {
             None => Err(("is invalid", "correct its table")),
             Some(_) if is_built_in(name) => Err((
-                "is a public service, which only votes in `pool`",
-                "remove the option to get the public address",
+                "is a public IP lookup service, which can only be used in `pool`",
+                "remove the option to get your public IP address",
             )),
             Some(source) if source.vote == VotingRight::Witness => Err((
-                "has no vote",
+                "is not a trusted source",
                 "if you trust its answers, add `trust = \"vote\"` to its table",
             )),
             Some(source) if allowed.is_some_and(|allowed| !allowed.permits(&source)) => Err((
-                "would reveal this machine's address, but `privacy` is provider-only",
+                "would reveal this machine's IP address, but `privacy` is provider-only",
                 "set `operator = \"self\"` in its table if you run it yourself",
             )),
             Some(source) => Ok(source),
@@ -118,7 +118,7 @@ fn check_families(
     let key = record.shown_key();
     let families = record.template.families();
     if families.is_empty() {
-        return Err(value.error(format!("it has no effect, because {key} contains no address")));
+        return Err(value.error(format!("it has no effect, because {key} contains no IP address")));
     }
 
     let is_required = record.family_requirement == FamilyRequirement::Required;

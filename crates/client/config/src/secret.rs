@@ -81,8 +81,8 @@ pub fn secret_from_argument(
     let input = ConfigInput::Argument(argument.into());
     if split_reference(text).is_none() {
         let message = format!(
-            "`{argument}` requires a reference, because every user on this machine can see \
-             arguments"
+            "`{argument}` does not accept the secret itself, because every user on this machine \
+             can see arguments"
         );
         let error = Diagnostic::error(message, &ConfigText::secret_location(input));
         return Err(
@@ -313,13 +313,13 @@ impl SecretReference {
         }
 
         let hint = if environment.is_for_service() {
-            "your own variables do not apply to the service's configuration; set it for the \
-             service, or use `file:PATH`"
+            "your own environment variables do not apply to the service's configuration; set it \
+             for the service, or use `file:PATH`"
         } else {
             "set it wherever Dynflare is started (commands do not get the variables of a service), \
              or save the secret in a file and use `file:PATH`"
         };
-        Err(self.error(&format!("the variable `{target}` is not set")).with_hint(hint))
+        Err(self.error(&format!("the environment variable `{target}` is not set")).with_hint(hint))
     }
 
     fn read_command_output(
@@ -474,8 +474,8 @@ impl SecretReference {
             && let Some(steps) = crate::needless_handover_steps()
         {
             return format!(
-                "the user `dynflare` has got the configuration although the page is off, so root \
-                 shares no further file with it; {steps}"
+                "the user `dynflare` has been given the configuration although the web UI is off, \
+                 so root shares no further file with it; {steps}"
             );
         }
 
@@ -500,8 +500,9 @@ impl SecretReference {
         let program = words.next().unwrap_or_default();
         let to_error = |reason: String| self.error(&format!("the command `{program}` {reason}"));
         check_may_start_program().map_err(|error| {
-            let hint = "with systemd and D-Bus, `add`, `update` and `doctor` of the installed \
-                        program can start it; so can the page";
+            let hint =
+                "with systemd and D-Bus, `add`, `update` and `doctor` of the installed binary can \
+                 start it; so can the web UI";
             to_error(format!("cannot be started: {error}")).with_hint(hint)
         })?;
 
@@ -583,8 +584,9 @@ impl SecretReference {
             return Err(Diagnostic::error(message, &self.location));
         }
         if self.target().is_none() && split_reference(clean).is_some() {
-            let message = format!("this is a reference with quotes around it, not {}", self.noun);
-            let hint = "write the reference alone, with nothing before or after it";
+            let message = format!("cannot read {}, because its location is in quotes", self.noun);
+            let hint =
+                "write only `file:PATH`, `env:NAME` or the like, with nothing before or after it";
             return Err(Diagnostic::error(message, &self.location).with_hint(hint));
         }
         if let Some((description, hint)) = describe_wrong_text(clean) {

@@ -195,7 +195,7 @@ impl Settings {
     }
 
     /// A note for each account whose quota the daemon would exceed.
-    pub(super) fn daemon_quota_notes(&self) -> Vec<Diagnostic> {
+    pub fn daemon_quota_notes(&self) -> Vec<Diagnostic> {
         // An audit is part of a regular check, and only an interval tells how many there are.
         let Schedule::Every(interval) = self.schedule.value else { return Vec::new() };
         let interval = interval.max(self.general.audit_interval.value);
@@ -328,21 +328,21 @@ impl Settings {
         let in_container = container::first_step(self.page_addresses_with_password()[0].port());
         let hint = match self.config_file() {
             None if self.has_leftover_variables => {
-                "replace the variables of the other client, or convert its Compose file with \
-                 `dynflare import FILE --output dynflare.toml`"
+                "replace the environment variables of the other client, or convert its Compose \
+                 file with `dynflare import FILE --output dynflare.toml`"
             }
             None if Installation::current().container().is_some() => &in_container,
             Some(_) if cfg!(feature = "setup") => {
-                "run `dynflare add home.example.org` with your own name"
+                "run `dynflare add home.example.org` with your own hostname"
             }
             Some(_) => {
-                "add `records = [\"home.example.org\"]` with your own name below `version = 1`"
+                "add `records = [\"home.example.org\"]` with your own hostname below `version = 1`"
             }
             None if cfg!(feature = "setup") => {
-                "run `dynflare init` to create one, or add a name to the command, such as \
+                "run `dynflare init` to create one, or add a hostname to the command, such as \
                  `home.example.org`"
             }
-            None => "add a name to the command, such as `home.example.org`, or set RECORDS",
+            None => "add a hostname to the command, such as `home.example.org`, or set RECORDS",
         };
         let place = match &self.config_file {
             Some(path) => format!(" in {}", path.display()),

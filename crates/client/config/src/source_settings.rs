@@ -41,10 +41,10 @@ declare_keys! {
         description: "`tunnel:URL`: program that opens the tunnel, with `{port}` for the local \
                       port; runs without a shell",
     }
-    family { description: "`ipv4` or `ipv6`: only use the source for this address family (default: \
-                           both)" }
-    headers { visibility: Secret, description: "`url:`: table of HTTP headers; values can be \
-        references to secrets" }
+    family { description:
+        "`ipv4` or `ipv6`: only use the source for this IP version (default: both)" }
+    headers { visibility: Secret, description:
+        "`url:`: table of HTTP headers; a secret value can be given as `file:PATH` or `env:NAME`" }
     hops: usize {
         parse: |value| value.integer(1..=16),
         description: "`tunnel:`: number of the tunnel's own proxies, each of which appends an \
@@ -72,8 +72,9 @@ declare_keys! {
                       with one group for the address, such as `WAN (?:IP|address): (.+)`",
     }
     operator {
-        description: "custom source: its operator, `self` for yourself; sources of the same \
-                      operator share one vote",
+        description:
+            "custom source: who runs it, `self` for yourself; sources with the same `operator` \
+             count as one",
     }
     port: u16 {
         parse: |value| value.integer(1..=65_535),
@@ -90,7 +91,7 @@ declare_keys! {
                       tunnel:… or interface[:NAME][?prefix=2001:db8::/32&temporary=allow]",
     }
     trust { description: "`vote` (default), or `witness`: its answers are shown but not counted" }
-    url { description: "built-in source: base URL for both address families" }
+    url { description: "built-in source: base URL for both IPv4 and IPv6" }
     url_contains: String {
         parse: LocatedValue::parse,
         description: "`tunnel:PROGRAM …`: text in the tunnel's URL, if the program prints several \

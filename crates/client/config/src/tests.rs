@@ -424,7 +424,8 @@ fn notes_once_per_account_that_an_owner_has_no_effect() {
     let (_, notes) = good(from_file(&file));
     let notes: Vec<&str> = notes.iter().map(Diagnostic::message).collect();
     let note = "`owner` has no effect at RFC 2136 (DNS UPDATE), because its records have no \
-                comments: another instance that manages a.example.org A would replace the address";
+                comments: another instance that manages a.example.org A would replace the IP \
+                address";
     assert_eq!(notes, [note]);
     let (_, notes) = good(from_file(&file.replace("owner = \"x\"", "")));
     assert_eq!(notes, []);
@@ -630,7 +631,7 @@ fn an_aaaa_record_of_a_variable_knows_the_value_for_only_ipv4() {
         ("home.example.org?ttl=60", format!("set `RECORDS={entry}`")),
         (
             "home.example.org?ttl=60,b.example.org",
-            format!("write each name in RECORDS like `{entry}`"),
+            format!("write each hostname in RECORDS like `{entry}`"),
         ),
     ] {
         let environment = Environment::default()

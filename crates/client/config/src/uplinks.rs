@@ -1,4 +1,7 @@
 //! The named uplinks: the tables `[uplink.NAME]`, and the records that use them.
+//!
+//! With `uplink=all`, a CNAME record or a record with the address in its text only uses the first
+//! uplink.
 
 use crate::diagnostic::{ConfigNotice, Diagnostic};
 use crate::key::declare_keys;
@@ -23,7 +26,7 @@ declare_keys! {
 
     address: SocketBinding {
         parse: parse_addresses,
-        description: "source address, or a list with one address per family",
+        description: "source IP address, or a list with one IPv4 and one IPv6 address",
     }
     hold_down: Duration {
         parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(86_400)),
@@ -37,7 +40,7 @@ declare_keys! {
     }
     mark: u32 {
         parse: parse_mark,
-        description: "mark for policy routing (SO_MARK, Linux; requires CAP_NET_ADMIN)",
+        description: "firewall mark for policy routing (SO_MARK, Linux; requires CAP_NET_ADMIN)",
     }
     provider_calls: bool {
         parse: LocatedValue::boolean,

@@ -133,7 +133,7 @@ fn report_unknown_variables(environment: &Environment, errors: &mut Vec<Diagnost
         }
 
         let location = ConfigLocation::of_text(ConfigInput::Variable(name.as_str().into()), name);
-        let error = Diagnostic::error(format!("unknown variable ${name}"), &location);
+        let error = Diagnostic::error(format!("unknown environment variable ${name}"), &location);
         errors.push(error.with_hint(unknown_variable_hint(name, &known_names)));
     }
 }
@@ -160,7 +160,7 @@ fn unknown_variable_hint(name: &str, known_names: &[String]) -> String {
     } else if let Some(option) =
         OPTIONS.iter().find(|option| option.key.eq_ignore_ascii_case(suffix))
     {
-        format!("add the option `?{}=…` to each name", option.key)
+        format!("add the option `?{}=…` to each hostname", option.key)
     } else if let Some(nearest) = suggest::nearest(name, known_names.iter().map(String::as_str)) {
         format!("did you mean ${nearest}?")
     } else {
@@ -273,7 +273,8 @@ impl Environment {
             errors.iter_mut().filter_map(|error| error.problem.explanation.hint.as_mut());
         if let Some(hint) = hints.find(|hint| hint.split(is_separator).any(is_variable)) {
             *hint = std::mem::take(hint).and(
-                "`sudo` removes variables, so write them after it: `sudo NAME=VALUE dynflare …`",
+                "`sudo` removes environment variables, so write them after it: `sudo NAME=VALUE \
+                 dynflare …`",
             );
         }
     }

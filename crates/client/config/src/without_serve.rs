@@ -43,10 +43,8 @@ pub(super) fn read(
 ) -> Option<ServeSettings> {
     let table = reader.layers.serve.as_ref()?;
     reader.add(
-        table.error(
-            "this program was built without `serve`",
-            "use a build with the feature `serve`",
-        ),
+        table
+            .error("this binary was built without `serve`", "use a build with the feature `serve`"),
     );
     None
 }

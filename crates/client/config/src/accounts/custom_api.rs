@@ -55,8 +55,9 @@ declare_keys! {
         description: "HTTP status of a successful response, or a list (default: 200 to 299)",
     }
     url {
-        description: "URL of the request that writes an address, with placeholders: \
-            `https://dns.example.org/set?name={name}&ip={ip}`",
+        description:
+            "URL of the request that writes an IP address, with placeholders: \
+             `https://dns.example.org/set?name={name}&ip={ip}`",
     }
 }
 
@@ -100,7 +101,7 @@ fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSettings> {
 
     let write = parse_request(table, "", Method::POST, &entries, reader);
     if write.as_ref().is_some_and(|write| !uses_placeholder(write, &["ip", "value"])) {
-        let message = "`url`: the request does not contain the address";
+        let message = "`url`: the request does not contain the IP address";
         let hint = "add `{ip}` or `{value}` to `url`, `headers` or `body`";
         reader.add_error(message, table.location_of("url"), hint);
     }
@@ -222,7 +223,7 @@ fn parse_url(
     let end = text.len() - UrlParts::split_with_fragment(text).rest.len();
 
     if text[..end].contains('{') {
-        let message = "placeholders are only allowed after the host name";
+        let message = "placeholders are only allowed after the hostname";
         return Err(value.error(message));
     }
     if text.contains('#') {

@@ -38,39 +38,42 @@ declare_keys! {
         visibility: Secret,
         description: "table of secrets; templates use them as placeholders, such as `{key}`",
     }
-    echo { visibility: Secret, description: "`true`: a successful response must repeat the \
-        address" }
+    echo { visibility: Secret, description:
+        "`true`: a successful response must repeat the IP address" }
     expect {
         visibility: Secret,
         description: "examples of responses and their meaning, checked when the configuration is \
                       loaded",
     }
-    families { visibility: Secret, description: "supported address families: `ipv4`, `ipv6` \
-        (default: both)" }
+    families { visibility: Secret, description:
+        "supported IP versions: `ipv4`, `ipv6` (default: both)" }
     headers { visibility: Secret, description: "HTTP headers, as a list of [name, template]" }
     insecure { visibility: Secret, description: "reason why the URL does not use https" }
     like { visibility: Secret, description: "`dyndns2`: use query, credentials and responses of \
         this protocol" }
     limits { description: "table with `cooldown`, `refresh`, `hosts` and `rate`" }
     method { description: "`GET` (default), or `POST` to send `query` as a form" }
-    offline { visibility: Secret, description: "request that removes the addresses of a name" }
+    offline { visibility: Secret, description:
+        "request that removes the IP addresses of a hostname" }
     per_call {
         visibility: Secret,
-        description: "which addresses of a name one request updates: `one-family`, `both-families` \
-                      or `whole-name`",
+        description:
+            "which IP addresses of a hostname one request updates: `one-family`, `both-families` \
+             or `whole-name`",
     }
     query { visibility: Secret, description: "query parameters, as a list of [key, template]" }
     reply { visibility: Secret, description: "rules that determine the meaning of a response" }
     scope {
-        description: "what the credentials can update: `account` (default), `zone`, `name` or \
-                      `record` (one address family of a name)",
+        description:
+            "what the credentials can update: `account` (default), `zone`, `name` or `record` (the \
+             A or AAAA record of a hostname)",
     }
     url { description: "URL of the request, as a template, or a table with separate URLs for \
                         `ipv4` and `ipv6`" }
     wildcard {
         visibility: Secret,
-        description: "how to update names that begin with `*`: `as-is`, or additional query \
-                      parameters",
+        description:
+            "how to update hostnames that begin with `*`: `as-is`, or additional query parameters",
     }
     zones {
         visibility: Secret,

@@ -61,7 +61,7 @@ impl NginxFolder {
 
         // Docker creates an empty folder if the source of a mount is missing.
         if files.is_empty() && !has_subfolder {
-            return Err(format!("{} has no configuration of nginx", self.path.display()));
+            return Err(format!("{} has no nginx configuration", self.path.display()));
         }
         if files.len() > MAX_FILES {
             return Err(format!("{} has more than {MAX_FILES} files", self.path.display()));

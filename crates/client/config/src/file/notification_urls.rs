@@ -18,7 +18,7 @@ pub(crate) fn add_notification_tables(
 ) {
     let Some(reference) = layers.notification_urls.clone() else { return };
     let Some(converters) = environment.converters else {
-        let message = "this program was built without support for notification URLs";
+        let message = "this binary was built without support for notification URLs";
         let error = Diagnostic::error(message, &reference.location);
         return layers.diagnostics.push(error.with_hint("use a build with the feature `setup`"));
     };

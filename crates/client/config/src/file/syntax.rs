@@ -75,7 +75,7 @@ pub(super) fn to_diagnostic(
 
     if line.trim_start().starts_with("```") || line.trim_start().starts_with("~~~") {
         let error =
-            to_error("this line is a code fence of Markdown", line_start..line_start + line.len());
+            to_error("this line is a Markdown code fence", line_start..line_start + line.len());
         return error.with_hint("remove the lines with ``` or ~~~, which only mark an example");
     }
 

@@ -195,26 +195,25 @@ impl<'a> ConfigReader<'a> {
 
     pub(super) fn page_password(&mut self, secret_access: SecretAccess) -> Option<Setting<Secret>> {
         let value = self.layers.values("page_password").last()?;
-        let password = self.secret(value, "the password of the page", secret_access);
+        let password = self.secret(value, "the web UI password", secret_access);
         let password = self.report(password)?;
 
         if password.expose().chars().count() < MIN_PASSWORD_LENGTH {
-            let message = format!(
-                "the password of the page must have at least {MIN_PASSWORD_LENGTH} characters"
-            );
+            let message =
+                format!("the web UI password must have at least {MIN_PASSWORD_LENGTH} characters");
             self.add(value.error(message));
         }
         #[cfg(feature = "setup")]
         if dynflare_login::password::HashedPassword::is_unusable(password.expose()) {
-            let message = "the password of the page looks like a hash, but is not argon2id with at \
-                           most 256 MiB, 16 passes and 4 lanes";
+            let message = "the web UI password looks like a hash, but is not argon2id with at most \
+                           256 MiB, 16 passes and 4 lanes";
             self.add(
                 value.error(message).with_hint("run `dynflare page`, or set the password itself"),
             );
         }
         if !cfg!(feature = "setup") {
-            let message = "this program was built without changes in the browser; use a build with \
-                           the feature `setup`";
+            let message = "this binary only has a read-only web UI, without a login; use a build \
+                           with the feature `setup`";
             self.add(value.error(message));
         }
 

@@ -122,7 +122,10 @@ impl ConfigReader<'_> {
         };
         let message = match suitable.len() {
             0 => format!("none of the accounts can update {name}: {}", list(accounts)),
-            1 => format!("{name} needs its account, because there are several: {}", list(accounts)),
+            1 => format!(
+                "you must choose the account for {name}, because there are several: {}",
+                list(accounts)
+            ),
             _ => format!("several accounts can update {name}: {}", list(&suitable)),
         };
 
@@ -131,7 +134,7 @@ impl ConfigReader<'_> {
             "add an account at the provider of its domain; `dynflare providers` lists them".into()
         } else {
             format!(
-                "write the account in front of the name: {}",
+                "write the account in front of the hostname: {}",
                 suggest::quoted_alternatives(records.iter().map(String::as_str))
             )
         };

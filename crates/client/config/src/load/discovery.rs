@@ -56,14 +56,14 @@ impl ConfigReader<'_> {
         if values.platforms(&[], self.environment).is_empty()
             && !PLATFORM_KEYS.into_iter().any(is_platform_invalid)
         {
-            let message = "`[discovery]` has no platform whose services get records";
+            let message = "`[discovery]` does not say where to look for apps";
             self.add(
                 table
                     .error(message, "add `docker = true`, or the URL of another platform")
                     .depending_on_run(),
             );
         } else if domains.is_empty() && errors.is_empty() {
-            let message = "`[discovery]` has no `domains`, so no service may have a record";
+            let message = "`[discovery]` has no `domains`, so no app can get a record";
             self.add(
                 table
                     .error(message, "add your own domain, such as `domains = [\"example.org\"]`")
@@ -160,8 +160,8 @@ impl ConfigReader<'_> {
         if let Some(info) = self.layers.provider(&first.account) {
             if info.adapter == AdapterKind::Push && takeover == TakeoverPolicy::Forbidden {
                 let message = format!(
-                    "`domains`: {} does not show existing records, so a service could replace any \
-                     record of the account",
+                    "`domains`: {} cannot list its records, so an app could replace any record of \
+                     the account",
                     info.name
                 );
                 let hint = if item.location.file().is_some() {
@@ -251,10 +251,11 @@ impl ConfigReader<'_> {
         let unused = examples.extract_if(.., is_unused).collect_vec();
         for example in unused.iter().dedup_by(|one, other| one.location == other.location) {
             let message = format!(
-                "`domains`: `{}` gets no records, because it shares its domain and has no `source`",
+                "`domains`: `{}` gets no records, because it has no `source`, and its domain is \
+                 also listed for a public DNS provider",
                 example.account
             );
-            let hint = "add the address of your web server in the home network, as in \
+            let hint = "add the IP address of your web server in the home network, as in \
                         `?source=192.168.1.2`";
             self.add_note(message, &example.location, hint);
         }
@@ -311,7 +312,7 @@ fn parse_excluded(
 
     if accounts.is_empty() {
         let error = item.error(format!("`{name}` is not in `domains`"));
-        return Err(error.with_hint("write the complete host name of the router or site"));
+        return Err(error.with_hint("write the full hostname of the app"));
     }
     // A command that needs no account does not choose the default one.
     if let Some(account) = account

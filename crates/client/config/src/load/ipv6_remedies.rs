@@ -35,7 +35,7 @@ fn change_of_variable(records: &[RecordSettings]) -> Option<SharedRemedy> {
     let step = if records.iter().all(|record| record.text == first.text) {
         format!("set `{variable}={entry}`")
     } else {
-        format!("write each name in {variable} like `{entry}`")
+        format!("write each hostname in {variable} like `{entry}`")
     };
     Some(SharedRemedy { remedy: Ipv6Remedy::ChangeVariable(step), positions })
 }

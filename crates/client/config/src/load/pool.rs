@@ -39,10 +39,8 @@ impl ConfigReader<'_> {
         let quorum = rules.quorum();
         let max_operators = voting_operators(Family::V4).max(voting_operators(Family::V6));
         if max_operators < quorum {
-            let message = format!(
-                "the quorum is {quorum}, but the pool has {}",
-                operator_count(max_operators)
-            );
+            let message =
+                format!("`quorum` is {quorum}, but `pool` has {}", operator_count(max_operators));
             return self.refuse_pool(message, pool_hint(max_operators));
         }
 
@@ -64,13 +62,13 @@ impl ConfigReader<'_> {
                 let hint =
                     format!("add a source that supports {family}; `dynflare sources` lists them");
                 self.refuse_pool(
-                    format!("the pool has no voting source for {family}, which {key} requires"),
+                    format!("`pool` has no trusted source for {family}, which {key} requires"),
                     hint,
                 );
             } else {
                 let count = operator_count(operators);
                 let message = format!(
-                    "the quorum is {quorum}, but the pool has {count} for {family}, which {key} \
+                    "`quorum` is {quorum}, but `pool` has {count} for {family}, which {key} \
                      requires"
                 );
                 self.refuse_pool(message, pool_hint(operators));
@@ -87,8 +85,8 @@ impl ConfigReader<'_> {
 
 fn operator_count(operators: usize) -> String {
     match operators {
-        0 => "no voting operators".to_owned(),
-        _ => format!("only {}", pluralize(operators, "voting operator")),
+        0 => "no trusted sources".to_owned(),
+        _ => format!("only {}", pluralize(operators, "independent trusted source")),
     }
 }
 
@@ -96,7 +94,8 @@ fn operator_count(operators: usize) -> String {
 fn pool_hint(operators: usize) -> String {
     match operators {
         0 => "add sources with `trust = \"vote\"`".to_owned(),
-        1 => "add sources of other operators, or set `quorum = 1` to trust a single one".to_owned(),
-        _ => format!("add sources of other operators, or set `panel = {operators}`"),
+        1 => "add sources that someone else runs, or set `quorum = 1` to trust a single one"
+            .to_owned(),
+        _ => format!("add sources that someone else runs, or set `panel = {operators}`"),
     }
 }

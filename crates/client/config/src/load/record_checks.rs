@@ -30,11 +30,11 @@ impl ConfigReader<'_> {
         for (record, info) in first.filter(|(_, info)| !info.supports(AttributeKind::Comment)) {
             let message = format!(
                 "`owner` has no effect at {}, because its records have no comments: another \
-                 instance that manages {} would replace the address",
+                 instance that manages {} would replace the IP address",
                 info.name,
                 record.key()
             );
-            let hint = "use a different record name for each instance";
+            let hint = "use a different hostname for each instance";
             self.add_note(message, &record.location, hint);
         }
     }
@@ -125,10 +125,9 @@ impl ConfigReader<'_> {
 
             if let Some(example) = of_account.iter().find(|record| record.is_example) {
                 let message = format!(
-                    "the credentials of `{account}` are for one {noun}, but each service needs its \
-                     own"
+                    "the credentials of `{account}` are for one {noun}, but each app needs its own"
                 );
-                let hint = "use an account that can update all names of the domain";
+                let hint = "use an account that can update all hostnames of the domain";
                 self.add_error(message, &example.location, hint);
                 continue;
             }
@@ -176,7 +175,7 @@ impl ConfigReader<'_> {
                     info.name,
                     record.shown_key()
                 );
-                let hint = "move the name to another provider, or remove the record";
+                let hint = "move the hostname to another provider, or remove the record";
                 self.add_note(message, &record.location, hint);
             }
             if let Some(warning) = info.warning {
@@ -208,7 +207,8 @@ impl ConfigReader<'_> {
                 let warning = update_url::ipv6_only_warning(info.id);
                 let message =
                     format!("{} only gets an IPv6 address: {warning}", record.shown_name());
-                let hint = "ignore this if you have kept an A record that Dynflare has sent";
+                let hint =
+                    "ignore this if the hostname still has an A record that Dynflare set earlier";
                 self.add(
                     Diagnostic::note(message, &record.location).with_hint(hint).before_changes(),
                 );

@@ -32,11 +32,12 @@ declare_keys! {
 
     names: Vec<NamePattern> {
         parse: |value| value.non_empty_list(|item| parse_pattern(item, DevicePolicy::Allowed)),
-        description: "names that the account can update; `*.lab.dyn.example.org` includes all \
-                      names below `lab.dyn.example.org`, at most 10,000 in a zone of the built-in \
-                      name server without a database, except the names of this server and of its \
-                      zones' name servers, which must be listed explicitly; \
-                      `nas.dyn.example.org?host_id=::1234` is a device behind the router",
+        description:
+            "hostnames that the account can update; `*.lab.dyn.example.org` includes all \
+             subdomains of `lab.dyn.example.org`, at most 10,000 in a zone of the built-in name \
+             server without a database, except the names of this server and of its zones' name \
+             servers, which must be listed explicitly; `nas.dyn.example.org?host_id=::1234` is a \
+             device behind the router",
     }
     password: Secret {
         parse: |value| reader.secret(value, "the hash of the password", secret_access),
@@ -69,8 +70,9 @@ declare_keys! {
     }
     names: Vec<NamePattern> {
         parse: |value| value.non_empty_list(|item| parse_pattern(item, DevicePolicy::Forbidden)),
-        description: "names that the key can update (RFC 2136), as for accounts, but without the \
-                      limit of 10,000 names",
+        description:
+            "hostnames that the key can update (RFC 2136), as for accounts, but without the limit \
+             of 10,000 hostnames",
     }
     transfer: bool {
         parse: LocatedValue::boolean,

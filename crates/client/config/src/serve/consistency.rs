@@ -45,7 +45,7 @@ fn check_encryption(serve: &ServeSettings, table: &ConfigTable, reader: &mut Con
     }
 
     if matches!(serve.tls, Some(ServeTlsSettings::Acme(_))) && serve.name.is_none() {
-        let message = "a certificate requires the name of the server";
+        let message = "a certificate requires the hostname of the server";
         let hint = "add `name` to `[serve]`, for example `name = \"ddns.example.org\"`";
         reader.add_error(message, table.location_of("tls"), hint);
     }
@@ -67,7 +67,7 @@ fn check_name_server(serve: &ServeSettings, table: &ConfigTable, reader: &mut Co
         reader.add_error(message, location, hint);
     }
     if serve.addresses.value.is_empty() {
-        let message = format!("the name server of `{zone}` has no address");
+        let message = format!("the name server of `{zone}` has no IP address");
         let hint =
             "add `addresses = [\"…\"]` with the public addresses of this server to `[serve]`";
         reader.add_error(message, location, hint);
@@ -101,7 +101,9 @@ fn check_permitted_names(
         for pattern in &key.names {
             if !serve.local_zones().any(|(zone, ..)| pattern.base().is_within(zone)) {
                 let message = outside_zones_message(pattern, &format!("the key `{name}`"));
-                reader.add(table.error(message, "use names in zones with `provider = \"local\"`"));
+                reader.add(
+                    table.error(message, "use hostnames in zones with `provider = \"local\"`"),
+                );
             }
         }
     }
@@ -122,9 +124,9 @@ impl ServeSettings {
                 if own_hosts.contains(host) || self.has_client_for(host) {
                     continue;
                 }
-                let message = format!("the name server `{host}` of `{zone}` has no address");
+                let message = format!("the name server `{host}` of `{zone}` has no IP address");
                 let hint = format!(
-                    "use a name outside of your zones, or add an account or key with `names = \
+                    "use a hostname outside of your zones, or add an account or key with `names = \
                      [\"{host}\"]` that sets it"
                 );
                 errors.push(Diagnostic::error(message, &settings.location).with_hint(hint));

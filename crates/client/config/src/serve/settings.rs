@@ -36,8 +36,9 @@ declare_keys! {
     addresses: Vec<IpAddr> {
         parse: |value| value.list(parse_address),
         default: "none",
-        description: "public addresses of this server, for the records of zones with `provider = \
-                      \"local\"`",
+        description:
+            "public IP addresses of this server, for the records of zones with `provider = \
+             \"local\"`",
     }
     client_from: ForwardingMethod {
         parse: |value| value.one_of(ForwardingMethod::WORDS),
@@ -74,7 +75,8 @@ declare_keys! {
     flap_window: Duration {
         parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(24 * 60 * 60)),
         default: "1m",
-        description: "how long a name cannot return to its previous address (default: {default})",
+        description:
+            "how long a hostname cannot return to its previous IP address (default: {default})",
     }
     keys: BTreeMap<String, DnsKeyOptions> {
         read: access::keys(table, secret_access, reader),
@@ -94,8 +96,8 @@ declare_keys! {
     }
     name: DomainName {
         parse: parse_name,
-        description: "name of this server, for its certificate and the name server records of its \
-                      zones",
+        description:
+            "hostname of this server, for its certificate and the name server records of its zones",
     }
     secondaries: BTreeMap<String, ServeSecondarySettings> {
         read: access::secondaries(
@@ -122,16 +124,17 @@ declare_keys! {
     trusted_proxies: Vec<Prefix> {
         parse: |value| value.list(LocatedValue::parse),
         default: "none",
-        description: "address blocks of the proxies that are trusted to report the client's \
-                      address; only they can use plain HTTP",
+        description:
+            "IP address ranges of the proxies that are trusted to report the client's address; \
+             only they can use plain HTTP",
     }
     whoami: DomainName {
         parse: parse_name,
-        description: "name for which the name server returns the client's address",
+        description: "hostname for which the name server returns the client's IP address",
     }
     zones: BTreeMap<DomainName, ServeZoneSettings> {
         read: zones::read(table, name.as_ref(), reader),
-        description: "zones whose names can be updated: tables `[serve.zones.\"NAME\"]`",
+        description: "zones whose hostnames can be updated: tables `[serve.zones.\"NAME\"]`",
     }
 }
 

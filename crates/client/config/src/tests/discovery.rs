@@ -191,11 +191,11 @@ fn reports_what_is_missing_or_wrong() {
     let error = |file: &str| load(&format!("[discovery]\n{file}"), &[]).expect_err(file).join("; ");
     assert_eq!(
         error("docker = true"),
-        "`[discovery]` has no `domains`, so no service may have a record"
+        "`[discovery]` has no `domains`, so no app can get a record"
     );
     assert_eq!(
         error("domains = [\"example.org\"]"),
-        "`[discovery]` has no platform whose services get records"
+        "`[discovery]` does not say where to look for apps"
     );
     let with = |line: &str| error(&format!("domains = [\"example.org\"]\ndocker = true\n{line}"));
     assert_eq!(with("caddy = true"), "`caddy`: expected a string, found `true` or `false`");
@@ -213,7 +213,7 @@ fn reports_what_is_missing_or_wrong() {
                 [providers.noip]\n\
                 username = \"u\"\n\
                 password = \"p\"";
-    assert!(error(push).contains("does not show existing records"), "{}", error(push));
+    assert!(error(push).contains("cannot list its records"), "{}", error(push));
 }
 
 #[test]

@@ -132,15 +132,15 @@ const FILES: &[(&str, &str, &str, &str)] = &[
     ("quorum = 4\npanel = 3", "a quorum of 4 cannot be reached by a panel of 3", "4", ""),
     (
         "pool = [\"static:192.0.2.1\"]",
-        "the quorum is 3, but the pool has only 1 voting operator",
+        "`quorum` is 3, but `pool` has only 1 independent trusted source",
         "[\"static:192.0.2.1\"]",
-        "add sources of other operators, or set `quorum = 1` to trust a single one",
+        "add sources that someone else runs, or set `quorum = 1` to trust a single one",
     ),
     (
         "records = [\"cloudflare:example.org:AAAA:a\"]\n\
          pool = [\"url:http://192.0.2.1/\"]\n\
          quorum = 1",
-        "the pool has no voting source for IPv6, which a.example.org AAAA requires",
+        "`pool` has no trusted source for IPv6, which a.example.org AAAA requires",
         "[\"url:http://192.0.2.1/\"]",
         "add a source that supports IPv6; `dynflare sources` lists them",
     ),
@@ -295,17 +295,19 @@ const FILES: &[(&str, &str, &str, &str)] = &[
     ),
     (
         "records = [\"duckdns:example.org:A:a\"]",
-        "Duck DNS does not support names outside duckdns.org",
+        "Duck DNS does not support hostnames outside duckdns.org",
         "duckdns:example.org:A:a",
-        "if a.example.org is an alias (CNAME) of your name at Duck DNS, remove it from the list, \
-         because it already follows that name; otherwise, use the provider of its domain",
+        "if a.example.org is an alias (CNAME) of your hostname at Duck DNS, remove it from your \
+         configuration, because it already gets the same IP address; otherwise, use the provider \
+         of its domain",
     ),
     (
         "records = [\"duckdns:auto:A:a.example.org\"]",
-        "Duck DNS does not support names outside duckdns.org",
+        "Duck DNS does not support hostnames outside duckdns.org",
         "duckdns:auto:A:a.example.org",
-        "if a.example.org is an alias (CNAME) of your name at Duck DNS, remove it from the list, \
-         because it already follows that name; otherwise, use the provider of its domain",
+        "if a.example.org is an alias (CNAME) of your hostname at Duck DNS, remove it from your \
+         configuration, because it already gets the same IP address; otherwise, use the provider \
+         of its domain",
     ),
     (
         "records = [\"duckdns:duckdns.org:A:@\"]",
@@ -395,13 +397,13 @@ fn reports_invalid_variables_by_name() {
         (
             "DYNFLARE_PANNEL",
             "5",
-            "unknown variable $DYNFLARE_PANNEL",
+            "unknown environment variable $DYNFLARE_PANNEL",
             Some("did you mean $DYNFLARE_PANEL?"),
         ),
         (
             "DYNFLARE_FREQUENCY",
             "5",
-            "unknown variable $DYNFLARE_FREQUENCY",
+            "unknown environment variable $DYNFLARE_FREQUENCY",
             Some("run `dynflare config` to list all settings"),
         ),
         (
@@ -413,7 +415,7 @@ fn reports_invalid_variables_by_name() {
         (
             "RECORDS",
             "cloudflare:example.org:TXT:@?content=a,b",
-            "this is not a complete name",
+            "this is not a full hostname",
             Some("records are separated by commas; write a comma in an option as `%2C`"),
         ),
         (
@@ -466,7 +468,7 @@ fn shortens_a_long_line_around_the_error() {
             .expect_err("a bad name");
     assert_eq!(
         errors[0].to_string(),
-        "error: invalid name: a label between two dots is empty
+        "error: invalid hostname: a label between two dots is empty
   --> $RECORDS
    | \
        …A:n18,cloudflare:example.org:A:n19,cloudflare:example.org:A:n..x,cloudflare:example.org:A:n21,cloudflare:example.org:A:n22,c…
@@ -523,7 +525,7 @@ directory
 #[test]
 fn a_table_for_a_missing_feature_is_an_error_with_a_hint() {
     let text = rendered("version = 1\n\n[serve]\nname = \"ns.example.org\"\n");
-    assert!(text.starts_with("error: this program was built without `serve`\n"), "{text}");
+    assert!(text.starts_with("error: this binary was built without `serve`\n"), "{text}");
     assert!(text.contains("--> dynflare.toml:3"), "{text}");
     assert!(text.contains("hint: use a build with the feature `serve`"), "{text}");
 }

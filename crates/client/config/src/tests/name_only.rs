@@ -72,8 +72,8 @@ fn a_name_without_credentials_results_in_one_error_with_the_next_step() {
     // The variable may be set, but not for a command that runs with `sudo`.
     let with_sudo = [("RECORDS", "home.example.org"), ("SUDO_USER", "ada")];
     let (_, hint) = records(with_sudo).expect_err("no token");
-    let expected =
-        "; `sudo` removes variables, so write them after it: `sudo NAME=VALUE dynflare …`";
+    let expected = "; `sudo` removes environment variables, so write them after it: `sudo \
+                    NAME=VALUE dynflare …`";
     assert!(hint.ends_with(expected), "{hint}");
     let errors = from_world([("RECORDS", "home.example.org")]).expect_err("no token");
     assert_eq!(errors[0].to_string().lines().count(), 2);
@@ -85,9 +85,10 @@ fn a_name_needs_its_account_if_there_are_several() {
     let (message, hint) = records([home, TOKEN, DUCKDNS]).expect_err("two accounts");
     assert_eq!(
         message,
-        "home.example.org needs its account, because there are several: `cloudflare` and `duckdns`"
+        "you must choose the account for home.example.org, because there are several: `cloudflare` \
+         and `duckdns`"
     );
-    assert_eq!(hint, "write the account in front of the name: `cloudflare:home.example.org`");
+    assert_eq!(hint, "write the account in front of the hostname: `cloudflare:home.example.org`");
     let named = ("RECORDS", "cloudflare:home.example.org");
     assert_eq!(records([named, TOKEN, DUCKDNS]), Ok(both("cloudflare", "home.example.org")));
 }

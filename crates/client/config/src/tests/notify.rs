@@ -124,7 +124,7 @@ fn reports_errors_with_their_location_and_a_hint() {
         ),
         (
             "[notify.kuma]\nping_url = \"x\"\non = [\"changed\"]",
-            "`on`: this target is pinged after every check",
+            "`on`: this notification target is pinged after every update check",
             "",
         ),
         (

@@ -95,7 +95,10 @@ fn a_code_fence_is_named() {
         format!("~~~\n{settings}~~~\n"),
     ] {
         let error = first_error(from_file(&text));
-        assert!(error.starts_with("error: invalid syntax: this line is a code fence"), "{error}");
+        assert!(
+            error.starts_with("error: invalid syntax: this line is a Markdown code fence"),
+            "{error}"
+        );
     }
 }
 
@@ -241,10 +244,7 @@ fn a_name_with_http_is_called_a_web_address() {
     let environment = crate::Environment::from([("RECORDS", "http://myhome.duckdns.org")]);
     let loaded =
         crate::load(&environment, &crate::ConfigArguments::default(), crate::SecretsToRead::None);
-    assert_eq!(
-        loaded.expect_err("it is no name")[0].message(),
-        "this is a web address, not a name"
-    );
+    assert_eq!(loaded.expect_err("it is no name")[0].message(), "this is a URL, not a hostname");
 }
 
 #[test]
@@ -257,7 +257,7 @@ fn a_reference_in_quotes_is_never_the_secret() {
     assert_eq!(settings.secrets()[0].expose(), "s3cret-token");
 
     let error = first_error(with_token("\"'file:/etc/token'\""));
-    assert!(error.contains("this is a reference with quotes around it"), "{error}");
+    assert!(error.contains("cannot read the token, because its location is in quotes"), "{error}");
 }
 
 #[test]

@@ -72,18 +72,19 @@ fn rejects_sources_that_cannot_work_or_have_no_effect() {
         (
             "TXT:lan?content=x&source=vpn",
             VPN,
-            "it has no effect, because lan.example.org TXT contains no address".to_owned(),
+            "it has no effect, because lan.example.org TXT contains no IP address".to_owned(),
         ),
-        ("A:lan?source=web", &witness, "`web` has no vote".to_owned()),
+        ("A:lan?source=web", &witness, "`web` is not a trusted source".to_owned()),
         (
             "A:lan?source=web",
             &private,
-            "`web` would reveal this machine's address, but `privacy` is provider-only".to_owned(),
+            "`web` would reveal this machine's IP address, but `privacy` is provider-only"
+                .to_owned(),
         ),
         (
             "A:lan?source=ipify",
             "[sources.ipify]\n",
-            "`ipify` is a public service, which only votes in `pool`".to_owned(),
+            "`ipify` is a public IP lookup service, which can only be used in `pool`".to_owned(),
         ),
     ] {
         let errors =

@@ -229,7 +229,7 @@ fn reports_invalid_references() {
             "cannot read the token: `/nowhere/token`: no such file or directory",
         ),
         ("file:", "cannot read the token: nothing follows `file:`"),
-        ("env:NOWHERE", "cannot read the token: the variable `NOWHERE` is not set"),
+        ("env:NOWHERE", "cannot read the token: the environment variable `NOWHERE` is not set"),
         (
             "credential:token",
             "cannot read the token: systemd has not passed the credential `token`",

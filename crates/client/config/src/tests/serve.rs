@@ -233,7 +233,7 @@ error: the zone `dyn.example.org` requires a name server, but `dns` is not set
 8 | [serve.zones.\"dyn.example.org\"]
   |              ^^^^^^^^^^^^^^^^^
   hint: add `dns = [\"[::]:53\"]` to `[serve]`
-error: the name server of `dyn.example.org` has no address
+error: the name server of `dyn.example.org` has no IP address
  --> dynflare.toml:8:14
   |
 8 | [serve.zones.\"dyn.example.org\"]
@@ -315,7 +315,7 @@ fn reports_inconsistent_settings() {
     for (text, expected) in [
         ("dns = [\"[::]:53\"]", "`dns`: the name server has no zones"),
         ("whoami = \"whoami.example.org\"", "`whoami` requires `dns`"),
-        ("[serve.tls]\nacme = true", "a certificate requires the name of the server"),
+        ("[serve.tls]\nacme = true", "a certificate requires the hostname of the server"),
         ("[serve.tls]", "`[serve.tls]` has no certificate"),
         ("[serve.tls]\nacme = true\ncontact = \"me\"", "expected an e-mail address, found `me`"),
         (
@@ -324,7 +324,7 @@ fn reports_inconsistent_settings() {
         ),
         (
             "[serve.zones.\"a.example\"]\nprovider = \"local\"",
-            "the name server of `a.example` has no address",
+            "the name server of `a.example` has no IP address",
         ),
         ("[serve.zones.\"a.example\"]\nttl = 5", "the zone `a.example` has no `provider`"),
         ("[serve.secondaries.a]\naddress = \"192.0.2.1\"", "there is no zone to copy"),

@@ -169,7 +169,7 @@ fn reports_errors_in_the_settings_of_an_http_api() {
         ),
         (
             "url = \"https://{host}/?ip={ip}\"",
-            "`url`: placeholders are only allowed after the host name".to_owned(),
+            "`url`: placeholders are only allowed after the hostname".to_owned(),
         ),
         (
             "url = \"https://dns.example.org/?ip={pi}\"",
@@ -177,7 +177,7 @@ fn reports_errors_in_the_settings_of_an_http_api() {
         ),
         (
             "url = \"https://dns.example.org/?name={name}\"",
-            "`url`: the request does not contain the address; add `{ip}` or `{value}` to `url`, \
+            "`url`: the request does not contain the IP address; add `{ip}` or `{value}` to `url`, \
              `headers` or `body`"
                 .to_owned(),
         ),
@@ -377,7 +377,8 @@ fn notes_once_for_each_account_what_its_updates_remove() {
     };
     let pubyun = notes("pubyun");
     let [note] = pubyun.as_slice() else { panic!("{pubyun:?}") };
-    let expected = "each update at PubYun (3322.org) also removes the mail server (MX) of the name";
+    let expected =
+        "each update at PubYun (3322.org) also removes the mail server (MX) of the hostname";
     assert!(note.contains(expected), "{note}");
     assert!(notes("noip").is_empty());
 }
