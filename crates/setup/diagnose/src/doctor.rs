@@ -25,14 +25,14 @@ use dynflare_messages::problem::{Problem, ProblemLevel};
 /// The options of `dynflare doctor`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Args {
-    /// Wait longer for the router, also ask it by PCP, and warn about double NAT
+    /// Query the router more thoroughly, and warn about CGNAT or double NAT
     #[arg(long)]
     pub router: bool,
-    /// Test writing instead: create, change and delete the name dynflare-write-test at each
-    /// provider
+    /// Only test write access: create, change and delete a record named dynflare-write-test at
+    /// each provider
     #[arg(long, conflicts_with = "router")]
     pub write: bool,
-    /// Do not ask before writing
+    /// With --write, do not ask for confirmation
     #[arg(long, requires = "write")]
     pub yes: bool,
 }
@@ -86,7 +86,7 @@ impl LoadedConfig {
         if !has_accounts {
             let subject = if loaded.is_some() { Record } else { Sources };
             let message = "not checked, because the configuration is invalid";
-            findings.push(Finding::note(subject, message).hint("see `configuration`"));
+            findings.push(Finding::note(subject, message).hint("correct the configuration first"));
         }
         findings
     }

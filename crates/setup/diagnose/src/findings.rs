@@ -62,6 +62,16 @@ pub enum FindingSubject {
     Clock,
 }
 
+impl FindingSubject {
+    /// Its name in text for the user. `Display` gives the fixed value for `--json`.
+    pub fn label(self) -> String {
+        match self {
+            Self::Quorum => "ip-address".to_owned(),
+            _ => self.to_string(),
+        }
+    }
+}
+
 /// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {

@@ -37,9 +37,12 @@ pub struct VisitorPath {
 
 /// Checks the way to a service, and prints the result.
 pub async fn run(target: &ServiceTarget, settings: &Settings, output: &Output) -> Exit {
-    let paths =
-        progress::show_while("following the way of a visitor", output, follow(target, settings))
-            .await;
+    let paths = progress::show_while(
+        "checking whether visitors can connect",
+        output,
+        follow(target, settings),
+    )
+    .await;
     let broken = paths.iter().filter(|path| path.first_broken().is_some()).collect_vec();
     let exit = Exit::success_if(broken.is_empty());
 
@@ -80,7 +83,7 @@ impl VisitorPath {
             if let Some(port) = &facts.port {
                 outcomes.extend(port_links::judge(target, facts, port));
             }
-            "this machine's public address is unknown".to_owned()
+            "this machine's public IP address is unknown".to_owned()
         } else {
             format!("{} has no {} record", facts.key.name, facts.key.rtype)
         };
@@ -139,7 +142,7 @@ impl VisitorPath {
                 format!("not tested: {}", self.outcomes[0].message)
             }
             None if untested.is_empty() => "visitors can connect".to_owned(),
-            None => format!("no fault was found; not tested: {}", untested.join(", ")),
+            None => format!("no problems found; not tested: {}", untested.join(", ")),
         }
     }
 

@@ -124,7 +124,7 @@ async fn check_with_accounts(
     findings.extend(other_addresses);
     if let Some(names) = unlisted {
         let hint = names.hint(settings).with_detail(
-            "to end this note, write `dynflare:other` into the comment of each record",
+            "to hide this note, write `dynflare:other` into the comment of each record",
         );
         findings.push(Finding::prominent_note(Record, names.message()).hint(hint));
     }

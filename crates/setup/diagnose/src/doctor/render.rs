@@ -38,7 +38,8 @@ pub(super) fn print_findings(findings: &[Finding], report: &[String], exit: Exit
             output.blocks(&blocks(findings, DetailLevel::Verbose));
             let issues = concat!(env!("CARGO_PKG_REPOSITORY"), "/issues/new?template=provider.yml");
             let request = format!(
-                "\nThis report contains no names, addresses or secrets. Please share it at {issues}"
+                "\nThis report contains no hostnames, IP addresses or secrets. Please share it at \
+                 {issues}"
             );
             output.blocks(&[Block::Text(request)]);
             output.line(&report.join("\n"));
@@ -111,7 +112,7 @@ fn headline(findings: &[Finding]) -> String {
 
 fn finding_text(finding: &Finding, detail: DetailLevel) -> String {
     let hint = detail.hint_line(finding.problem.hint().cloned());
-    format!("{}: {}: {}{hint}", finding.problem.level, finding.subject, finding.message())
+    format!("{}: {}: {}{hint}", finding.problem.level, finding.subject.label(), finding.message())
 }
 
 /// The summary of the findings that are not listed: `ok: 9 checks passed, 2 notes (…)`.
@@ -153,7 +154,7 @@ mod tests {
     #[test]
     fn errors_come_first_and_notes_and_passed_checks_are_only_counted() {
         let expected = "1 error, 1 warning\n\
-            error: quorum: no address\n  hint: check the connection\n\
+            error: ip-address: no address\n  hint: check the connection\n\
             warning: credential: it expires soon\n  hint: extend it\n\
             ok: 1 check passed, 1 note (`dynflare doctor -v` shows them)";
         assert_eq!(text(&findings(), DetailLevel::All), expected);
@@ -168,7 +169,7 @@ mod tests {
     #[test]
     fn verbose_output_lists_all_findings_with_the_worst_first() {
         let expected = "1 error, 1 warning\n\
-            error: quorum: no address\n  hint: check the connection\n\
+            error: ip-address: no address\n  hint: check the connection\n\
             warning: credential: it expires soon\n  hint: extend it\n\
             note: record: skipped\n  hint: no action needed\n\
             ok: configuration: valid";
@@ -187,6 +188,11 @@ mod tests {
         assert_eq!(text(&findings, DetailLevel::Changes), expected);
         assert_eq!(text(&findings, DetailLevel::Quiet), "");
         assert_eq!(worst(&findings), ProblemLevel::Note);
+    }
+
+    #[test]
+    fn json_has_the_fixed_subject_instead_of_its_label() {
+        assert_eq!(to_json(&Finding::ok(FindingSubject::Quorum, "confirmed"))["subject"], "quorum");
     }
 
     #[test]

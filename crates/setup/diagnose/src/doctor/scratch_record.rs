@@ -71,7 +71,7 @@ impl<'a> ScratchRecord<'a> {
         let zone = zone.expect("invariant: only providers with zones are tested");
 
         let name = DomainName::parse(&format!("{WRITE_TEST_LABEL}.{}", zone.name))
-            .map_err(|error| Fault::invalid(format!("the test name is invalid: {error}")))?;
+            .map_err(|error| Fault::invalid(format!("the test hostname is invalid: {error}")))?;
         let key = RrSetKey { name, rtype: RecordType::A };
         let template = RecordTemplate::new(key, configured.template.owner().clone(), Vec::new());
         let template = template.expect("invariant: an address record needs no content");
@@ -223,7 +223,7 @@ fn fault_of(outcome: &RecordOutcome) -> Fault {
     match outcome {
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => fault.clone(),
         RecordOutcome::Refused(_) => {
-            Fault::invalid("the name has other records, which stay unchanged")
+            Fault::invalid("the hostname has other records, which stay unchanged")
                 .with_hint("delete them at the provider if you do not need them")
         }
         _ => Fault::new(

@@ -62,14 +62,15 @@ pub(super) fn judge_daemon_config(daemon_config: &DaemonConfig) -> Option<Findin
 pub(super) fn check_version(machine: &MachineReport) -> Vec<Finding> {
     let mut findings = Vec::new();
     if machine.runs_replaced_program {
-        let message = "the program was replaced, but the service still runs the previous one";
+        let message =
+            "the Dynflare binary was replaced, but the service still runs the previous one";
         findings
             .push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
     }
 
     #[cfg(unix)]
     if dynflare_command::obsolete_units::obsolete_units().next().is_some() {
-        let message = "the service still has the units of an earlier version";
+        let message = "the service still has the systemd units of an earlier version";
         findings
             .push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
     }
@@ -79,8 +80,8 @@ pub(super) fn check_version(machine: &MachineReport) -> Vec<Finding> {
 /// Notes that the service has its configuration although it does not need to write it.
 #[cfg(unix)]
 pub(super) fn check_handover() -> Option<Finding> {
-    let message = "the user `dynflare` has got the configuration although the page is off, so root \
-                   does not trust it";
+    let message = "the user `dynflare` has been given the configuration although the web UI is \
+                   off, so root does not trust these files";
     Some(Finding::note(Service, message).hint(dynflare_config::needless_handover_steps()?))
 }
 

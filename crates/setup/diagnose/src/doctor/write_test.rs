@@ -25,8 +25,8 @@ use dynflare_report::words::join_and;
 use dynflare_round_setup::RoundSetup;
 use itertools::Itertools;
 
-const NARROW_CREDENTIALS: &str = "credentials that are limited to your names can update them, but \
-                                  cannot pass this test, which needs a further name";
+const NARROW_CREDENTIALS: &str = "credentials that are limited to your hostnames can update them, \
+                                  but cannot pass this test, which creates another hostname";
 
 /// What the tests of all accounts share.
 struct WriteTests<'a> {
@@ -55,7 +55,7 @@ pub(super) async fn run(
     output: &Output,
 ) -> Exit {
     if !is_confirmed && ask.is_none() {
-        let problem = Problem::error("cannot ask before writing, because there is no terminal")
+        let problem = Problem::error("cannot ask for confirmation, because there is no terminal")
             .with_hint("add `--yes`");
         return output.fail(&problem, Exit::Usage);
     }
@@ -136,7 +136,7 @@ impl<'a> WriteTests<'a> {
             let has_other_test = self.settings.accounts.values().map(provider_of).any(is_testable);
             let level = if has_other_test { ProblemLevel::Note } else { ProblemLevel::Warning };
             let hint = "run `dynflare update`, which shows whether it accepts an update";
-            results.note_untested(level, "the provider cannot create and delete names", hint);
+            results.note_untested(level, "the provider cannot create and delete hostnames", hint);
             return None;
         }
 

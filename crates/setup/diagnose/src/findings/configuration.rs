@@ -11,13 +11,15 @@ use itertools::Itertools;
 
 /// The findings about a valid configuration. Notices about permissions belong to the files.
 pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> Vec<Finding> {
+    let quota_notes = settings.daemon_quota_notes();
     let mut findings = Vec::new();
     for notice in notices.iter().filter(|notice| !notice.exposes_secret) {
         let hint = notice.hint().unwrap_or("no action needed; `dynflare check` shows the line");
-        findings.push(
-            Finding::note(Configuration, cleaner.clean(&notice.sentence()))
-                .hint(cleaner.clean(hint)),
-        );
+        let note = Finding::note(Configuration, cleaner.clean(&notice.sentence()));
+
+        // Updates fail once the quota is used up, so the user must see this without `-v`.
+        let is_prominent = quota_notes.contains(notice);
+        findings.push(Finding { is_prominent, ..note }.hint(cleaner.clean(hint)));
     }
 
     for account in &settings.unused_accounts {
@@ -33,8 +35,8 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
     }
 
     if let Some(note) = settings.open_routes_note() {
-        let hint = "to require the login, write a port alone, such as `:9153`; every device in \
-                    your own network can then connect";
+        let hint = "to require the login, set `listen` to just a port, such as `:9153`; every \
+                    device in your own network can then connect";
         findings.push(Finding::note(Configuration, note).hint(hint));
     }
 
@@ -43,7 +45,8 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
         return [findings, error_findings(&[settings.no_records()], cleaner)].concat();
     }
 
-    let names = pluralize(settings.all_records().unique_by(|record| record.name()).count(), "name");
+    let names =
+        pluralize(settings.all_records().unique_by(|record| record.name()).count(), "hostname");
     let accounts = pluralize(settings.accounts.len(), "account");
     let server = if has_server { ", and a server" } else { "" };
     findings.push(Finding::ok(Configuration, format!("valid: {names} at {accounts}{server}")));
@@ -74,7 +77,29 @@ pub fn error_findings(errors: &[Diagnostic], cleaner: &Cleaner) -> Vec<Finding> 
 mod tests {
     use super::super::tests::level_and_message;
     use super::*;
+    use crate::findings::worst;
+    use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load};
     use dynflare_messages::problem::ProblemLevel;
+
+    #[test]
+    fn only_the_note_about_an_exceeded_quota_is_prominent() {
+        let records = (0..15).map(|number| format!("host{number}.example.org")).join(",");
+        let environment = Environment::from([
+            ("RECORDS", records.as_str()),
+            ("INTERNETBS_API_KEY", "an-api-key"),
+            ("INTERNETBS_PASSWORD", "a-password"),
+        ]);
+        let (settings, mut notices) =
+            load(&environment, &ConfigArguments::default(), SecretsToRead::All).expect("valid");
+        notices.push(Diagnostic::new_note("another note", None));
+
+        let found = judge(&settings, &notices, &Cleaner::default());
+
+        let prominent = found.iter().filter(|finding| finding.is_prominent);
+        let message = prominent.exactly_one().expect("one prominent note").message();
+        assert!(message.starts_with("Internet.bs allows 3000 requests a month"), "{message}");
+        assert_eq!(worst(&found), ProblemLevel::Note);
+    }
 
     #[test]
     fn an_error_without_a_hint_refers_to_the_check_command() {

@@ -27,7 +27,7 @@ pub fn judge_reachability(established: &NatReport, report: &NatReport) -> Option
 
     let finding = |level| Finding::new(level, FindingSubject::Connection, report.to_string());
     let port_hint = Hint::command(
-        "to check whether visitors can reach a service, run `dynflare doctor NAME:PORT`",
+        "to check whether visitors can reach your app, run `dynflare doctor NAME:PORT`",
         HintAction::CheckPort,
     );
 
@@ -49,8 +49,8 @@ pub fn judge_detour(report: &DetectionReport, cleaner: &Cleaner) -> Option<Findi
 /// The finding about the default proxy. The checks of the accounts show whether it works.
 pub fn describe_proxy(proxy: &Proxy) -> Finding {
     let message = format!(
-        "requests to providers and notification targets use the proxy {proxy}; address sources and \
-         DNS queries do not"
+        "requests to providers and notification targets use the proxy {proxy}; IP address lookups \
+         and DNS queries do not"
     );
     Finding::ok(FindingSubject::Connection, message)
 }

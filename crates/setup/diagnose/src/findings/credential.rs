@@ -73,15 +73,20 @@ pub fn judge(facts: &CredentialFacts<'_>, cleaner: &Cleaner) -> Vec<Finding> {
         }
         CredentialReport::Accepted => facts.finding(
             ProblemLevel::Ok,
-            "accepted for reading; this provider does not report its other permissions",
+            "the credentials can read records; this provider does not report whether they can also \
+             change them",
         ),
         CredentialReport::Refused(fault) => facts.fault_finding(fault, cleaner),
         CredentialReport::NotTried => facts
-            .finding(ProblemLevel::Note, "not checked: this provider only accepts updates")
-            .hint("`dynflare update` uses it for the next change"),
+            .finding(
+                ProblemLevel::Note,
+                "not checked: this provider cannot list its records, so only an update can test \
+                 the credentials",
+            )
+            .hint("`dynflare update` reports an error if the provider rejects the next change"),
         CredentialReport::NoRequest => facts
-            .finding(ProblemLevel::Note, "not checked: no request succeeded")
-            .hint("see `record`"),
+            .finding(ProblemLevel::Note, "not checked: no request to the provider succeeded")
+            .hint("see the results for this account's records"),
     };
     vec![finding]
 }

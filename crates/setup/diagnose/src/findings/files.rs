@@ -34,7 +34,7 @@ pub fn judge_permissions(
         let hint = cleaner.clean(&format!("run {}", chmod_command("o-w", path)));
         let path = cleaner.clean(&path.display().to_string());
         let message = format!(
-            "every user on this machine can change `{path}`, and so the published addresses"
+            "every user on this machine can change `{path}`, and could redirect your hostnames"
         );
         findings.push(Finding::warning(Files, message).hint(hint));
     }
@@ -50,19 +50,19 @@ pub fn judge_permissions(
 
 /// The finding if no state directory is set.
 pub fn describe_unset_state_dir() -> Finding {
-    let message = "no state directory is set, so every run starts without saved state";
-    Finding::warning(Files, message).hint("set `state_dir` or the variable HOME")
+    let message = "no state directory is set, so Dynflare remembers nothing between runs";
+    Finding::warning(Files, message).hint("set `state_dir` or the environment variable HOME")
 }
 
 /// The finding about the state directory. The error in `exists` is why it cannot be used.
 pub fn judge_state_dir(path: &Path, exists: Result<bool, String>, cleaner: &Cleaner) -> Finding {
     let path = cleaner.clean(&path.display().to_string());
     match exists {
-        Ok(true) => Finding::ok(Files, format!("the state is saved in {path}")),
-        Ok(false) => Finding::ok(Files, format!("the state will be saved in {path}")),
+        Ok(true) => Finding::ok(Files, format!("the state directory is {path}")),
+        Ok(false) => Finding::ok(Files, format!("the state directory will be created at {path}")),
         Err(reason) => Finding::warning(
             Files,
-            format!("cannot save the state in {path}: {}", cleaner.clean(&reason)),
+            format!("cannot write to the state directory {path}: {}", cleaner.clean(&reason)),
         )
         .hint(
             "make it a directory that the user who runs Dynflare can write to, or set `state_dir`",
@@ -72,8 +72,9 @@ pub fn judge_state_dir(path: &Path, exists: Result<bool, String>, cleaner: &Clea
 
 /// The finding if saved state cannot be read for this reason.
 pub fn judge_read_error(reason: &str, cleaner: &Cleaner) -> Finding {
-    Finding::warning(Files, cleaner.clean(reason))
-        .hint("check the file and its owner; without it, the next run starts without saved state")
+    Finding::warning(Files, cleaner.clean(reason)).hint(
+        "check the file and its owner; without it, Dynflare does not know what earlier runs did",
+    )
 }
 
 #[cfg(test)]
@@ -104,7 +105,8 @@ mod tests {
     fn reports_files_that_other_users_can_read_or_change() {
         let safe = "other users can neither read secrets nor change the configuration";
         assert_eq!(findings(0o100_644, &[]), [(ProblemLevel::Ok, safe.to_owned())]);
-        let writable = "every user on this machine can change `/a`, and so the published addresses";
+        let writable =
+            "every user on this machine can change `/a`, and could redirect your hostnames";
         assert_eq!(findings(0o100_666, &[]), [(ProblemLevel::Warning, writable.to_owned())]);
         let readable =
             Diagnostic::new_note("every user on this machine can read the token in `/a`", None)
@@ -122,7 +124,7 @@ mod tests {
             Some(exists) => judge_state_dir(Path::new("/state"), exists, &Cleaner::default()),
             None => describe_unset_state_dir(),
         };
-        assert_eq!(judge(Some(Ok(true))).message(), "the state is saved in /state");
+        assert_eq!(judge(Some(Ok(true))).message(), "the state directory is /state");
         for (status, level) in [
             (None, ProblemLevel::Warning),
             (Some(Ok(true)), ProblemLevel::Ok),

@@ -14,7 +14,7 @@ pub fn judge_temporary_address(report: &DetectionReport) -> Option<Finding> {
     let message = match report.temporary? {
         TemporaryAddress::Replaced(seen) => {
             format!(
-                "external services see the temporary address {seen}; the permanent address \
+                "IP lookup services see the temporary address {seen}; the permanent address \
                  {address} is published"
             )
         }
@@ -49,14 +49,14 @@ fn judge_interface(selection: &AddressSelection) -> Finding {
 
     let address = chosen.address;
     let lifetime = chosen.preferred;
-    Finding::ok(Ipv6, format!("{address} of {link} is stable (preferred for {lifetime}){others}"))
+    Finding::ok(Ipv6, format!("{address} on {link} is stable (preferred for {lifetime}){others}"))
 }
 
 /// Compares the address that the sources see with those of the interface.
 fn judge_detected_address(selection: &AddressSelection, detected: IpAddr) -> Finding {
     let link = &selection.link;
     let others = other_addresses(selection);
-    let seen = format!("external services see {detected} of {link}");
+    let seen = format!("IP lookup services see {detected} on {link}");
 
     if let Some(chosen) = selection.chosen.filter(|chosen| chosen.address == detected) {
         let stability = if chosen.flags.is_temporary() { "temporary" } else { "stable" };
@@ -72,7 +72,7 @@ fn judge_detected_address(selection: &AddressSelection, detected: IpAddr) -> Fin
     else {
         let alternative = chosen.map_or(others, |chosen| format!("; it has {chosen}"));
         let message = format!(
-            "external services see {detected}, which is not an address of {link}{alternative}"
+            "IP lookup services see {detected}, which is not an address of {link}{alternative}"
         );
         return Finding::note(Ipv6, message)
             .hint("no action needed if this is the address of a tunnel or another machine");
@@ -108,7 +108,11 @@ fn other_addresses(selection: &AddressSelection) -> String {
         selection.unselected.iter().filter(|(address, _)| !is_ignored(address.address));
     let addresses: Vec<String> =
         unselected.map(|(address, reason)| format!("{} ({reason})", address.address)).collect();
-    if addresses.is_empty() { String::new() } else { format!("; not {}", join_and(&addresses)) }
+    if addresses.is_empty() {
+        String::new()
+    } else {
+        format!("; other addresses: {}", join_and(&addresses))
+    }
 }
 
 #[cfg(test)]
@@ -152,42 +156,42 @@ mod tests {
                 vec![local, stable, temporary],
                 "2001:db8::50",
                 ProblemLevel::Ok,
-                "external services see 2001:db8::50 of lan0: stable, preferred for 1800 s; not \
-                 2001:db8::7e57 (temporary)",
+                "IP lookup services see 2001:db8::50 on lan0: stable, preferred for 1800 s; other \
+                 addresses: 2001:db8::7e57 (temporary)",
             ),
             (
                 vec![stable, temporary],
                 "2001:db8::7e57",
                 ProblemLevel::Note,
-                "external services see 2001:db8::7e57 of lan0, a temporary address that will soon \
+                "IP lookup services see 2001:db8::7e57 on lan0, a temporary address that will soon \
                  be replaced; 2001:db8::50 is stable",
             ),
             (
                 vec![temporary],
                 "2001:db8::7e57",
                 ProblemLevel::Note,
-                "external services see 2001:db8::7e57 of lan0, a temporary address that will soon \
+                "IP lookup services see 2001:db8::7e57 on lan0, a temporary address that will soon \
                  be replaced",
             ),
             (
                 vec![stable, old],
                 "2001:db8:1::50",
                 ProblemLevel::Warning,
-                "external services see 2001:db8:1::50 of lan0, which is deprecated and should no \
+                "IP lookup services see 2001:db8:1::50 on lan0, which is deprecated and should no \
                  longer be used; 2001:db8::50 is stable",
             ),
             (
                 vec![stable],
                 "2001:db8:2::9",
                 ProblemLevel::Note,
-                "external services see 2001:db8:2::9, which is not an address of lan0; it has \
+                "IP lookup services see 2001:db8:2::9, which is not an address of lan0; it has \
                  2001:db8::50",
             ),
             (
                 vec![stable],
                 "",
                 ProblemLevel::Ok,
-                "2001:db8::50 of lan0 is stable (preferred for 1800 s)",
+                "2001:db8::50 on lan0 is stable (preferred for 1800 s)",
             ),
             (vec![local], "", ProblemLevel::Note, "lan0 has no public IPv6 address"),
         ] {

@@ -55,10 +55,8 @@ pub fn judge_outdated(events: &[RecordEvent], state: &SavedState) -> Option<Find
         return None;
     }
 
-    let message = format!(
-        "visitors do not get the current address of {} until the next update",
-        join_some(&keys)
-    );
+    let message =
+        format!("{} will not have your current IP address until the next update", join_some(&keys));
     Some(
         Finding::warning(FindingSubject::LastRun, message)
             .hint(Hint::command("run `dynflare update`", HintAction::TryAgain)),

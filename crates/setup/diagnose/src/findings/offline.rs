@@ -50,7 +50,7 @@ fn explain(consequences: &[Finding]) -> Explanation {
         .find_map(|finding| name_server_hint(finding.problem.explanation.hint.as_deref()));
     let cause = match servers {
         Some(_) => "this machine cannot reach the Internet, or its DNS server does not work",
-        None => "this machine has no public address, or cannot reach the Internet",
+        None => "this machine has no public IP address, or cannot reach the Internet",
     };
     let hint = format!(
         "check the network connection, the router and the name servers{}",

@@ -93,8 +93,8 @@ fn changed_by_others(
         from => format!("set it to {}", values(from, cleaner)),
     };
     let message = format!(
-        "{record}: another client changed it {} in the last 7 days, and last {action}; Dynflare \
-         corrected this {}",
+        "{record}: another client changed it {} in the last 7 days, and most recently {action}; \
+         Dynflare corrected this {}",
         pluralize(restored.len(), "time"),
         format_ago(last.at, now)
     );
@@ -211,8 +211,8 @@ mod tests {
             (
                 level,
                 format!(
-                    "{record} {times} in the last 7 days, and last {action}; Dynflare corrected \
-                     this 60 minutes ago"
+                    "{record} {times} in the last 7 days, and most recently {action}; Dynflare \
+                     corrected this 60 minutes ago"
                 ),
             )
         };
@@ -277,8 +277,8 @@ mod tests {
                 .is_some_and(|hint| hint.contains("update --force")),
             "{found:?}"
         );
-        let message = "home.example.org A at cf: the domain or name may have expired: DNS returns \
-                       198.51.100.4 instead of 203.0.113.7";
+        let message = "home.example.org A at cf: the domain or hostname may have expired: DNS \
+                       returns 198.51.100.4 instead of 203.0.113.7";
         assert_eq!(of_findings(found), [(ProblemLevel::Error, message.to_owned())]);
     }
 }

@@ -3,12 +3,11 @@
 use crate::findings::{Finding, FindingSubject};
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_messages::clean::Cleaner;
-use dynflare_messages::container;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_report::cause::{detection_hint, no_address, why_not_agreed};
 use dynflare_report::detection::DetectionReport;
-use dynflare_report::network_state::{explain_dead_line, missing_family_hint};
+use dynflare_report::network_state::{explain_dead_line, host_network_hint, missing_family_hint};
 use dynflare_report::words::pluralize;
 
 /// The finding about the agreement on one address family over one uplink.
@@ -44,17 +43,21 @@ fn judge_absent_family(
     }
 
     let message = if report.detection.has_no_route() {
-        format!("no {} route", report.family())
+        format!("this machine has no {} route", report.family())
     } else {
         no_address(None, report.family())
     };
 
     match need {
         FamilyRequirement::IfPresent => {
-            let remedy = container::family_hint(report.family())
-                .unwrap_or("check the router and the connection");
-            finding(report, ProblemLevel::Note, &format!("{message}, so its records are skipped"))
-                .hint(format!("no action needed if this is correct; otherwise, {remedy}"))
+            let remedy =
+                host_network_hint(report.family()).unwrap_or("check the router and the connection");
+            finding(
+                report,
+                ProblemLevel::Note,
+                &format!("{message}, so records that need it are skipped"),
+            )
+            .hint(format!("no action needed if you expect this; otherwise, {remedy}"))
         }
         FamilyRequirement::Required => {
             let hint =
@@ -76,25 +79,26 @@ fn count_agreeing_operators(report: &DetectionReport) -> Option<usize> {
     report.agreed_networks().iter().map(|(_, operators)| operators.len()).max()
 }
 
-/// Reports how many of the agreeing operators may fail.
+/// Reports how many operators agree, and warns if none of them may fail.
 fn judge_redundancy(report: &DetectionReport, agreeing: usize) -> Finding {
     let quorum = report.verdict().quorum;
     if quorum == 1 && report.verdict().panel == 1 {
-        return finding(report, ProblemLevel::Note, "a single source decides")
-            .hint("no action needed if you trust it; otherwise, set `panel` and add more sources");
+        return finding(report, ProblemLevel::Note, "your IP address comes from a single source")
+            .hint(
+                "no action needed if you trust it; otherwise, add IP lookup services to the \
+                 setting `pool`, and increase `panel`",
+            );
     }
 
-    let summary = format!("{} agree, {quorum} must", pluralize(agreeing, "operator"));
-    match agreeing.saturating_sub(quorum) {
-        0 => {
-            let message = format!("{summary}; if another one fails, the address is unknown");
-            finding(report, ProblemLevel::Warning, &message)
-                .hint("add sources of other operators to `pool`")
-        }
-        redundancy => {
-            finding(report, ProblemLevel::Ok, &format!("{summary}, so {redundancy} may fail"))
-        }
+    let summary =
+        format!("confirmed by {} ({quorum} required)", pluralize(agreeing, "independent source"));
+    if agreeing > quorum {
+        return finding(report, ProblemLevel::Ok, &summary);
     }
+
+    let message = format!("{summary}; if one fails, Dynflare cannot detect your IP address");
+    finding(report, ProblemLevel::Warning, &message)
+        .hint("add more IP lookup services to the setting `pool`; `dynflare sources` lists them")
 }
 
 /// The finding for a family that a record would use, but that the pool cannot detect. This is not
@@ -106,7 +110,7 @@ pub fn judge_uncovered_family(report: &DetectionReport) -> Finding {
     } else {
         "too few sources in `pool` support"
     };
-    let message = format!("{problem} {family}, so its records are skipped");
+    let message = format!("{problem} {family}, so records that need it are skipped");
     let hint = format!(
         "no action needed if you do not want {family}; otherwise, add sources for it to `pool` \
          (`dynflare sources` lists them)"
@@ -119,11 +123,11 @@ fn hint(report: &DetectionReport) -> Hint {
     if report.opinions().len() > 1 {
         let advice = "check whether this machine uses several connections, such as a VPN and your \
                       normal one";
-        let command = "`dynflare detect -v` shows the answer of each service";
+        let command = "`dynflare detect -v` shows the answer of each IP lookup service";
         return Hint::from(advice).and_command(command, HintAction::ShowAnswers);
     }
     detection_hint(report).unwrap_or_else(|| {
-        "check for a firewall or a proxy, or add sources of other operators to `pool`".into()
+        "check for a firewall or a proxy, or add more IP lookup services to `pool`".into()
     })
 }
 
@@ -236,7 +240,8 @@ pub(super) mod tests {
         let fails = FakeAnswer::Failure("is broken");
         for names in [["a", "b"], ["b", "a"]] {
             let report = report_of(&names.map(|name| (name, fails)), 2);
-            let cause = "no service reported an IPv4 address; 2 services failed (a: is broken)";
+            let cause =
+                "no IP lookup service reported an IPv4 address; 2 services failed (a: is broken)";
             assert_eq!(why_not_agreed(&report, &Cleaner::default()), cause);
         }
     }
@@ -255,27 +260,37 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn counts_how_many_operators_may_fail() {
+    fn compares_the_agreeing_operators_with_the_quorum() {
         let own = FakeAnswer::Address("203.0.113.7");
         let other = FakeAnswer::Address("198.51.100.9");
         let fails = FakeAnswer::Failure("is broken");
         let none = "IPv4: this machine has no IPv4 address";
         for (answers, need, expected) in [
-            (vec![own; 5], FamilyRequirement::Required, (ProblemLevel::Ok, "IPv4: 5 \
-                operators agree, 3 must, so 2 may fail".to_owned())),
+            (
+                vec![own; 5],
+                FamilyRequirement::Required,
+                (
+                    ProblemLevel::Ok,
+                    "IPv4: confirmed by 5 independent sources (3 required)".to_owned(),
+                ),
+            ),
             (
                 vec![own, own, own, fails, fails],
                 FamilyRequirement::IfPresent,
-                (ProblemLevel::Warning, "IPv4: 3 operators agree, 3 must; if another one \
-                    fails, the address is unknown".to_owned()),
+                (
+                    ProblemLevel::Warning,
+                    "IPv4: confirmed by 3 independent sources (3 required); if one fails, Dynflare \
+                     cannot detect your IP address"
+                        .to_owned(),
+                ),
             ),
             (
                 vec![own, own, fails, fails],
                 FamilyRequirement::Required,
                 (
                     ProblemLevel::Error,
-                    "IPv4: too few services reported the IPv4 address: 203.0.113.7 from a and b (3 \
-                     must agree, 2 failed)"
+                    "IPv4: too few IP lookup services reported the IPv4 address: 203.0.113.7 from \
+                     a and b (3 must agree, 2 failed)"
                         .to_owned(),
                 ),
             ),
@@ -284,8 +299,8 @@ pub(super) mod tests {
                 FamilyRequirement::Required,
                 (
                     ProblemLevel::Error,
-                    "IPv4: the services disagree about the IPv4 address: 198.51.100.9 from c and \
-                     d, 203.0.113.7 from a and b (3 must agree)"
+                    "IPv4: the IP lookup services disagree about the IPv4 address: 198.51.100.9 \
+                     from c and d, 203.0.113.7 from a and b (3 must agree)"
                         .to_owned(),
                 ),
             ),
@@ -297,7 +312,7 @@ pub(super) mod tests {
             ),
             (
                 vec![FakeAnswer::None; 3], FamilyRequirement::IfPresent,
-                (ProblemLevel::Note, format!("{none}, so its records are skipped"))
+                (ProblemLevel::Note, format!("{none}, so records that need it are skipped"))
             ),
             (
                 vec![FakeAnswer::None; 3], FamilyRequirement::Required,
@@ -308,7 +323,8 @@ pub(super) mod tests {
                 FamilyRequirement::IfPresent,
                 (
                     ProblemLevel::Note,
-                    "IPv4: no IPv4 route, so its records are skipped".to_owned(),
+                    "IPv4: this machine has no IPv4 route, so records that need it are \
+                     skipped".to_owned(),
                 ),
             ),
         ] {
@@ -330,7 +346,7 @@ pub(super) mod tests {
         let a = ("a", FakeAnswer::Unresolved("no a"));
         let b = ("b", FakeAnswer::Unresolved("no b"));
         assert_eq!(hint(&[a, b]).as_deref(), Some("look at the name servers"));
-        let blocked = "allow a in your firewall, or add other services to `pool`";
+        let blocked = "allow a in your firewall, or add other IP lookup services to `pool`";
         assert_eq!(hint(&[a, ("c", FakeAnswer::Address("203.0.113.7"))]).as_deref(), Some(blocked));
     }
 
@@ -372,7 +388,7 @@ pub(super) mod tests {
             (vec![], "no source in `pool` supports"),
             (vec![("a", FakeAnswer::Address("203.0.113.7"))], "too few sources in `pool` support"),
         ] {
-            let message = format!("IPv4: {problem} IPv4, so its records are skipped");
+            let message = format!("IPv4: {problem} IPv4, so records that need it are skipped");
             assert_eq!(
                 level_and_message([judge_uncovered_family(&report_of(&answers, 3))]),
                 [(ProblemLevel::Note, message)]
@@ -389,7 +405,7 @@ pub(super) mod tests {
         );
         assert_eq!(
             level_and_message([found]),
-            [(ProblemLevel::Note, "IPv4: a single source decides".to_owned())]
+            [(ProblemLevel::Note, "IPv4: your IP address comes from a single source".to_owned())]
         );
     }
 }

@@ -52,7 +52,8 @@ fn failure_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
     let mut findings = Vec::new();
     for ((account, explanation), keys) in group(waiting) {
         let names = join_some(&keys);
-        let message = format!("the update of {names} at {account} waits: {}", explanation.cause);
+        let message =
+            format!("the update of {names} at {account} is postponed: {}", explanation.cause);
         findings.push(Finding::error(Record, message).optional_hint(explanation.hint));
     }
     for ((account, action, class, explanation), keys) in group(failed) {
@@ -60,7 +61,8 @@ fn failure_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
         // Even a temporary failure is an error here, because the records cannot be read now.
         findings.push(match &explanation.short_cause {
             Some(cause) if class == FaultClass::Denied => {
-                Finding::error(Record, format!("{message}: {cause}")).hint("see `credential`")
+                Finding::error(Record, format!("{message}: {cause}"))
+                    .hint("see the result for this account's credentials")
             }
             _ => Finding::error(Record, message).explained_by(explanation),
         });
@@ -162,7 +164,10 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
         )),
         RecordOutcome::LeftAlone(_) => finding(ProblemLevel::Ok, outcome_text(event, cleaner)?),
         RecordOutcome::Absent(family) => finding(ProblemLevel::Note, outcome_text(event, cleaner)?)
-            .hint(format!("no action needed if you do not want {family}; otherwise, see `quorum`")),
+            .hint(format!(
+                "no action needed if you do not want {family}; otherwise, see the result for your \
+                 {family} address"
+            )),
         RecordOutcome::LeftOver(family, values, grace) => {
             let explanation = left_over_reason(event, *family, values, cleaner);
             let is_recent = *grace == GraceState::NotYet;
@@ -182,7 +187,7 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
             let message = format!("cannot be updated, because the {family} address is unknown");
             let is_held = event.detections.iter().any(|report| report.is_held());
             let hint = if is_held {
-                Some("see `connection`".into())
+                Some("see the error about your connection".into())
             } else {
                 explain_outcome(event, cleaner).and_then(|explanation| explanation.hint)
             };
@@ -223,7 +228,7 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
             _ if is_difference(event, note) => continue,
             PlanNote::Unmarked(observed) => (
                 format!(
-                    "the comment of {} does not mark it as managed by Dynflare",
+                    "the comment of {} does not say that Dynflare manages this record",
                     value(observed)
                 ),
                 "add `dynflare` to the comment (`dynflare:OWNER` if `owner` is set), or later runs \
@@ -231,15 +236,17 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
             ),
             PlanNote::NotCreated(observed) => (
                 format!(
-                    "{} is no longer needed, but there is no proof that Dynflare created it",
+                    "{} is no longer needed, but Dynflare does not delete it, because someone else \
+                     may have created it",
                     value(observed)
                 ),
                 "delete it at the provider if you do not need it",
             ),
             PlanNote::Replaces(_) => (
-                "each update replaces all addresses of the name, also those from other clients"
+                "each update replaces all IP addresses of the hostname, including those set by \
+                 other clients"
                     .to_owned(),
-                "do not update this name with another client",
+                "do not update this hostname with another client",
             ),
             PlanNote::Delegated(part) => (
                 format!(
@@ -348,8 +355,8 @@ mod tests {
             (
                 RecordOutcome::Grace(Family::V4, 60),
                 ProblemLevel::Note,
-                "this machine has no IPv4 address; the record is deleted in 60 s unless one \
-                 appears",
+                "this machine has no IPv4 address; the record will be deleted in 60 s unless an \
+                 address appears",
             ),
             (
                 RecordOutcome::NotAgreed(Family::V4),
@@ -359,7 +366,7 @@ mod tests {
             (
                 RecordOutcome::Refused(PlanRefusal::Cname(observed("www.example.net"))),
                 ProblemLevel::Error,
-                "the name is an alias (CNAME) of www.example.net",
+                "the hostname is an alias (CNAME) of www.example.net",
             ),
         ] {
             let found = judge(&[event(RecordType::A, outcome)], &Cleaner::default());
@@ -370,7 +377,7 @@ mod tests {
     #[test]
     fn reports_a_failure_of_several_records_once() {
         for (class, message, hint) in [
-            (FaultClass::Denied, "it was refused", "see `credential`"),
+            (FaultClass::Denied, "it was refused", "see the result for this account's credentials"),
             (FaultClass::Unavailable, "it was refused (HTTP 403)", "make a new one"),
         ] {
             let events =

@@ -13,7 +13,9 @@ pub fn judge(failing_names: &[DomainName], zone_owner: Option<&str>) -> Option<F
         [first, others @ ..] => format!("{first} and {} more", others.len()),
     };
 
-    let message = format!("the resolver returns SERVFAIL for {names}, but works for other domains");
+    let message = format!(
+        "this machine's DNS resolver returns SERVFAIL for {names}, but works for other domains"
+    );
     let hint = match zone_owner {
         Some(provider) => format!("wait until {provider} has repaired its name servers"),
         None => {
@@ -22,6 +24,6 @@ pub fn judge(failing_names: &[DomainName], zone_owner: Option<&str>) -> Option<F
                 .to_owned()
         }
     };
-    let hint = format!("{hint}; visitors probably get no address either");
+    let hint = format!("{hint}; visitors probably get no IP address either");
     Some(Finding::warning(FindingSubject::Record, message).hint(hint))
 }

@@ -8,8 +8,8 @@ use dynflare_source::interception::InterceptionFinding;
 
 /// The finding if the pool does not contain the services that the check needs.
 pub fn describe_skipped_check() -> Finding {
-    let message = "skipped: this check sends plain DNS queries to OpenDNS and Google, and they are \
-                   not both in `pool`";
+    let message = "skipped: the test for intercepted DNS queries needs both OpenDNS and Google \
+                   among your IP lookup services";
     Finding::note(Resolver, message)
         .hint("no action needed unless you use plain DNS sources (`dns:udp://`)")
 }
@@ -19,17 +19,16 @@ pub fn judge_interception(family: Family, found: &InterceptionFinding) -> Findin
     let message = format!("{family}: {found}");
     match found {
         InterceptionFinding::Clear | InterceptionFinding::Blocked => Finding::ok(Resolver, message),
-        InterceptionFinding::Unknown => {
-            Finding::note(Resolver, message).hint("fix the address detection first (see `quorum`)")
-        }
+        InterceptionFinding::Unknown => Finding::note(Resolver, message)
+            .hint("this test needs your public IP address, so fix its detection first"),
         InterceptionFinding::Doubtful(_) => {
-            Finding::note(Resolver, message).hint("use sources over HTTPS, DoT or DoH")
+            Finding::note(Resolver, message).hint("use IP lookup services over HTTPS, DoT or DoH")
         }
         InterceptionFinding::UnusedAddressAnswered(_)
         | InterceptionFinding::SameWrongAddress(_)
         | InterceptionFinding::ImplausibleAnswers => {
-            let hint = "use sources over HTTPS, DoT or DoH instead of plain DNS, and check the DNS \
-                        settings of the router";
+            let hint = "use IP lookup services over HTTPS, DoT or DoH instead of plain DNS, and \
+                        check the DNS settings of the router";
             Finding::warning(Resolver, message).hint(hint)
         }
     }

@@ -22,10 +22,10 @@ pub fn judge_named_source(report: &DetectionReport, cleaner: &Cleaner) -> Findin
     match report.address() {
         Some(address) if !report.is_held() => finding(ProblemLevel::Ok, address.to_string()),
         _ if report.is_absent() => finding(ProblemLevel::Note, why_not_agreed(report, cleaner))
-            .hint("no action needed if this is correct; otherwise, check the source"),
+            .hint("no action needed if you expect this; otherwise, check the source"),
         _ => {
             let hint = detection_hint(report)
-                .unwrap_or_else(|| "check the source, or name another one".into());
+                .unwrap_or_else(|| "check the source, or choose another one".into());
             finding(ProblemLevel::Error, why_not_agreed(report, cleaner)).hint(cleaner.clean(&hint))
         }
     }
@@ -54,11 +54,12 @@ pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
             SourceOutcome::Answered(opinion) => {
                 answered += 1;
                 let Some(agreed) = agreed.filter(|agreed| agreed != opinion) else { continue };
-                let message =
-                    format!("{id} reports {opinion}, but the other services agree on {agreed}");
+                let message = format!(
+                    "{id} reports {opinion}, but the other IP lookup services agree on {agreed}"
+                );
                 findings.push(finding(ProblemLevel::Warning, message).hint(
                     "its answer is ignored; check whether a VPN or proxy is used to reach it, or \
-                     remove it from `pool`",
+                     remove it from the setting `pool`",
                 ));
             }
             SourceOutcome::Failed(fault) => add_failure(&mut failures, id, fault, cleaner),
@@ -69,7 +70,8 @@ pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
     for FailureGroup { cause, ids, hint, same_cause } in failures {
         let similar_note = if same_cause { "" } else { " (or similar)" };
         let message = format!("no usable answer from {}: {cause}{similar_note}", join_some(&ids));
-        let default_hint = "no action needed; if a source never answers, remove it from `pool`";
+        let default_hint =
+            "no action needed; if a source never answers, remove it from the setting `pool`";
         findings.push(
             finding(ProblemLevel::Note, message).hint(hint.as_deref().unwrap_or(default_hint)),
         );
@@ -83,12 +85,12 @@ pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
     let total = replies.len();
     let message = match (total, agreed) {
         _ if answered < total || !findings.is_empty() => {
-            format!("{answered} of {} answer", pluralize(total, "service"))
+            format!("{answered} of {} answered", pluralize(total, "IP lookup service"))
         }
         (1, Some(agreed)) => format!("the only source reports {agreed}"),
-        (1, None) => "the only source answers".to_owned(),
-        (_, Some(agreed)) => format!("all {total} services report {agreed}"),
-        (_, None) => format!("all {total} services answer"),
+        (1, None) => "the only source answered".to_owned(),
+        (_, Some(agreed)) => format!("all {total} IP lookup services report {agreed}"),
+        (_, None) => format!("all {total} IP lookup services answered"),
     };
     findings.push(finding(ProblemLevel::Ok, message));
     findings
@@ -141,13 +143,13 @@ mod tests {
         for (answers, expected) in [
             (
                 vec![("a", own), ("b", own), ("c", own)],
-                vec![(ProblemLevel::Ok, "IPv4: all 3 services report 203.0.113.7")],
+                vec![(ProblemLevel::Ok, "IPv4: all 3 IP lookup services report 203.0.113.7")],
             ),
             (
                 vec![("a", own), ("b", own), ("c", own), ("d", none), ("e", none)],
                 vec![
                     (ProblemLevel::Note, "IPv4: no usable answer from d and e: is broken"),
-                    (ProblemLevel::Ok, "IPv4: 3 of 5 services answer"),
+                    (ProblemLevel::Ok, "IPv4: 3 of 5 IP lookup services answered"),
                 ],
             ),
             (
@@ -155,9 +157,10 @@ mod tests {
                 vec![
                     (
                         ProblemLevel::Warning,
-                        "IPv4: d reports 198.51.100.9, but the other services agree on 203.0.113.7",
+                        "IPv4: d reports 198.51.100.9, but the other IP lookup services agree on \
+                         203.0.113.7",
                     ),
-                    (ProblemLevel::Ok, "IPv4: 4 of 4 services answer"),
+                    (ProblemLevel::Ok, "IPv4: 4 of 4 IP lookup services answered"),
                 ],
             ),
             // Without an agreement, there is no dissent. `quorum` reports the missing agreement.
@@ -165,7 +168,7 @@ mod tests {
                 vec![("a", own), ("b", similar), ("c", none)],
                 vec![
                     (ProblemLevel::Note, "IPv4: no usable answer from c: is broken"),
-                    (ProblemLevel::Ok, "IPv4: 2 of 3 services answer"),
+                    (ProblemLevel::Ok, "IPv4: 2 of 3 IP lookup services answered"),
                 ],
             ),
             // Names that cannot be resolved are one problem, not one for each source.

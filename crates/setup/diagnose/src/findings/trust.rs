@@ -23,7 +23,10 @@ pub fn judge(system: usize, files: usize, fault: Option<&Fault>, cleaner: &Clean
             "install the CA certificates of the system (package `ca-certificates`); the built-in \
              ones are only updated together with Dynflare",
         ),
-        count => Finding::ok(Trust, format!("using {count} system CA certificates{files_note}")),
+        count => {
+            let certificates = pluralize(count, "system CA certificate");
+            Finding::ok(Trust, format!("using {certificates}{files_note}"))
+        }
     }
 }
 

@@ -250,10 +250,10 @@ impl Survey<'_> {
     /// Whether the user's echo server can connect to the port. The error says why it has not tried.
     async fn ask_own_server(&self, address: IpAddr, is_private: bool) -> Result<bool, String> {
         if is_private {
-            return Err(format!("{address} is not a public address"));
+            return Err(format!("{address} is not a public IP address"));
         }
         if self.target.protocol == PortProtocol::Udp {
-            return Err("a UDP service cannot be confirmed without its own client".to_owned());
+            return Err("a UDP app can only be tested with its own client".to_owned());
         }
 
         let family = Family::of(address);
@@ -262,7 +262,7 @@ impl Survey<'_> {
             sources.find_map(|source| Some((&source.id, source.connect_back_server(family)?)));
         let Some((id, server)) = first_server else {
             return Err(format!(
-                "this test needs a server of your own on the Internet, with {family}"
+                "this test needs your own Dynflare server on the Internet, with {family}"
             ));
         };
 

@@ -28,7 +28,7 @@ impl VisitorLink {
     pub fn title(self) -> &'static str {
         match self {
             Self::Record => "DNS record",
-            Self::Resolver => "Name lookup",
+            Self::Resolver => "DNS lookup",
             Self::Proxy => "Proxy",
             Self::Connection => "Internet connection",
             Self::Listener => "Your app",
@@ -43,7 +43,7 @@ impl VisitorLink {
             _ if outcome.relevance == LinkRelevance::AllVisitors => {
                 "visitors may be unable to connect"
             }
-            Self::Record | Self::Resolver => "the name does not lead here",
+            Self::Record | Self::Resolver => "the hostname does not resolve to your IP address",
             Self::Listener => "visitors cannot connect",
             Self::Inside => "visitors in your own network cannot connect",
             Self::Proxy | Self::Connection | Self::Outside => {

@@ -34,15 +34,15 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
     };
     if facts.is_proxied() && facts.record.is_none() && facts.other_family_name.is_none() {
         let message =
-            format!("Dynflare does not update {name}, and Cloudflare's proxy hides its address");
-        let fix = "add the name, unless a tunnel or another client keeps it up to date";
+            format!("Dynflare does not update {name}, and Cloudflare's proxy hides its IP address");
+        let fix = "add the hostname, unless a tunnel or another client keeps it up to date";
         return LinkOutcome::not_tested(message)
             .with_hint(with_add_command(fix, facts))
             .concerning(LinkRelevance::AllVisitors);
     }
     if facts.is_proxied() {
         return LinkOutcome::not_tested(
-            "the name servers return Cloudflare's proxy, which hides your address",
+            "the hostname points to Cloudflare's proxy, which hides your IP address",
         )
         .with_hint(Hint::command(
             "to compare the address at Cloudflare with yours, run `dynflare plan`",
@@ -59,7 +59,7 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
     }
     let Some(expected) = &facts.expected.addresses else {
         let message = format!(
-            "the name servers return {}, but this connection's address is unknown",
+            "the name servers return {}, but your current IP address is unknown",
             list(first)
         );
         return LinkOutcome::not_tested(message).with_hint(network_hint());
@@ -130,21 +130,21 @@ fn with_add_command(advice: &str, facts: &VisitorFacts) -> Hint {
 
 fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
     let answer = match &facts.resolved {
-        None => return LinkOutcome::not_tested("this machine's resolver has not answered"),
+        None => return LinkOutcome::not_tested("this machine's DNS resolver has not answered"),
         Some(Ok(answer)) => answer,
         Some(Err(reason)) => {
-            let fix = "check this machine's resolver (/etc/resolv.conf); if other names work, \
-                       check the name servers and DNSSEC of your domain at its registrar";
+            let fix = "check this machine's DNS resolver (/etc/resolv.conf); if other hostnames \
+                       work, check the name servers and DNSSEC of your domain at its registrar";
             return LinkOutcome::broken(reason, fix);
         }
     };
     if let Some(address) = facts.home_address() {
         return LinkOutcome::ok(format!(
-            "this machine's resolver has its own entry for the home network: {address}"
+            "this machine's DNS resolver has its own entry for the home network: {address}"
         ));
     }
 
-    let returned = format!("this machine's resolver returns {}", list(&answer.addresses));
+    let returned = format!("this machine's DNS resolver returns {}", list(&answer.addresses));
     let current = if !facts.published.is_empty() {
         facts.addresses()
     } else if let Some(expected) = &facts.expected.addresses
@@ -153,7 +153,9 @@ fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
     {
         expected.clone()
     } else {
-        return LinkOutcome::not_tested(format!("{returned}, but the current address is unknown"));
+        return LinkOutcome::not_tested(format!(
+            "{returned}, but the current IP address is unknown"
+        ));
     };
 
     // The proxy has other addresses in each region.
@@ -168,7 +170,7 @@ fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
     let time = format_duration(answer.ttl.max(1).into());
     let fix = if answer.addresses.is_empty() {
         format!(
-            "wait {time}; if that does not help, exempt the name from your router's DNS rebind \
+            "wait {time}; if that does not help, exempt the hostname from your router's DNS rebind \
              protection"
         )
     } else {
@@ -177,7 +179,7 @@ fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
              record"
         )
     };
-    LinkOutcome::broken(format!("{returned} for another {time}"), fix)
+    LinkOutcome::broken(format!("{returned}, cached for another {time}"), fix)
 }
 
 fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
@@ -185,12 +187,12 @@ fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
     let is_web_port = HTTP_PORTS.contains(&target.port) || HTTPS_PORTS.contains(&target.port);
 
     if facts.addresses().is_empty() {
-        LinkOutcome::not_tested("no address of the name is known")
+        LinkOutcome::not_tested("no IP address was found for the hostname")
     } else if !facts.is_proxied() {
-        LinkOutcome::ok("the name does not use Cloudflare's proxy")
+        LinkOutcome::ok("the hostname does not use Cloudflare's proxy")
             .concerning(LinkRelevance::Unused)
     } else if target.protocol == PortProtocol::Tcp && is_web_port {
-        let passes = format!("Cloudflare's proxy passes {port}");
+        let passes = format!("Cloudflare's proxy forwards {port}");
         match certificate_hint(target, facts) {
             None => LinkOutcome::ok(format!("{passes}, for web traffic only")),
             Some(hint) => LinkOutcome::not_tested(format!("{passes}, but may lack a certificate"))
@@ -199,9 +201,9 @@ fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
     } else {
         let name = &facts.key.name;
         let command = format!("run `dynflare set {} proxied=false`", quote(name.as_str()));
-        let fix = Hint::from("turn the proxy off, which reveals your address")
+        let fix = Hint::from("turn the proxy off, which reveals your IP address")
             .and_command(command, HintAction::set(name, "proxied", false));
-        LinkOutcome::broken(format!("Cloudflare's proxy does not pass {port}"), fix)
+        LinkOutcome::broken(format!("Cloudflare's proxy does not forward {port}"), fix)
     }
 }
 

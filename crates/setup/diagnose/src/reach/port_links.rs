@@ -46,8 +46,8 @@ fn judge_connection(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
         // answer can also come from a proxy, or from a router that only forwards it at home.
         Some((nat, _)) if nat.is_obstructed() && port.answers_at_address => {
             LinkOutcome::not_tested(format!(
-                "the port answers at {address} from inside, although the router does not have this \
-                 address"
+                "the port answers at {address} from your network, although the router does not \
+                 have this address"
             ))
         }
         // A UDP app can be silent although both routers forward its port.
@@ -60,7 +60,7 @@ fn judge_connection(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
             LinkOutcome::broken(nat.description(), nat.advice().unwrap_or_default())
         }
         Some((_, Reachability::Translated)) => {
-            LinkOutcome::not_tested("the router does not report its address")
+            LinkOutcome::not_tested("the router does not report its public IP address")
                 .with_hint(shared_address_test(port))
         }
         _ => LinkOutcome::not_tested(format!(
@@ -72,8 +72,8 @@ fn judge_connection(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
 /// How the user can tell what the router does not report.
 fn shared_address_test(port: &PortFacts) -> String {
     format!(
-        "if the router's status page does not show {}, you have carrier-grade NAT or a second \
-         router",
+        "if your router does not show {} as its WAN address, you are behind carrier-grade NAT \
+         (CGNAT) or a second router",
         port.address
     )
 }
@@ -84,12 +84,12 @@ fn judge_listener(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
     let place = format!("{device}{forwarding}");
 
     match port.device_state {
-        PortState::Open => LinkOutcome::ok(format!("a program answers at {place}")),
+        PortState::Open => LinkOutcome::ok(format!("an app answers at {place}")),
         _ if port.outside == Ok(true) => {
             LinkOutcome::ok("another device, another port or the router itself answers visitors")
         }
         PortState::Silent => LinkOutcome::not_tested(format!(
-            "{device} is not closed, but a silent UDP app cannot be confirmed"
+            "{device} is not closed, but sends no reply, which is normal for many UDP apps"
         )),
         PortState::Unknown => {
             LinkOutcome::not_tested(format!("this machine cannot connect to {place}"))
@@ -100,7 +100,7 @@ fn judge_listener(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
 
 /// Explains why the port is closed at `place`, where the service should listen.
 fn judge_missing_listener(target: &ServiceTarget, port: &PortFacts, place: &str) -> LinkOutcome {
-    let missing = format!("no program answers at {place}");
+    let missing = format!("no app answers at {place}");
 
     let may_be_other_device =
         port.elsewhere.is_none() && !port.is_forwarded && port.outside.is_err();
@@ -137,7 +137,7 @@ fn judge_missing_listener(target: &ServiceTarget, port: &PortFacts, place: &str)
     };
 
     let all_addresses = if port.device.is_ipv4() { "0.0.0.0" } else { "[::]" };
-    let fix = format!("let the program listen on {all_addresses}:{}", port.device.port());
+    let fix = format!("configure your app to listen on {all_addresses}:{}", port.device.port());
     if other.is_loopback() {
         LinkOutcome::broken(format!("{missing}; one listens only on loopback ({other})"), fix)
     } else if other.is_ipv4() == port.device.is_ipv4() {
@@ -155,9 +155,9 @@ fn judge_outside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts)
     let port_text = target.port_text();
 
     match &port.outside {
-        Ok(true) => {
-            LinkOutcome::ok(format!("your server has connected to {port_text} of {address}"))
-        }
+        Ok(true) => LinkOutcome::ok(format!(
+            "your Dynflare server has connected to {port_text} of {address}"
+        )),
         Ok(false) => {
             let exception = if facts.is_proxied() {
                 "; no action needed if your firewall only admits Cloudflare".to_owned()
@@ -171,7 +171,7 @@ fn judge_outside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts)
                 String::new()
             };
             LinkOutcome::broken(
-                format!("your server cannot connect to {port_text} of {address}"),
+                format!("your Dynflare server cannot connect to {port_text} of {address}"),
                 format!("{}{exception}", opening_fix(target, port)),
             )
         }
@@ -191,20 +191,20 @@ fn opening_fix(target: &ServiceTarget, port: &PortFacts) -> String {
 
     if let Some(nat) = port.obstruction() {
         format!(
-            "allow {port_text} in the firewall of {device}; if you have, {}",
+            "allow {port_text} in the firewall of {device}; if that is already done, {}",
             nat.advice().unwrap_or_default()
         )
     } else if port.is_forwarded {
         format!("the router forwards the port, so allow it in the firewall of {device}")
     } else if device != port.address {
         format!(
-            "in the router, forward {port_text} to {device}; if you have, allow it in this \
-             machine's firewall"
+            "in the router, forward {port_text} to {device}; if that is already done, allow it in \
+             this machine's firewall"
         )
     } else if device.is_ipv6() {
         format!(
-            "in the router's IPv6 firewall, allow {port_text} to {device}; if you have, also in \
-             that of the machine"
+            "in the router's IPv6 firewall, allow {port_text} to {device}; if that is already \
+             done, allow it in that device's own firewall"
         )
     } else {
         format!("allow {port_text} in this machine's firewall")
@@ -218,22 +218,23 @@ fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) 
     if facts.is_proxied() && !has_own_entry {
         return LinkOutcome::not_tested("devices at home use Cloudflare's proxy, too");
     }
-    let closed = format!("{subject} does not answer from inside");
+    let closed = format!("{subject} does not answer from your network");
 
     match port.inside_state {
-        PortState::Open => LinkOutcome::ok(format!("{subject} answers from inside")),
-        PortState::Silent => LinkOutcome::not_tested("a silent UDP app cannot be confirmed"),
+        PortState::Open => LinkOutcome::ok(format!("{subject} answers from your network")),
+        PortState::Silent => {
+            LinkOutcome::not_tested("the port sends no reply, which is normal for many UDP apps")
+        }
         PortState::Unknown => {
             LinkOutcome::not_tested(format!("this machine cannot connect to {address}"))
         }
         PortState::Closed if has_own_entry => LinkOutcome::broken(
             closed,
-            format!("correct the entry for {} in your resolver", target.name),
+            format!("correct the entry for {} in your local DNS server", target.name),
         ),
         PortState::Closed if port.outside == Ok(true) => LinkOutcome::broken(
             format!(
-                "{closed}: the router does not lead connections from the home network back into it \
-                 (NAT loopback)"
+                "{closed}: the router only forwards connections from the Internet (no NAT loopback)"
             ),
             with_home_alternative("turn on NAT loopback in the router, or", target, port),
         ),
@@ -244,8 +245,7 @@ fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) 
         PortState::Closed => {
             let advice = format!(
                 "turn off Wi-Fi on your phone, and try it over mobile data. If that fails, {}. If \
-                 it works, the router does not lead connections from the home network back into it \
-                 (NAT loopback); then",
+                 it works, your router lacks NAT loopback, so",
                 opening_fix(target, port)
             );
             LinkOutcome::broken(closed, with_home_alternative(&advice, target, port))
@@ -263,7 +263,7 @@ fn with_home_alternative(start: &str, target: &ServiceTarget, port: &PortFacts) 
         "lan.{}?source=interface:{interface}",
         target.name.as_str().trim_start_matches("*.")
     );
-    Hint::from(format!("{start} use a second name at home"))
+    Hint::from(format!("{start} use a second hostname at home"))
         .and_command(format!("run `dynflare add {}`", quote(&name)), HintAction::AddName(name))
 }
 

@@ -52,7 +52,7 @@ impl ServiceTarget {
             Some(Ok(name)) if !is_ip_address => name,
             _ => {
                 return Err(
-                    "expected a name before the port, such as home.example.org:443".to_owned()
+                    "expected a hostname before the port, such as home.example.org:443".to_owned()
                 );
             }
         };
@@ -101,9 +101,9 @@ mod tests {
             ("home.example.org:ssh", "a port"),
             ("ssh://home.example.org", "a port"),
             ("home.example.org:53/sctp", "/udp"),
-            ("192.0.2.1:80", "a name"),
-            ("https://[2001:db8::1]/", "a name"),
-            ("https://", "a name"),
+            ("192.0.2.1:80", "a hostname"),
+            ("https://[2001:db8::1]/", "a hostname"),
+            ("https://", "a hostname"),
         ] {
             assert!(ServiceTarget::is_meant(text), "{text}");
             assert!(ServiceTarget::parse(text).expect_err(text).contains(expected), "{text}");

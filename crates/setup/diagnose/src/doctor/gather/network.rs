@@ -108,7 +108,8 @@ async fn check_sources(
     if needs.is_empty() {
         if named.is_empty() {
             findings.push(
-                Finding::note(Sources, "skipped: no record needs an address").hint("add a record"),
+                Finding::note(Sources, "skipped: no record needs an IP address")
+                    .hint("add a hostname"),
             );
         }
         return (CheckResults { findings, is_offline: false, dead_line: None }, reports);

@@ -8,7 +8,6 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_edit::name_answer::read_from_dns;
 use dynflare_edit::{lookup, unconfigured};
 use dynflare_messages::clean::Cleaner;
-use dynflare_messages::container;
 use dynflare_provider::push::OmittedFamily;
 use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::address_notes::text::describe_other_family;
@@ -16,6 +15,7 @@ use dynflare_report::address_notes::{
     self, AddressNote, AddressNoteKind, LookedUpRecords, advice, saving,
 };
 use dynflare_report::event::RecordEvent;
+use dynflare_report::network_state::host_network_hint;
 use dynflare_report::words::join_some;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use std::collections::BTreeSet;
@@ -83,7 +83,7 @@ async fn check_skipped_families(
         );
         let hint = advice::for_skipped_record(record, settings)
             + deletion_remark(&record.account, settings, adapters);
-        let hint = match event.key.rtype.family().and_then(container::family_hint) {
+        let hint = match event.key.rtype.family().and_then(host_network_hint) {
             Some(remedy) => format!("{remedy}; otherwise, {hint}"),
             None => hint,
         };
@@ -115,7 +115,7 @@ fn outdated_notes(
         let message =
             format!("{} no longer has the value that Dynflare last wrote", group.subject());
         let remove = advice::remove_step(&group.selector(), "--keep-records", settings);
-        let hint = format!("to end the note about it, {remove}");
+        let hint = format!("if you no longer want to be reminded of it, {remove}");
         findings.push(Finding::prominent_note(Record, message).hint(hint));
     }
     findings
