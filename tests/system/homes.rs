@@ -26,6 +26,7 @@ mod state;
 mod upgrade;
 mod waits;
 mod warnings;
+mod web_ui;
 
 use dynflare_testkit::length::is_long_run;
 use home::{HOUR, Operation, SimulatedHome};

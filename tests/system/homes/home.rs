@@ -346,7 +346,7 @@ impl SimulatedHome {
         serde_json::from_str(response.split_once("\r\n\r\n")?.1).ok()
     }
 
-    fn command(&self, arguments: &[&str]) -> TestCommand {
+    pub(super) fn command(&self, arguments: &[&str]) -> TestCommand {
         dynflare(arguments)
             .envs(&self.clock.variables())
             .envs(&self.variables)

@@ -41,8 +41,8 @@ pub(super) fn render(
     let content = html! {
         @if all.is_empty() {
             p.card.panel {
-                "There is no account yet. " a href=(PageRoute::Add.address()) { "Add a name" }
-                    " to create one."
+                "You have not connected a DNS provider yet. "
+                a href=(PageRoute::Add.address()) { "Add a hostname" } " to connect one."
             }
         }
         @for (account, info) in all.iter().sorted_by_key(|(account, _)| *account != chosen) {
@@ -56,14 +56,16 @@ pub(super) fn render(
             @let names = names.chain(
                 records.iter().map(|record| record.record.name.as_str())
             ).unique().collect_vec();
+            @let form_index = with_forms.iter().position(|(other, _)| other == account);
 
             div.card.panel {
                 h2 { (info.name) @if account != info.id { " " small { (text(account)) } } }
                 (render_state(&records, &page))
                 @if !names.is_empty() { p.quiet { (text(&join_some(&names))) } }
                 @if draft.has_only_variables() {
-                    (layout::note(&format!("to log in again, {}", draft.credentials_step(info))))
-                } @else if let Some(index) = with_forms.iter().position(|(other, _)| other == account) {
+                    @let step = draft.credentials_step(info);
+                    (layout::note(&format!("to replace the credentials, {step}")))
+                } @else if let Some(index) = form_index {
                     (render_form(&page, index, account, info, account == chosen))
                 }
                 @if unused.contains(account) && !draft.has_only_variables() {
@@ -89,11 +91,13 @@ fn render_state(records: &[&RecordStatus], page: &FormPage) -> Markup {
     let is_working = records.iter().any(|record| record.condition().is_accepted());
 
     let (icon, state) = match (failure, is_working) {
-        (Some(_), true) => (StatusIcon::Bad, "Fails for some names"),
-        (Some(_), false) => (StatusIcon::Bad, "Fails"),
+        (Some(_), true) => (StatusIcon::Bad, "Updates fail for some hostnames"),
+        (Some(_), false) => (StatusIcon::Bad, "Updates fail"),
         (None, true) => (StatusIcon::Good, "No problems"),
-        (None, false) if records.is_empty() => (StatusIcon::Waiting, "Has no names"),
-        (None, false) => (StatusIcon::Waiting, "Not used in the last check"),
+        (None, false) if records.is_empty() => {
+            (StatusIcon::Waiting, "No hostname uses this account")
+        }
+        (None, false) => (StatusIcon::Waiting, "Not used in the last update check"),
     };
     html! {
         p { (icon.with_text(state)) }
@@ -114,8 +118,8 @@ fn render_form(
     let fields = html! {
         (credential_fields(page, &format!("{index}."), info, is_open))
         button.primary name="account" value=(account) { "Check and save" }
-        p.remark { "They are only saved if they can update the names. If writing cannot be tested, \
-                    the result says so." }
+        p.remark { "Dynflare tests the new credentials before it saves them, and tells you if it \
+                    could not test write access." }
     };
     html! { details open[is_open] { summary { "Replace the credentials" } (page.form(&fields)) } }
 }

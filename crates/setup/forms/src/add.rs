@@ -110,12 +110,12 @@ async fn ask_for_account(
     let names = missing.names.iter().join(" or ");
     let refusal = options.needs_new_account.then(|| {
         format!(
-            "The saved credentials may not change {names}. Check the spelling, and whether the \
-             name exists at the provider."
+            "The saved credentials are not allowed to update {names}. Check the spelling, and \
+             whether the hostname exists at the provider."
         )
     });
     let similar = add::similar_name(draft, &missing.name).map(|similar| {
-        format!("Did you mean `{similar}`? Then correct the name below, and continue.")
+        format!("Did you mean `{similar}`? If so, correct the hostname below, and continue.")
     });
     let notes = html! {
         (failed_accounts(page, missing))
@@ -169,13 +169,13 @@ fn failed_accounts(page: &FormPage, missing: &MissingAccount) -> Markup {
 fn explain_refusal(AccountRefusal { account, error, .. }: &AccountRefusal) -> Explanation {
     let cause = error.problems().iter().map(Problem::sentence).join("; ");
     if !matches!(error, EditError::Denied(_)) {
-        let short_cause = Some(format!("the account `{account}` cannot update this name"));
+        let short_cause = Some(format!("the account `{account}` cannot update this hostname"));
         return Explanation { cause, short_cause, hint: None };
     }
 
     let command = format!("run `dynflare login {}`", quote(account));
     let advice = error.problems().into_iter().filter_map(|one| one.explanation.hint).join("; ");
-    let hint = Hint::from("if this name belongs to it, replace them first")
+    let hint = Hint::from("if the hostname belongs to this account, replace its credentials first")
         .and_command(command, HintAction::LogIn(account.clone()))
         .with_detail(advice);
     let short_cause = Some(format!("the credentials of the account `{account}` were rejected"));
@@ -183,8 +183,8 @@ fn explain_refusal(AccountRefusal { account, error, .. }: &AccountRefusal) -> Ex
 }
 
 fn names_field(page: &FormPage, has_focus: bool) -> Markup {
-    let hint = "the full name, such as `home.example.org`; separate several names with commas";
-    page.field(&FormField::plain("names", "Name", hint), has_focus)
+    let hint = "the full hostname, such as `home.example.org`; separate several with commas";
+    page.field(&FormField::plain("names", "Hostname", hint), has_focus)
 }
 
 fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
@@ -194,11 +194,11 @@ fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
         (
             choice(
                 "checkbox", "proxied", "true", page.form.has("proxied"),
-                "Hide my address behind Cloudflare's proxy"
+                "Hide my IP address behind Cloudflare's proxy"
             )
         )
         details open[!page.form.text("source").is_empty()] {
-            summary { "Choose the address" }
+            summary { "Choose which IP address to use" }
             div.fields {
                 (source_field(page))
                 (page.select("types", "IP versions", &types))
@@ -206,7 +206,7 @@ fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
         }
         button.primary { "Continue" }
     };
-    page.respond("Which name should point to this machine?", problems, &page.form(&fields))
+    page.respond("Which hostname should point to this machine?", problems, &page.form(&fields))
 }
 
 /// The answers of the first page. The name stays visible, because a typing error in it can be why
@@ -256,7 +256,7 @@ fn provider_page(page: &FormPage, problems: &[Problem], notes: &Markup) -> Serve
             }
         }
     };
-    page.respond("Who manages this domain?", problems, &page.form(&fields))
+    page.respond("Who hosts the DNS for this domain?", problems, &page.form(&fields))
 }
 
 fn credentials_page(
@@ -273,7 +273,7 @@ fn credentials_page(
         button.primary { "Check and continue" }
         p { button.link name="other" value="true" { "Choose another provider" } }
     };
-    page.respond(&format!("Access to {}", info.name), problems, &page.form(&fields))
+    page.respond(&format!("Connect to {}", info.name), problems, &page.form(&fields))
 }
 
 /// The fields of an account. Their names start with `prefix`.
@@ -291,7 +291,7 @@ pub(super) fn credential_fields(
         p {
             (action) " the credentials at " a href=(url) target="_blank" rel="noreferrer"
                 { (info.name) " (new tab)" }
-            ", then copy them here."
+            ", then paste them here."
         }
         @for (index, field) in asked_fields(info).enumerate() {
             @let label = label(field.key, field.requirement == FieldRequirement::Required);

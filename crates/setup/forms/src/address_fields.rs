@@ -12,7 +12,7 @@ pub(super) const TYPES: [(&str, &str); 3] =
 /// The choice between the public address and those of this machine's interfaces. Its values are
 /// those of the option `source`.
 pub(super) fn source_field(page: &FormPage) -> Markup {
-    let mut options = vec![(String::new(), "The public address".to_owned())];
+    let mut options = vec![(String::new(), "Public IP address".to_owned())];
 
     let snapshot = network_snapshot().unwrap_or_default();
     for link in snapshot.links.iter().filter(|link| link.is_up() && !link.is_loopback()) {
@@ -32,5 +32,5 @@ pub(super) fn source_field(page: &FormPage) -> Markup {
         }
     }
 
-    page.select("source", "Address", &options)
+    page.select("source", "IP address", &options)
 }

@@ -92,7 +92,8 @@ fn render(findings: &[&Finding], page: &FormPage) -> Markup {
     html! {
         // Hints refer to other findings by their subject.
         @if first.problem.level >= ProblemLevel::Warning || first.is_prominent {
-            p { strong { (capitalize(&first.problem.level.to_string())) " (" (first.subject) ")" } }
+            @let level = capitalize(&first.problem.level.to_string());
+            p { strong { (level) " (" (first.subject.label()) ")" } }
         }
         (page.frame.explanation(&explanation, None))
         @if !others.is_empty() {

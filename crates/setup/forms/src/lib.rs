@@ -190,7 +190,7 @@ impl BrowserTasks {
         if checks.wait_for_next().await {
             return layout::redirect(address);
         }
-        let message = "The check has started, and this page will show its result";
+        let message = "The update check has started, and this page will show its result";
         self.confirmations.redirect_with(address, html! { p { (message) } })
     }
 
@@ -248,8 +248,8 @@ impl PageTasks for BrowserTasks {
 
         let has_chosen_address = self.has_chosen_address.load(Ordering::Relaxed);
         if !has_chosen_address && check_publishable(request.peer.ip().to_canonical()).is_ok() {
-            let text =
-                "this page is only for the own network; a full address in `listen` changes that";
+            let text = "the web UI only accepts connections from the local network; to allow \
+                 others, set `listen` to an IP address and a port";
             return RoutingOutcome::Answer(ServerResponse::text(403, text).into());
         }
 
@@ -272,6 +272,7 @@ impl PageTasks for BrowserTasks {
 
 /// The response to a form that no page of this session has sent.
 pub fn foreign_form(frame: &PageFrame) -> ServerResponse {
-    let text = "The form did not come from this page. Go back, reload the page and try again.";
+    let text = "The form has expired, or came from another website. Go back, \
+                reload the page and try again.";
     frame.message(403, "Nothing was changed", &html! { p { (text) } })
 }

@@ -226,7 +226,7 @@ pub(super) fn first_page(request: &IncomingRequest<'_>) -> ServerResponse {
     }
 
     let problem = Problem::error("nothing was changed, because your session has ended")
-        .with_hint("log in, and do it again");
+        .with_hint("log in, and repeat the change");
     page(request, &[problem])
 }
 
@@ -269,9 +269,9 @@ fn page(request: &IncomingRequest<'_>, problems: &[Problem]) -> ServerResponse {
 
 fn forgotten_password_hint() -> &'static str {
     if dynflare_config::Installation::current().container().is_some() {
-        "to set a new password, change `DYNFLARE_PAGE_PASSWORD`, and create the container again, \
-         such as with `docker compose up --detach`"
+        "to set a new password, change `DYNFLARE_PAGE_PASSWORD`, and recreate the container, \
+         for example with `docker compose up --detach`"
     } else {
-        "to set a new password, run `dynflare page` on the machine"
+        "to set a new password, run `dynflare page` on the machine where Dynflare is installed"
     }
 }

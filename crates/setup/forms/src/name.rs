@@ -23,7 +23,7 @@ use itertools::Itertools as _;
 use maud::{Markup, html};
 
 const PROXY_CHOICES: [(&str, &str); 3] =
-    [("", "As set at Cloudflare"), ("true", "On, which hides your address"), ("false", "Off")];
+    [("", "As set at Cloudflare"), ("true", "On (hides your IP address)"), ("false", "Off")];
 
 const CONFIRM_CHOICES: [(&str, &str); 2] = [("true", "On"), ("false", "Off")];
 
@@ -97,9 +97,9 @@ impl ConfiguredName {
 
     fn settings_fields(&self, page: &FormPage) -> Markup {
         let hint = if self.supports(AttributeKind::Proxied) {
-            "how many seconds visitors keep an old address; 1 means Auto"
+            "how many seconds the record may be cached; 1 means Auto"
         } else {
-            "how many seconds visitors keep an old address"
+            "how many seconds the record may be cached"
         };
         let ttl = FormField::plain("ttl", "TTL (optional)", hint);
         html! {
@@ -216,8 +216,11 @@ fn render_forms(configured: &ConfiguredName, draft: &ConfigDraft, page: &FormPag
         (port_check)
         h2 { "Pause or remove" }
         div.card.panel {
-            p { @if !configured.has_active_entries { "This name is paused, and keeps its last \
-                address." } @else { "A paused name keeps its last address." } }
+            @if configured.has_active_entries {
+                p { "A paused hostname is not updated, and keeps its last IP address." }
+            } @else {
+                p { "This hostname is paused, and keeps its last IP address." }
+            }
             (form(html! { div.buttons {
                 @if configured.has_paused_entries {
                     button.primary name="task" value="resume" { "Resume" }
@@ -225,10 +228,10 @@ fn render_forms(configured: &ConfiguredName, draft: &ConfigDraft, page: &FormPag
                 @if configured.has_active_entries {
                     button.secondary name="task" value="pause" { "Pause" }
                 }
-                button.secondary name="task" value="keep" { "Remove, and keep the records" }
+                button.secondary name="task" value="keep" { "Remove, but keep the DNS records" }
                 @if can_delete {
                     button.secondary.danger name="task" value="delete" {
-                        "Remove, and delete the records"
+                        "Remove, and delete the DNS records"
                     }
                 }
             } }))
@@ -303,16 +306,19 @@ fn describe_option(option: (&str, &str)) -> String {
         ("proxied", "") => "the proxy stays as set at Cloudflare",
         ("proxied", "true") => "proxy is on",
         ("proxied", _) => "proxy is off",
-        ("source", "") => "the name has the public address",
+        ("source", "") => "the hostname gets the public IP address",
         ("source", source) => {
-            return format!("the address comes from {}", source.trim_start_matches("interface:"));
+            return format!(
+                "the IP address comes from {}",
+                source.trim_start_matches("interface:")
+            );
         }
         ("ttl", "") => "the TTL stays as set at the provider",
         ("ttl", ttl) if ttl.parse::<u32>().is_ok() => return format!("the TTL is {ttl} seconds"),
         ("ttl", ttl) => return format!("the TTL is {ttl}"),
-        (_, "A") => "only IPv4 is on",
-        (_, "AAAA") => "only IPv6 is on",
-        _ => "IPv4 and IPv6 are on",
+        (_, "A") => "only IPv4 is updated",
+        (_, "AAAA") => "only IPv6 is updated",
+        _ => "IPv4 and IPv6 are updated",
     };
     text.to_owned()
 }

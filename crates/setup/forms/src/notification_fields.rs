@@ -40,9 +40,9 @@ fn description(kind: &ChannelKind, field: &ChannelField) -> &'static str {
         ("mail", "server") => "such as `smtp.example.org` or `smtp.example.org:465`",
         ("mail", "to") => "the recipients, separated by commas",
         ("mqtt", "server") => "such as `192.168.1.10`, or `broker.example.org:8883` for TLS",
-        ("ntfy", "base_url") => "only needed for a server of your own",
+        ("ntfy", "base_url") => "only needed if you host ntfy yourself",
         ("ntfy", "topic") => "the topic or its URL; anyone who knows it can read the messages",
-        ("telegram", "chat_id") => "the number of the chat, or `@name` of a channel",
+        ("telegram", "chat_id") => "the numeric ID of the chat, or the `@name` of a channel",
         _ => field.description,
     }
 }
@@ -64,7 +64,7 @@ pub fn render(page: &FormPage, offers_none: bool) -> Markup {
 
     html! {
         fieldset {
-            legend { "Where should messages go?" }
+            legend { "Where should notifications go?" }
             div.targets {
                 @if offers_none { (choice("radio", "notify", "", selected.is_empty(), "None")) }
                 @for kind in kinds {
@@ -155,7 +155,7 @@ fn split_topic_url(table: &mut ConfigEditor, topic: &str, base_url: &str) -> Res
     };
 
     if !base_url.is_empty() && base_url.trim_end_matches('/') != server {
-        return Err("the topic's URL has another server than the base URL".to_owned());
+        return Err("the topic's URL and the base URL name different servers".to_owned());
     }
     table.set(&["base_url"], server);
     table.set(&["topic"], name);
@@ -164,10 +164,10 @@ fn split_topic_url(table: &mut ConfigEditor, topic: &str, base_url: &str) -> Res
 
 /// Adds the chosen target, sends a test message to it, and returns its name.
 pub async fn add_target(edit: &mut PreparedEdit, page: &FormPage) -> Result<String, EditError> {
-    let error = |cause: &str| EditError::usage("cannot add the notification", cause, None);
+    let error = |cause: &str| EditError::usage("cannot add the notification target", cause, None);
     let kind = kinds()
         .find(|kind| kind.name == page.form.text("notify"))
-        .ok_or_else(|| error("choose a service"))?;
+        .ok_or_else(|| error("choose where notifications should go"))?;
     let table = table(kind, |key| page.form.text(&format!("{}.{key}", kind.name)))
         .map_err(|cause| error(&cause))?;
     let name = notifications::add(edit, kind.name, table, page.form.text("label"))?;
@@ -233,7 +233,7 @@ mod tests {
             ("ntfy", "topic=https://ntfy.sh/home/", Ok("topic = \"home\"")),
             ("ntfy", "topic=example.org/ntfy/home", Ok("base_url = \"https://example.org/ntfy\"")),
             ("ntfy", "topic=https://ntfy.sh", Err("needs a server and a topic")),
-            ("ntfy", "topic=ntfy.sh/home&base_url=https://example.org", Err("another server")),
+            ("ntfy", "topic=ntfy.sh/home&base_url=https://example.org", Err("different servers")),
         ] {
             let form = FormData::parse(answers);
             let kind = kinds().find(|other| other.name == kind).expect("a kind");

@@ -30,7 +30,7 @@ pub(super) fn render(
     let settings = draft.settings(SecretsToRead::Notifications)?;
     let cleaner = settings.cleaner();
 
-    let hint = "such as `phone`, to tell it from the others";
+    let hint = "a label for this notification target, such as `phone`";
     let fields = html! {
         (notification_fields::render(page, false))
         (page.field(&FormField::plain("label", "Name (optional)", hint), false))
@@ -67,8 +67,8 @@ pub(super) fn render(
                 details open[is_open] {
                     summary {
                         @if settings.notify.is_empty() {
-                            "Get a message about problems and changes"
-                        } @else { "Add another target" }
+                            "Get notified about problems and IP address changes"
+                        } @else { "Add another notification target" }
                     }
                     (page.form(&fields))
                 }
@@ -85,7 +85,11 @@ fn check_can_add(draft: &ConfigDraft) -> Result<(), EditError> {
     // A file without names would make a container healthy that has lost its configuration.
     if draft.is_new() && draft.settings_without_secrets()?.is_without_records() {
         let cause = "there is no configuration yet";
-        return Err(EditError::failed("cannot add a target", cause, Some("add a name first")));
+        return Err(EditError::failed(
+            "cannot add a notification target",
+            cause,
+            Some("add a hostname first"),
+        ));
     }
     Ok(())
 }
@@ -109,8 +113,8 @@ pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
         let edit = notifications::remove(draft, &[name.to_owned()])?;
         let mut task = PageTask::new(edit, PageRoute::Notifications.address());
         task.question = Some(PageQuestion::new(
-            &format!("Send no more messages to {name}?"),
-            "Remove the target",
+            &format!("Stop sending notifications to {name}?"),
+            "Remove the notification target",
         ));
         return Ok(task);
     }
@@ -135,7 +139,7 @@ pub(super) async fn test(
     let name = page.form.text("test");
     let settings = draft.settings(SecretsToRead::Notifications)?;
     if !settings.notify.contains_key(name) {
-        return render(draft, page, &[Problem::error("this target no longer exists")]);
+        return render(draft, page, &[Problem::error("this notification target no longer exists")]);
     }
 
     match notifications::test(&settings, &[name.to_owned()]).await {

@@ -33,17 +33,20 @@ impl PageTask {
     /// The most important question that the user must answer before this change, if there is any.
     pub(super) fn required_question(&self, planned: &DnsEffect) -> Option<PageQuestion> {
         let question = if planned.reveals_address() {
-            PageQuestion::new("Make your address public?", "Make it public")
+            PageQuestion::new("Make your IP address public?", "Make it public")
         } else if planned.deletes_records {
             PageQuestion::new("Delete these DNS records?", "Delete the records")
         } else if planned.replaces_address {
-            PageQuestion::new("Replace the address of an existing record?", "Replace the address")
+            PageQuestion::new(
+                "Replace the IP address of an existing record?",
+                "Replace the address",
+            )
         } else if planned.redirects() {
-            PageQuestion::new("Replace the address that visitors get?", "Replace the address")
+            PageQuestion::new("Change where this hostname points?", "Replace the address")
         } else if planned.gives_up_record() {
             PageQuestion::new("Stop updating a record?", "Stop updating it")
         } else if !planned.concerns.is_empty() {
-            PageQuestion::new("This name has another address, too", "Save")
+            PageQuestion::new("This hostname also has another IP address", "Save")
         } else if let Some(question) = &self.question {
             question.clone()
         } else if !self.edit.consequences.is_empty() {

@@ -1,4 +1,4 @@
-//! The password of the page.
+//! The password of the web UI.
 
 use crate::sessions;
 use dynflare_config::MIN_PASSWORD_LENGTH;
@@ -10,12 +10,13 @@ use dynflare_net::secret::Secret;
 pub const KEY: &str = "page_password";
 
 /// The warning for a page that other machines can reach.
-pub const NO_ENCRYPTION: &str = "the connection to the page is not encrypted, so only use it in a \
+pub const NO_ENCRYPTION: &str = "the web UI does not use HTTPS, so only use it in a \
                                  network that you trust, or behind a reverse proxy with HTTPS";
 
 /// The warning for a page that stays open after its password was removed.
-pub const NO_LOGIN: &str = "without a password, everyone who can connect can read the names, the \
-                            addresses and the history; to close the page, remove `listen`";
+pub const NO_LOGIN: &str = "without a password, anyone who can reach the web UI can see your \
+                            hostnames, IP addresses and history; to turn off the web UI, \
+                            remove `listen`";
 
 /// Fails if a password is too easy to guess.
 pub fn check_length(password: &str) -> Result<(), EditError> {
@@ -29,9 +30,8 @@ pub fn check_length(password: &str) -> Result<(), EditError> {
 /// What is saved instead of a password.
 pub fn hash(password: &str) -> Result<Secret, EditError> {
     check_length(password)?;
-    let hash = HashedPassword::from_password(&Secret::new(password)).map_err(|error| {
-        EditError::failed("cannot protect the password", &error.to_string(), None)
-    })?;
+    let hash = HashedPassword::from_password(&Secret::new(password))
+        .map_err(|error| EditError::failed("cannot hash the password", &error.to_string(), None))?;
     Ok(Secret::new(hash.as_str()))
 }
 

@@ -14,7 +14,7 @@ use maud::{Markup, html};
 
 /// The form for the name with this selector.
 pub(super) fn form(page: &FormPage, selector: &str) -> Markup {
-    let hint = "such as 443, or 51820/udp; the check changes nothing";
+    let hint = "the port that visitors use, such as 443 or 51820/udp";
     let fields = html! {
         (hidden("name", selector))
         div.fields {
@@ -34,7 +34,7 @@ pub(super) async fn answer(
     let selector = RecordSelector::parse(page.form.text("name"));
     let record = settings.all_records().find(|record| selector.selects(record));
     let record = record.ok_or_else(|| {
-        EditError::usage("cannot check this name", "it is not in the configuration", None)
+        EditError::usage("cannot check this hostname", "it is not in the configuration", None)
     })?;
 
     let name = record.name().as_str();
@@ -73,7 +73,7 @@ fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
         None if path.links().all(|(_, outcome)| outcome.state == LinkState::Ok) => {
             (StatusIcon::Good, "visitors can connect")
         }
-        None => (StatusIcon::Waiting, "no fault was found, but not everything was tested"),
+        None => (StatusIcon::Waiting, "no problem found, but not everything could be tested"),
     };
     html! {
         div.card.panel {

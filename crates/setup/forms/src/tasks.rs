@@ -125,11 +125,11 @@ impl TaskPages {
         draft.adapters = self.adapters.clone();
 
         if has_records_argument(&self.arguments) {
-            let cause = "the names are arguments of the command `run`";
+            let cause = "the hostnames were given on the command line of `run`";
             return Err(EditError::failed(
                 "cannot change the configuration",
                 cause,
-                Some("move them to the file"),
+                Some("move them to the configuration file"),
             ));
         }
         Ok(draft)
@@ -182,7 +182,11 @@ impl TaskPages {
         if !page.is_submitted
             && let Err(error) = draft.check_can_change()
         {
-            return Ok(page.respond("Names cannot be added here", &error.problems(), &html! {}));
+            return Ok(page.respond(
+                "Hostnames cannot be added here",
+                &error.problems(),
+                &html! {},
+            ));
         }
 
         let mut options = AddOptions::default();
@@ -311,7 +315,7 @@ impl TaskPages {
 
         let emptied = removal::emptied_accounts(edit)?.into_iter().map(|account| {
             Hint::from(format!(
-                "the account `{account}` has no names now; you can remove it under Accounts"
+                "the account `{account}` has no hostnames left; you can remove it under Accounts"
             ))
         });
         let details = html! {
@@ -338,11 +342,15 @@ pub fn ttl_choice(edit: &PreparedEdit) -> Markup {
         first.description()
     } else {
         let names = list_names(edit.long_ttls.iter().map(|long| &long.selector.name));
-        format!("visitors of {names} keep an old address for more than {ttl} seconds")
+        format!(
+            "after an IP address change, visitors of {names} may get the old address for \
+                 more than {ttl} seconds"
+        )
     };
 
     html! {
         p { (capitalize(&effect)) "." }
-        (choice("checkbox", "shorten_ttl", "true", true, &format!("Shorten this to {ttl} seconds")))
+        @let offer = format!("Shorten the TTL to {ttl} seconds");
+        (choice("checkbox", "shorten_ttl", "true", true, &offer))
     }
 }
