@@ -55,6 +55,8 @@ pub use dynflare_dialogues::import;
 use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::ProgramNames;
+use dynflare_net::debug_log;
+use dynflare_report::human::DetailLevel;
 use exit::Exit;
 use setup::MachineReport;
 use std::ffi::OsString;
@@ -163,6 +165,7 @@ fn continue_in_unit(
 fn dispatch(command: &CliCommand, context: &CommandContext<'_>, machine: &MachineReport) -> Exit {
     let CommandContext { invocation, environment, .. } = *context;
     debug_output::start(invocation.shows_requests || environment.is_debug_on());
+    debug_log::set_verbose(invocation.detail == DetailLevel::Verbose);
 
     let plain = context.plain_output();
     let update_command = match invocation.steps {

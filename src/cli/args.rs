@@ -125,7 +125,7 @@ pub enum CliCommand {
     },
     /// Show your IP address, and whether your hostnames are up to date
     Status(dynflare_command::status::Args),
-    /// Tell the running daemon to do an update check now
+    /// Tell the running daemon to check your IP address and records now
     Kick,
     /// Show past changes and problems, oldest first
     #[command(after_help = "Examples:\n  dynflare history --since 7d\n  dynflare history --name \

@@ -55,7 +55,7 @@ pub(super) fn list(settings: &Settings, output: &Output) -> Exit {
             let rows = rows.map(|(name, kind, to, on)| {
                 vec![output.cleaner.clean(name), kind.to_owned(), to, on.join(", ")]
             });
-            output.line(&table(&["target", "type", "to", "on"], rows.collect()));
+            output.line(&table(&["target", "type", "to", "events"], rows.collect()));
             for warning in warnings.values() {
                 output.error(&warning.text(&output.cleaner));
             }

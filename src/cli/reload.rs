@@ -73,7 +73,7 @@ impl ConfigReloader {
         let for_page =
             has_lost_config_dir(&settings).then(|| "saving changes in the web UI".to_owned());
         if let Some(purpose) = missing_access.or(for_page) {
-            let reason = format!("{purpose} needs more access than the sandbox allows");
+            let reason = format!("{purpose} needs access that Dynflare only gets at its start");
             notices.push(format!("{reason}; {}", config::Installation::current().restart_hint()));
             settings.restart_reason = Some(reason);
         }

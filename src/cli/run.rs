@@ -34,8 +34,8 @@ const TRIGGER_QUEUE: usize = 64;
 /// The options of `dynflare run`.
 #[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct Args {
-    /// Serve the web UI, /healthz, /metrics and /status on this address; may be repeated. If you
-    /// have set a password for the web UI, use :PORT to change only its port [default: :9153 with a
+    /// Serve the web UI, /healthz, /metrics and /status on this address; may be repeated. Use :PORT
+    /// to change only the port of the web UI, which needs a password [default: :9153 with a
     /// password, otherwise off]
     #[arg(long, value_name = "ADDRESS:PORT")]
     pub listen: Vec<String>,

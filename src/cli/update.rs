@@ -45,8 +45,8 @@ pub struct Args {
     /// Retry updates that Dynflare stopped after an error; fix the cause at your DNS provider first
     #[arg(long)]
     pub retry_stopped: bool,
-    /// Update even if your IP address has changed too often. At most once an hour, also resend
-    /// updates that were stopped or are missing from DNS. The IP lookup services must still agree
+    /// Update now, even if Dynflare would wait because of frequent address changes or an earlier
+    /// failure. A failed update is repeated at most once an hour
     #[arg(long)]
     pub force: bool,
 }

@@ -1,7 +1,7 @@
 //! Decides what a difference in DNS means. An error needs proof, every other overdue difference is
 //! a warning, and silence is no news.
 //!
-//! [`DnsFacts::verdict`] is the table "What DNS shows" in `docs/reference/health.md`, row by row.
+//! [`DnsFacts::verdict`] has the rules of "What DNS shows" in `docs/reference/health.md`.
 //! [`DnsFacts::judge`] in `next_state.rs` turns the verdict into the state for the next check. No
 //! function changes its arguments, so callers may use them in any order.
 //!

@@ -1,11 +1,16 @@
 //! Decides whether values may be sent to a provider now, and if not, why and until when. Single
 //! runs and the daemon both ask [`decide_wait`]. The section "Retries" in
-//! `docs/reference/retries.md` has the same rules as a table.
+//! `docs/reference/retries.md` describes the same rules for users.
 //!
-//! 1. A request fails, and the caller chooses its [`FailureKind`], the row of that table.
+//! 1. A request fails, and the caller chooses its [`FailureKind`].
 //! 2. The caller remembers it as a [`FailedAttempt`]. Only a request that was sent starts a wait.
 //! 3. Before the next request, [`decide_wait`] combines the wait after that failure with those
 //!    that the provider demands. The last end counts.
+//!
+//! Changed settings, `--retry-stopped`, a reload and, at most once an hour, `--force` end the wait
+//! after a failure. At a provider that can list its records, `dynflare kick` also ends a timed one.
+//! None of them shortens a wait that the provider demands, or that between repeats of an accepted
+//! update.
 
 use crate::fault::FaultClass;
 use crate::pacing::Backoff;

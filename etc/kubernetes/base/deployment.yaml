@@ -12,7 +12,7 @@ metadata:
   labels:
     app.kubernetes.io/name: dynflare
 spec:
-  # To run two replicas, see kustomization.yaml. Without a lease, both would write the records.
+  # To run two replicas, see kustomization.yaml. They need a Lease, or both would write the records.
   replicas: 1
   strategy:
     type: Recreate

@@ -9,7 +9,7 @@ rules:
     verbs: [create]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    # Kustomize would replace the name `dynflare` here by that of the ConfigMap.
+    # Do not rename this to `dynflare`: Kustomize would mistake that for the name of the ConfigMap.
     resourceNames: [dynflare-writer]
     verbs: [get, patch]
 ---

@@ -103,3 +103,48 @@ async fn add_does_not_warn_about_a_record_that_has_never_existed() {
     let added = home.run(&["add", NAME, "--type", "A"]);
     assert!(added.code == 0 && !has_warning(&added), "{}", added.text());
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_host_network_is_only_recommended_to_a_container_with_its_own_network() {
+    let Some(mut home) = SimulatedHome::new(BothFamilies, Direct, Cron) else { return };
+    home.add_name();
+    home.variables.push(("DYNFLARE_IN_CONTAINER", "true"));
+
+    // The host has an address in Docker's network, too, but does not send from it.
+    home.lab.ip(LabHost::HOME, "addr add 172.17.0.2/16 dev lan0");
+    lose_ipv6(&mut home);
+    home.check_after(HOUR);
+    home.check();
+    let status = home.run(&["status"]).text();
+    assert!(status.contains(&format!("set {NAME} type=A")), "{status}");
+    assert!(!status.contains("network_mode"), "{status}");
+
+    home.lab.ip(LabHost::ROUTER, "addr add 172.17.0.1/16 dev lan0");
+    home.lab.ip(LabHost::HOME, "route replace default via 172.17.0.1");
+    home.check();
+    let status = home.run(&["status"]).text();
+    assert!(status.contains("hint: add `network_mode: host`"), "{status}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_return_of_the_same_address_is_reported_once() {
+    for operation in [Daemon, Cron] {
+        let Some(mut home) = SimulatedHome::new(BothFamilies, Direct, operation) else { return };
+        home.add_name();
+        regain_ipv6(&mut home, 2);
+        let writes = home.provider.writes();
+
+        lose_ipv6(&mut home);
+        home.check_after(HOUR);
+        home.check();
+        assert_alarms(&home, 1);
+
+        regain_ipv6(&mut home, 2);
+        home.wait_until("the recovery arrives", || home.provider.recoveries() > 0);
+        home.check_after(HOUR);
+        assert_eq!((home.provider.recoveries(), home.provider.writes()), (1, writes));
+
+        let history = home.run(&["history"]).text();
+        assert_eq!(history.matches("up to date again").count(), 1, "{history}");
+    }
+}

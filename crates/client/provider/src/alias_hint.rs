@@ -14,7 +14,7 @@ pub fn for_configured(target: &DomainName) -> String {
 pub fn for_target(target: &str) -> Option<String> {
     let target = DomainName::parse(target).ok()?;
     Some(format!(
-        "if Dynflare updates {target}, remove this hostname from your configuration, because it \
-         already gets the IP address of {target}; otherwise, delete the alias"
+        "the alias already gets the IP address of {target}; if you want that, leave the alias out \
+         of your configuration; otherwise, delete the alias"
     ))
 }

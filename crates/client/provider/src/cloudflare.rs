@@ -87,7 +87,7 @@ pub const INFO: ProviderInfo = ProviderInfo {
         ),
         (
             "CLOUDFLARE_API_SECRET",
-            "the global API key, if CLOUDFLARE_API_KEY contains the e-mail address",
+            "the global API key, for setups that put their e-mail address into CLOUDFLARE_API_KEY",
         ),
     ],
     setup_fields: Some(SETUP_FIELDS),

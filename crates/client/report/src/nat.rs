@@ -191,7 +191,7 @@ impl NatReport {
             }
             Reachability::Translated => {
                 "to reach apps on this machine from outside, forward their ports on the router; \
-                 that does not help behind CGNAT, which `--router` can detect"
+                 add `--router` to check whether your Internet provider prevents that with CGNAT"
             }
             Reachability::DoubleNat => {
                 "forward the ports on both routers, or switch one of them to bridge mode; if the \

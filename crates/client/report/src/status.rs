@@ -645,6 +645,21 @@ pub struct TriggerStatus {
     pub last: Option<u64>,
 }
 
+impl TriggerStatus {
+    /// The event in a user's words. A trigger of a newer daemon keeps its name.
+    pub fn description(&self) -> &str {
+        match self.name.as_str() {
+            "config" => "changed configuration",
+            "interfaces" => "changed network interface",
+            "kick" => "manual request (kick)",
+            "resume" => "wake from sleep",
+            "router" => "message from the router",
+            "source-files" => "changed address file",
+            other => other,
+        }
+    }
+}
+
 /// Counters since the start of the daemon.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct DaemonCounters {

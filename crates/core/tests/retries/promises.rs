@@ -1,4 +1,4 @@
-//! Checks what the section "Retries" in `docs/reference/retries.md` promises: no attempt before the
+//! Checks what `waits.rs` and `docs/reference/retries.md` promise: no attempt before the
 //! end of a wait, and no delay after it.
 
 use crate::records::{RECORDS, RecordResult, is_readable, of_same_account};

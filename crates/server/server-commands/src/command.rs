@@ -54,7 +54,8 @@ pub struct Args {
         value_parser = parse_forwarding_method
     )]
     pub client_from: Option<ForwardingMethod>,
-    /// Where to read the key for signing answers: file:PATH, env:NAME, credential:NAME or
+    /// Sign the IP addresses that --echo reports, so that clients can verify them. Give the key as
+    /// file:PATH, env:NAME, credential:NAME or
     /// cmd:PROGRAM
     #[arg(long, requires = "echo", value_name = "REFERENCE", conflicts_with = "new_key")]
     pub key: Option<String>,

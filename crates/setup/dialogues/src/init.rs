@@ -138,7 +138,7 @@ async fn add_to_service(
     terminal: &TerminalSession<'_>,
 ) -> Result<Exit, EditError> {
     terminal.say(&format!(
-        "{SERVICE_CONFIG} exists, so the hostnames are added to it. To replace it, use `--force`."
+        "{SERVICE_CONFIG} exists, so new hostnames are added to it. To replace it, use `--force`."
     ));
     if arguments.has_relative_names() || arguments.generate.is_some() {
         terminal.say("note: `--name`, `--zone` and `--generate` only apply to a new configuration");

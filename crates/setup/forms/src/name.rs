@@ -111,7 +111,7 @@ impl ConfiguredName {
                 }
             }
             @if self.supports(AttributeKind::Ttl) { (page.field(&ttl, false)) }
-            (page.select("confirm", "Compare with public DNS", &CONFIRM_CHOICES))
+            (page.select("confirm", "Verify the IP address in public DNS", &CONFIRM_CHOICES))
         }
     }
 }

@@ -12,8 +12,8 @@ use crate::tree::NamedScalar;
 use dynflare_provider::registry::{AdapterKind, ProviderInfo};
 
 const PROXY_ON: &str = "the first update also turns on Cloudflare's proxy for existing records, \
-                        and SSH and VPN connections do not work through it; exclude the hostnames \
-                        that you use for those from this setting";
+                        and SSH and VPN connections do not work through it; remove `proxied=true` \
+                        from the hostnames that you use for SSH or a VPN";
 const PROXY_OFF: &str = "an existing record that is proxied stays proxied; `dynflare set NAME \
                          proxied=false` changes it";
 const ONLY_AT_TAKEOVER: &str = "an existing record only gets this value if the first update \

@@ -309,8 +309,8 @@ impl ImportDraft {
                 names => names.concat(),
             };
             let reason = format!(
-                "instead of {replaced}, Dynflare asks several independent IP lookup services and \
-                 requires a majority to agree"
+                "Dynflare does not rely on {replaced} for your IP address, but asks several \
+                 independent IP lookup services and requires a majority to agree"
             );
             self.report_changed(scalar, reason);
         }

@@ -74,13 +74,13 @@ impl AccessReport {
     pub(crate) fn blocks(&self) -> Vec<Block> {
         let sandbox = match self.reason {
             Some(reason) => format!(
-                "the sandbox is off: {reason}; a single update needs the following access, but \
+                "the sandbox is off: {reason}; `update` needs the following access, but \
                  is not limited to it:"
             ),
-            None if self.limits_sockets => "a single update runs in a sandbox, where it cannot \
+            None if self.limits_sockets => "`update` runs in a sandbox, where it cannot \
                                             start programs and can only use these paths:"
                 .to_owned(),
-            None => "a single update runs in a sandbox, where it cannot start programs and can \
+            None => "`update` runs in a sandbox, where it cannot start programs and can \
                      only use these files (sockets are not restricted):"
                 .to_owned(),
         };

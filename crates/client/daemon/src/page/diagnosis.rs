@@ -97,7 +97,7 @@ fn render_triggers(page: PageContent<'_>) -> Markup {
         .status
         .triggers
         .iter()
-        .map(|trigger| (trigger.name.clone(), render_trigger(page, trigger)));
+        .map(|trigger| (capitalize(trigger.description()), render_trigger(page, trigger)));
     render_list("triggers", "Triggers", Some("events that start an extra update check"), rows)
 }
 

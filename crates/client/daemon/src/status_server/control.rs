@@ -351,7 +351,7 @@ pub enum ControlRequest {
 #[derive(Debug, Error)]
 pub enum ControlRequestError {
     /// No daemon is listening.
-    #[error("no daemon is running with the state directory {}", folder.display())]
+    #[error("no daemon is running (state directory {})", folder.display())]
     NoDaemon {
         /// The state directory.
         folder: PathBuf,

@@ -100,8 +100,8 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
         HistoryEventDetails::Config { cause } => (
             "dynflare's new configuration is invalid".to_owned(),
             format!(
-                "the new configuration is invalid, so Dynflare keeps using the previous one until \
-                 it restarts: {cause}"
+                "the new configuration is invalid, so Dynflare keeps using the previous one, and a \
+                 restart would fail: {cause}"
             ),
         ),
         HistoryEventDetails::Task { summary, .. } => {

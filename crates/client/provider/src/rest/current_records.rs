@@ -471,7 +471,9 @@ mod tests {
             fault.what.starts_with("home.example.org A is an alias or belongs to a policy at "),
             "{fault}"
         );
-        assert!(fault.hint.is_some_and(|hint| hint.contains("already follows target.example.net")));
+        assert!(fault.hint.is_some_and(|hint| {
+            hint.contains("already gets the IP address of target.example.net")
+        }));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! The TOML structure of a definition, before its content is checked.
 //!
 //! Parts that need no conversion have the types of `request_variant` and `reply_rule`, and are used
-//! from here. Unknown keys are errors. `docs/reference/own-provider.md` explains the keys.
+//! from here. Unknown keys are errors. `docs/reference/own-provider.md` explains the common keys.
 
 use crate::info::ProviderFeature;
 use crate::push::PushFamilyScope;
@@ -44,6 +44,7 @@ pub(crate) struct StoredDefinition {
     pub(super) usual_mistakes: Option<String>,
     /// The words for what `resets_omitted_family` does to a name that only gets an IPv6 address.
     pub(super) ipv6_only_warning: Option<String>,
+    /// How long its name servers may need for an update, if that is more than 5 minutes.
     pub(super) publication_time: Option<String>,
     /// What one set of credentials can update.
     #[serde(default)]
@@ -53,7 +54,8 @@ pub(crate) struct StoredDefinition {
     pub(super) query: Option<Vec<QueryParameter>>,
     pub(super) wildcard: Option<WildcardHandling>,
     /// Whether the digest of the settings leaves out `wildcard`, because a release without it has
-    /// saved digests.
+    /// saved digests. Set it when you add `wildcard` to a released definition, or each record is
+    /// sent again.
     #[serde(default)]
     pub(super) digest_without_wildcard: bool,
     pub(super) offline: Option<OfflineRequest>,
@@ -64,7 +66,8 @@ pub(crate) struct StoredDefinition {
     #[serde(default)]
     pub(super) headers: Vec<(String, String)>,
     pub(super) families: Option<Vec<StoredDefinitionFamily>>,
-    /// Whether only records that name the type AAAA get it.
+    /// Whether only records that name the type AAAA get it. Set it when you add IPv6 to a released
+    /// definition.
     #[serde(default)]
     pub(super) ipv6_on_request: bool,
     /// The features that the provider is known to lack.

@@ -204,7 +204,7 @@ fn condition_summary(status: &DaemonStatus, now: u64) -> String {
 
     let others = [
         (RecordCondition::Skipped, "skipped"),
-        (RecordCondition::AddressGone, "without an IP address"),
+        (RecordCondition::AddressGone, "with a lost IP address"),
         (RecordCondition::EndsSoon, "to be deleted"),
         (RecordCondition::AwaitsWriter, "waiting"),
         (RecordCondition::LeftAlone, "left alone"),
@@ -561,21 +561,21 @@ fn answer_table(status: &DaemonStatus) -> Option<Block> {
 /// What starts a check, apart from the schedule.
 fn trigger_table(status: &DaemonStatus, now: u64) -> Option<Block> {
     let row = |trigger: &TriggerStatus| {
-        let TriggerStatus { name, watching: is_active, why: reason, fired, last } = trigger;
+        let TriggerStatus { watching: is_active, why: reason, fired, last, .. } = trigger;
         let state = match (is_active, reason) {
             (true, _) => "active".to_owned(),
             (false, Some(reason)) => format!("inactive: {}", clean(reason)),
             (false, None) => "inactive".to_owned(),
         };
         vec![
-            clean(name),
+            clean(trigger.description()),
             state,
             fired.to_string(),
             last.map(|at| format_ago(at, now)).unwrap_or_default(),
         ]
     };
     Block::table(
-        vec!["trigger", "state", "checks", "last"],
+        vec!["trigger", "state", "checks started", "last"],
         status.triggers.iter().map(row).collect(),
     )
 }

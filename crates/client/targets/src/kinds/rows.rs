@@ -254,7 +254,8 @@ const MATRIX: ChannelKind = ChannelKind {
             "room_id",
             Text(check_room),
             Required,
-            "the internal ID of the room, `!…`; the user of the token must be a member",
+            "the room's internal ID, such as `!abc:matrix.org`; the token's user must be in the \
+             room",
         ),
         field("token", SECRET, Required, "the access token of a user (a secret)"),
     ],

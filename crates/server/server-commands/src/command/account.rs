@@ -25,8 +25,7 @@ use std::sync::Arc;
 /// The commands of `dynflare serve account`.
 #[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
 pub enum ServerAccountCommand {
-    /// Create an account and print its settings; if the server has a database, the account is added
-    /// there
+    /// Create an account in the server's database, or else print it for the configuration file
     Add(AddAccountArgs),
     /// List the accounts in the configuration and in the database
     List,

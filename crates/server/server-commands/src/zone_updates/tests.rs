@@ -456,7 +456,7 @@ async fn a_state_that_cannot_be_saved_is_logged_once() {
     let mut count = 0;
     while let Ok(event) = stage.log_events.try_recv() {
         count += usize::from(
-            matches!(event, LogEvent::Notice(text) if text.starts_with("cannot save state to ")),
+            matches!(event, LogEvent::Notice(text) if text.starts_with("cannot save the state ")),
         );
     }
     assert_eq!(count, 1);

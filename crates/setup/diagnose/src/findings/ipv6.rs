@@ -60,10 +60,7 @@ fn judge_detected_address(selection: &AddressSelection, detected: IpAddr) -> Fin
 
     if let Some(chosen) = selection.chosen.filter(|chosen| chosen.address == detected) {
         let stability = if chosen.flags.is_temporary() { "temporary" } else { "stable" };
-        return Finding::ok(
-            Ipv6,
-            format!("{seen}: {stability}, preferred for {}{others}", chosen.preferred),
-        );
+        return Finding::ok(Ipv6, format!("{seen}: {stability}{others}"));
     }
 
     let chosen = selection.chosen.map(|chosen| chosen.address);

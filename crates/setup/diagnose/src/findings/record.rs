@@ -62,7 +62,7 @@ fn failure_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
         findings.push(match &explanation.short_cause {
             Some(cause) if class == FaultClass::Denied => {
                 Finding::error(Record, format!("{message}: {cause}"))
-                    .hint("see the result for this account's credentials")
+                    .hint("see what is reported above about the account's credentials")
             }
             _ => Finding::error(Record, message).explained_by(explanation),
         });
@@ -377,7 +377,12 @@ mod tests {
     #[test]
     fn reports_a_failure_of_several_records_once() {
         for (class, message, hint) in [
-            (FaultClass::Denied, "it was refused", "see the result for this account's credentials"),
+            (
+                FaultClass::Denied,
+                "it was refused",
+                "see what is reported above about the account's \
+                credentials",
+            ),
             (FaultClass::Unavailable, "it was refused (HTTP 403)", "make a new one"),
         ] {
             let events =

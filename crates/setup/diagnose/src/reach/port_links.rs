@@ -139,12 +139,12 @@ fn judge_missing_listener(target: &ServiceTarget, port: &PortFacts, place: &str)
     let all_addresses = if port.device.is_ipv4() { "0.0.0.0" } else { "[::]" };
     let fix = format!("configure your app to listen on {all_addresses}:{}", port.device.port());
     if other.is_loopback() {
-        LinkOutcome::broken(format!("{missing}; one listens only on loopback ({other})"), fix)
+        LinkOutcome::broken(format!("{missing}; your app listens only on loopback ({other})"), fix)
     } else if other.is_ipv4() == port.device.is_ipv4() {
-        LinkOutcome::broken(format!("{missing}; one listens at {other}"), fix)
+        LinkOutcome::broken(format!("{missing}; your app listens at {other}"), fix)
     } else {
         LinkOutcome::broken(
-            format!("{missing}; one listens only for {}", Family::of(other)),
+            format!("{missing}; your app listens only for {}", Family::of(other)),
             format!("{fix} too, or only publish the {} address", Family::of(other)),
         )
     }
@@ -286,7 +286,7 @@ fn missing_forwarding(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
     let test = format!("test {}:{} on your phone over mobile data", target.name, target.port);
     let fix = Hint::from(test)
         .and("if that fails, add this port forwarding in the router")
-        .and(format!("if it works, only NAT loopback is missing, so use {device} at home"))
+        .and(format!("if it works, visitors can connect; use {device} at home"))
         .with_detail(
             "if the phone still cannot connect, allow the port in this machine's firewall",
         );

@@ -16,8 +16,7 @@ use itertools::Itertools as _;
 /// The options of `dynflare add`.
 #[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct AddArgs {
-    /// Hostnames to add, such as home.example.org, and options for all of them, such as
-    /// proxied=true
+    /// Hostnames to add, such as home.example.org. You can append settings, such as proxied=true
     #[arg(value_name = "NAME", required = true)]
     pub names: Vec<String>,
     /// DNS provider, or one of your accounts [default: an account that can update the hostname]
@@ -82,8 +81,7 @@ pub struct LoginArgs {
     /// The new credentials.
     #[command(flatten)]
     pub credentials: CredentialArgs,
-    /// Do not ask before replacing a record's IP address, or saving a secret in a file instead of
-    /// its current place
+    /// Save the new credentials and update the records without asking for confirmation
     #[arg(short, long)]
     pub yes: bool,
 }

@@ -30,8 +30,9 @@ pub struct CredentialArgs {
     /// File with the provider's API token, key or password; - for standard input
     #[arg(long, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
-    /// Set a credential, such as username=me; may be repeated. For a secret, VALUE says where to
-    /// read it: file:PATH, env:NAME, credential:NAME (systemd) or - (standard input)
+    /// Set a credential, such as username=me; may be repeated. Do not type a secret itself, but
+    /// where it is, as in password=file:PATH. Other places are env:NAME, - for standard input, and
+    /// credential:NAME for systemd
     #[arg(long, value_name = "KEY=VALUE")]
     pub credential: Vec<String>,
 }
@@ -382,7 +383,8 @@ async fn ask(
         return Ok(Some(prompt::line(&format!("{}{default}: ", field.key)).await?));
     }
 
-    let alternative = if terminal.environment.is_for_service() { "" } else { " or file:PATH" };
+    let is_for_service = terminal.environment.is_for_service();
+    let alternative = if is_for_service { "" } else { ", or file:PATH to read it from a file" };
     let question = format!("{}{alternative} (not shown){default}: ", field.key);
     let answer = prompt::secret(&question, field.lines).await?;
     if answer.expose().trim().is_empty() {

@@ -58,7 +58,7 @@ impl PreparedEdit {
 
             let ttl = format!("the shorter TTL of {}", long.selector.name);
             match write_ttl(&places, long.recommended, &events).await {
-                Ok(true) => results.push(Problem::note(format!("{ttl} is set at the provider"))),
+                Ok(true) => results.push(Problem::note(format!("{ttl} has been applied"))),
                 Ok(false) => results.push(Problem::note(format!(
                     "{ttl} is not set, because Dynflare updates no record with a long TTL"
                 ))),

@@ -4,6 +4,8 @@
 //! If the service can change the configuration, the programs that it names may only start there.
 //! The unit gets neither root's terminal nor its open files. Its arguments and secrets are in a
 //! private file, because all users can see a unit's command line.
+//!
+//! Specifiers such as `%d` in the user's additions to the service's unit are not replaced.
 
 use crate::generate::is_hidden_from_service;
 use crate::service::init_system::{InitSystem, printed_text, succeeds};
