@@ -56,7 +56,7 @@ impl Part {
             Self::Detour => format!("{} through a VPN or proxy", pluralize(count, "answer")),
             Self::Failed if has_majority => format!("{count} failed"),
             Self::Failed => format!("{} failed", pluralize(count, "IP lookup")),
-            Self::NotNeeded => format!("{count} more not needed"),
+            Self::NotNeeded => format!("{count} not needed"),
         }
     }
 }
