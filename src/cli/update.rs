@@ -46,7 +46,7 @@ pub struct Args {
     #[arg(long)]
     pub retry_stopped: bool,
     /// Update now, even if Dynflare would wait because of frequent address changes or an earlier
-    /// failure. A failed update is repeated at most once an hour
+    /// failure. This option repeats a failed update at most once an hour
     #[arg(long)]
     pub force: bool,
 }

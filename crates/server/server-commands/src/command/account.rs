@@ -25,7 +25,8 @@ use std::sync::Arc;
 /// The commands of `dynflare serve account`.
 #[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
 pub enum ServerAccountCommand {
-    /// Create an account in the server's database, or else print it for the configuration file
+    /// Create an account in the server's database. Without a database, print the lines to add to
+    /// the configuration file
     Add(AddAccountArgs),
     /// List the accounts in the configuration and in the database
     List,

@@ -262,7 +262,7 @@ impl Survey<'_> {
             sources.find_map(|source| Some((&source.id, source.connect_back_server(family)?)));
         let Some((id, server)) = first_server else {
             return Err(format!(
-                "this test needs `serve` on another machine, such as a VPS with {family}"
+                "this test needs a second Dynflare as a server, for example on a VPS with {family}"
             ));
         };
 

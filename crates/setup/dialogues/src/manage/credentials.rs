@@ -30,9 +30,9 @@ pub struct CredentialArgs {
     /// File with the provider's API token, key or password; - for standard input
     #[arg(long, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
-    /// Set a credential, such as username=me; may be repeated. Do not type a secret itself, but
-    /// where it is, as in password=file:PATH. Other places are env:NAME, - for standard input, and
-    /// credential:NAME for systemd
+    /// Set a credential, such as username=me; may be repeated. Pass a secret in a file
+    /// (password=file:PATH), in a variable (password=env:NAME), on standard input (password=-) or
+    /// from systemd (password=credential:NAME)
     #[arg(long, value_name = "KEY=VALUE")]
     pub credential: Vec<String>,
 }
