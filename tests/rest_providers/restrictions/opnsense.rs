@@ -188,3 +188,20 @@ async fn the_top_of_an_inner_wildcard_does_not_prove_that_its_neighbours_are_all
 
     lan.assert_fails("update", STOPS_UNBOUND).await;
 }
+
+#[tokio::test]
+async fn nested_wildcards_and_the_top_of_the_inner_one_exist_after_two_runs_in_every_order() {
+    for [first, second] in ORDERS {
+        for position in 0..3 {
+            let mut names = vec![first, second];
+            names.insert(position, INNER_WILDCARD);
+            let lan = firewall(&[]).await;
+            lan.configure(&names);
+
+            // The second half of the pair is refused if it is written before the inner wildcard.
+            lan.run("update").await;
+            lan.assert_succeeds("update").await;
+            assert_eq!(lan.names().len(), 3, "{names:?}");
+        }
+    }
+}

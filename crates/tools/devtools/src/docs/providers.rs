@@ -82,7 +82,7 @@ fn add_provider(info: &ProviderInfo, page: &mut String) {
     }
     if let Some(quota) = info.quota {
         let advice = "A cron job can exceed this [quota](retries.md#quotas); `dynflare doctor` \
-                      tells you whether yours would.";
+                      estimates whether yours would.";
         write_to(page, format_args!("\n{} allows {quota}. {advice}\n", info.name));
     }
     if let Some(note) = info.note {

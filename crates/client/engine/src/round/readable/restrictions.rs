@@ -11,6 +11,7 @@ use dynflare_core::decision::UpdateDecision;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_provider::{RecordRestriction, is_below_wildcard};
+use std::collections::BTreeSet;
 
 /// Returns the decision, unless it gives or leaves the record values that it cannot have.
 pub(super) fn check(
@@ -37,8 +38,14 @@ fn excluded_hostname_fault(zone: &ReadableZone<'_>, wildcard: &DomainName) -> Op
     let needed = zone.context.round.records.iter().filter(|record| {
         record.account == zone.account && !matches!(record.addresses, AddressInput::Withdrawn)
     });
-    let mut names = needed.map(|record| &record.template.key().name);
-    let hostname = names.find(|name| !name.is_wildcard() && is_below_wildcard(name, wildcard))?;
+    let (wildcards, hostnames): (Vec<_>, Vec<_>) =
+        needed.map(|record| &record.template.key().name).partition(|name| name.is_wildcard());
+
+    // A hostname with a wildcard of its own is outside of the outer wildcard's zone.
+    let tops: BTreeSet<DomainName> = wildcards.iter().filter_map(|name| name.parent()).collect();
+    let hostname = hostnames
+        .into_iter()
+        .find(|name| is_below_wildcard(name, wildcard) && !tops.contains(name))?;
 
     let cause = format!(
         "the provider's DNS server would stop working with both this wildcard and {hostname}"
