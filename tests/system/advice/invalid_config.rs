@@ -18,7 +18,7 @@ async fn the_error_comes_first_and_nothing_claims_a_success() {
 
         let (screen, code) = user.run("status").await;
         assert!(screen.starts_with("error: the configuration is invalid\n"), "{screen}");
-        assert_has(&screen, "\nno name is updated until this is corrected · last run");
+        assert_has(&screen, "\nno hostname is updated until this is corrected · last run");
         assert_lacks(&screen, "up to date");
         assert_lacks(&screen, "exmaple");
         assert_eq!(code, 0);
@@ -52,7 +52,7 @@ async fn a_file_that_cannot_be_opened_and_the_own_variables_are_no_error() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     for line in ["dynflare status --config missing.toml", "DYNFLARE_PANEL=many dynflare status"] {
         let (screen, _) = user.type_in(line).await;
-        assert!(screen.starts_with("up to date: 1 name"), "{screen}");
+        assert!(screen.starts_with("up to date: 1 hostname"), "{screen}");
     }
 }
 
@@ -67,7 +67,7 @@ async fn a_missing_token_file_is_reported_without_reading_any_secret() {
 
     fs::remove_file(&key).expect("an own file");
     let (screen, code) = user.run("status").await;
-    assert!(screen.starts_with("error: the file of a secret is missing"), "{screen}");
+    assert!(screen.starts_with("error: a file with a token or password is missing"), "{screen}");
     assert_has(&screen, "my-key.txt");
     assert_lacks(&screen, "up to date");
     assert_eq!(code, 0);

@@ -14,7 +14,7 @@ async fn a_mistake_in_the_file_gets_the_way_that_works() {
         ("records", "ipv6 = false\nrecords", "`dynflare set NAME type=A`"),
         (HOME, "home.example.org?type=A", "`dynflare set NAME type=A`"),
         ("[providers", webhook, "did you mean `webhook_url`?"),
-        (HOME, "https://home.duckdns.org", "write only the name: `home.duckdns.org`"),
+        (HOME, "https://home.duckdns.org", "write only the hostname: `home.duckdns.org`"),
     ] {
         user.set_records(&[HOME]);
         user.edit(from, to);
@@ -50,7 +50,10 @@ async fn a_command_says_what_its_result_still_needs() {
 
     for (line, expected) in [
         ("DUCKDNS_TOKEN=x dynflare generate cron", "variables of your shell: DUCKDNS_TOKEN"),
-        ("echo correct-horse | dynflare page --password-file -", "the page needs the daemon"),
+        (
+            "echo correct-horse | dynflare page --password-file -",
+            "the web UI only works while the daemon runs",
+        ),
     ] {
         assert_has(&unwrapped(&user.type_in(line).await.0), expected);
     }
@@ -101,13 +104,16 @@ async fn the_same_token_for_a_name_that_was_missing_creates_no_second_account() 
 
     let line = "add photos.duckdns.org --provider duckdns";
     let (shown, code) = answer(&user, line, &[("(not shown): ", token)]).await;
-    assert_has(&shown, "whether the name exists at the provider");
+    assert_has(&shown, "whether the hostname exists at the provider");
     assert_eq!(code, 0, "{shown}");
     assert_has(&user.config(), "photos");
     assert_lacks(&user.config(), "duckdns-2");
 
     let (shown, _) = answer(&user, "remove photos.duckdns.org", &[("[y/N]: ", "y")]).await;
-    assert!(shown.starts_with("At Duck DNS, records are deleted on its website"), "{shown}");
+    assert!(
+        shown.starts_with("Dynflare cannot delete records at Duck DNS; use the provider's website"),
+        "{shown}"
+    );
 }
 
 #[tokio::test]

@@ -67,7 +67,7 @@ async fn adds_a_name_that_the_status_lacks() {
 #[tokio::test]
 async fn lists_the_names() {
     with_both_files(async |user| {
-        assert_has(&user.follow("status photos", "status").await, "up to date: 2 names");
+        assert_has(&user.follow("status photos", "status").await, "up to date: 2 hostnames");
     })
     .await;
 }
@@ -130,7 +130,7 @@ async fn adds_the_other_names_with_the_same_address() {
         user.create(FakeRecord::new("A", "*.cloud.example.org", ADDRESS));
         user.create(FakeRecord::new("A", "mail.example.org", ADDRESS));
         user.follow("doctor", "add").await;
-        assert_has(&user.read("status").await, "up to date: 4 names");
+        assert_has(&user.read("status").await, "up to date: 4 hostnames");
     })
     .await;
 }
@@ -156,7 +156,7 @@ async fn shows_the_errors_of_the_file() {
 #[tokio::test]
 async fn shows_all_findings() {
     with_both_files(async |user| {
-        assert_has(&user.follow("doctor", "doctor -v").await, "2 names");
+        assert_has(&user.follow("doctor", "doctor -v").await, "2 hostnames");
     })
     .await;
 }
@@ -196,7 +196,7 @@ async fn restores_an_option_that_was_changed_at_the_provider() {
 #[tokio::test]
 async fn replaces_a_command_that_does_not_exist() {
     with_both_files(async |user| {
-        assert_has(&user.follow("list", "status").await, "up to date: 2 names");
+        assert_has(&user.follow("list", "status").await, "up to date: 2 hostnames");
     })
     .await;
 }
@@ -208,7 +208,7 @@ async fn names_a_program_that_the_shell_does_not_find() {
 
     let (screen, _) = user.type_in(&line).await;
     let (shown, _) = user.type_in(&format!("PATH=/bin {}", copy_command(&screen, "status"))).await;
-    assert_has(&shown, "up to date: 1 name");
+    assert_has(&shown, "up to date: 1 hostname");
 }
 
 #[tokio::test]

@@ -33,8 +33,8 @@ async fn both_families_share_one_note_and_one_command() {
     let Some(user) = user_with(&[HOME]).await else { return };
 
     let status = user.read("status").await;
-    assert_has(&status, "up to date; 1 name is no longer updated");
-    assert_has(&status, "was last written as 203.0.113.7 and 2001:db8::7");
+    assert_has(&status, "up to date; 1 hostname is no longer updated");
+    assert_has(&status, "was last set to 203.0.113.7 and 2001:db8::7");
     assert_eq!(status.matches("note:").count(), 1, "{status}");
     assert_lacks(&status, "another job");
 

@@ -21,13 +21,13 @@ async fn only_names_without_an_owner_are_listed_and_at_most_five() {
     user.create(record("paused"));
     user.run("add kept.example.org 'paused.example.org?paused=true' --yes").await;
     user.run("remove kept.example.org --keep-records").await;
-    assert_lacks(&user.read("doctor").await, "will not follow");
+    assert_lacks(&user.read("doctor").await, "will not be updated");
 
     for label in ["a", "b", "c", "d", "e", "f", "g"] {
         user.create(record(label));
     }
     let shown = user.read("doctor").await;
-    assert_has(&shown, "d.example.org, e.example.org and 2 more also have your address");
+    assert_has(&shown, "d.example.org, e.example.org and 2 more also have your IP address");
     assert_has(&shown, "unless another client updates them, run `dynflare add a.example.org b.");
     assert_eq!(user.run("doctor").await.1, usual_code);
 }

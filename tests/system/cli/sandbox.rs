@@ -220,7 +220,7 @@ async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_
     wait_for_log("git.example.org A at cloudflare: created 203.0.113.8").await;
 
     replace(&with_source(&lab.folder.file("address", "203.0.113.9")));
-    let reason = "source mine needs more access than the sandbox allows";
+    let reason = "source mine needs access that Dynflare only gets at its start";
     wait_for_log(&format!("{reason}; restart the daemon")).await;
     wait_for_log("permission denied (possibly by Dynflare's sandbox").await;
     let status = home.command(&[], &["status"]).current_dir(settings.path()).run().await;
@@ -279,7 +279,7 @@ async fn a_confined_run_uses_a_named_file_a_program_for_a_secret_and_a_link_in_i
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.9"]);
     assert!(fs::read_to_string(history).expect("a file").contains("203.0.113.9"));
     let shown = home.run(&[token], &["check", "-v"]).await.exits(0).stdout;
-    assert!(shown.contains("the kernel limits a single run") && !shown.contains(TOKEN), "{shown}");
+    assert!(shown.contains("`update` runs in a sandbox") && !shown.contains(TOKEN), "{shown}");
     assert!(
         shown.lines().any(|line| line.starts_with("start ") && line.ends_with(" echo")),
         "{shown}"

@@ -127,8 +127,8 @@ async fn shows_progress_at_a_terminal_and_erases_it_afterwards() {
     let state = lab.folder.path().join("state").display().to_string();
     let variables = [("CLOUDFLARE_API_TOKEN", TOKEN), ("STATE_DIRECTORY", state.as_str())];
     for (arguments, expected) in [
-        (vec!["update"], "detecting the address and reading the records"),
-        (vec!["detect"], "asking all services"),
+        (vec!["update"], "detecting your IP address and reading the records"),
+        (vec!["detect"], "looking up your IP address"),
     ] {
         let arguments = [arguments, vec!["--config", &config]].concat();
         let Some((shown, _)) = at_terminal(60, &arguments, &variables).await else { return };

@@ -161,7 +161,7 @@ impl Host {
 
     fn add_at_port(&self, port: u16, name: &str) {
         let url = format!("http://{HOME}:{port}");
-        self.wait_for_log(&format!("status pages at {url}"));
+        self.wait_for_log(&format!("web UI at {url}"));
         let page = self.request(&format!("{url}/login"), &["--data", "password=correct-horse"]);
         let token = page
             .split("name=\"form_token\" value=\"")
@@ -186,7 +186,7 @@ impl Host {
         let login = format!("http://{HOME}:9153/login");
         assert!(self.request(&login, &[]).contains("Dynflare"));
         let public = self.request(&login, &["--interface", &self.lab.wan().to_string()]);
-        assert!(public.contains("only for the own network"), "{public}");
+        assert!(public.contains("only accepts connections from the local network"), "{public}");
         let over_ipv6 = self.request(&format!("http://[{}]:9153/login", self.lab.wan6()), &[]);
         assert!(over_ipv6.contains("Failed to connect"), "{over_ipv6}");
     }
@@ -280,7 +280,8 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
         );
         let (_, shown) = docker.shell(&command);
         assert!(
-            shown.contains("no single file, and without `:ro`") && !shown.contains("not shown"),
+            shown.contains("not a single file, and leave out `:ro`")
+                && !shown.contains("not shown"),
             "{shown}"
         );
     }
@@ -293,7 +294,9 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
         let (_, shown) =
             docker.shell(&format!("timeout 20 docker exec --tty dynflare dynflare {command}"));
         assert!(
-            shown.contains("in variables") && !shown.contains("not shown") && !shown.contains('?'),
+            shown.contains("configured with environment variables")
+                && !shown.contains("not shown")
+                && !shown.contains('?'),
             "{command}: {shown}"
         );
     }
@@ -362,7 +365,7 @@ async fn a_start_on_a_nas_works_or_its_first_lines_say_what_to_do() {
     };
 
     host.up(GENERATED);
-    eprintln!("{}", host.wait_for_log("set the variable DYNFLARE_PAGE_PASSWORD"));
+    eprintln!("{}", host.wait_for_log("set the environment variable DYNFLARE_PAGE_PASSWORD"));
 
     docker.succeed("mkdir data");
     let other_name = with_folder(recommended())
@@ -391,7 +394,7 @@ async fn a_start_on_a_nas_works_or_its_first_lines_say_what_to_do() {
     let other_user = with_line(recommended(), "user: \"12345\"");
     docker.succeed(&advice(&other_user, "run"));
     host.up(&other_user);
-    docker.wait_for("docker exec dynflare dynflare status", "up to date: 1 name");
+    docker.wait_for("docker exec dynflare dynflare status", "up to date: 1 hostname");
 
     home_assistant_keeps_the_configuration(&host);
 }
@@ -437,7 +440,7 @@ async fn the_guide_leads_from_an_empty_folder_to_an_updated_name_at_another_port
     host.wait_for_record("home", "11.22.33.44");
 
     // The guide shows the usual port and an address for documentation. Its `…` is the version.
-    let log = block(GUIDE, "status pages at");
+    let log = block(GUIDE, "web UI at");
     let log = log.replace(":9153", ":8001").replace("203.0.113.7", "11.22.33.44");
     for part in log.lines().flat_map(|line| line.split(TOKEN)) {
         host.wait_for_log(part);
@@ -507,19 +510,22 @@ async fn a_container_without_its_variables_waits_on_the_page_and_is_unhealthy() 
 
     // Without a password, nobody could add a name.
     host.up(GENERATED);
-    host.wait_for_log("set the variable DYNFLARE_PAGE_PASSWORD");
+    host.wait_for_log("set the environment variable DYNFLARE_PAGE_PASSWORD");
 
     host.up(&recommended());
-    let log = host.wait_for_log("status pages at");
-    assert!(log.contains("no names are updated") && !log.contains("own network"), "{log}");
-    docker.wait_for("docker exec dynflare dynflare status --check", "not healthy: no names");
+    let log = host.wait_for_log("web UI at");
+    assert!(log.contains("no hostnames are updated") && !log.contains("own network"), "{log}");
+    docker.wait_for("docker exec dynflare dynflare status --check", "not healthy: no hostnames");
 
     let url = format!("http://{HOME}:9153");
     let page = host.request(&format!("{url}/login"), &["--data", "password=correct-horse"]);
-    assert!(page.contains("neither a configuration file nor the variable RECORDS"), "{page}");
-    assert!(page.contains("Which name should point"), "{page}");
+    assert!(
+        page.contains("neither a configuration file nor the environment variable RECORDS"),
+        "{page}"
+    );
+    assert!(page.contains("Which hostname should point"), "{page}");
     let targets = host.request(&format!("{url}/notifications"), &[]);
-    assert!(targets.contains("Add a name first") && !targets.contains("Test and save"));
+    assert!(targets.contains("Add a hostname first") && !targets.contains("Test and save"));
     let files = docker.succeed("docker cp dynflare:/var/lib/dynflare - | tar -t");
     assert!(!files.contains("dynflare.toml"), "{files}");
     assert_eq!(host.cloudflare.writes().len(), writes);
@@ -529,6 +535,7 @@ async fn a_container_without_its_variables_waits_on_the_page_and_is_unhealthy() 
     docker.wait_for("docker exec dynflare dynflare status --check; echo code $?", "code 0");
     let log = host.wait_for_log("page: change from");
     assert!(!log.contains("was reloaded") && !log.contains("sandbox"), "{log}");
+    assert!(!log.contains("only gets at its start"), "{log}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -549,7 +556,7 @@ async fn with_variables_the_advice_names_a_variable_and_the_page_has_no_forms() 
 
     let url = format!("http://{HOME}:9153");
     let status = host.request(&format!("{url}/login"), &["--data", "password=correct-horse"]);
-    assert!(status.contains("Check now") && !status.contains("Add a name"), "{status}");
+    assert!(status.contains("Check now") && !status.contains("Add a hostname"), "{status}");
     for (path, advice) in [
         ("notifications", "DYNFLARE_NOTIFY"),
         ("credentials", "into CLOUDFLARE_API_TOKEN"),

@@ -176,7 +176,7 @@ async fn the_image_runs_a_round_read_only_and_as_any_user() {
     }
     assert!(messages[0].0.starts_with("home.example.org A: created 203.0.113.7\n"), "{messages:?}");
     let unwritten =
-        "note: cannot save state to /var/lib/dynflare/memory.json: read-only file system";
+        "note: cannot save the state file /var/lib/dynflare/memory.json: read-only file system";
     assert!(messages[0].1.starts_with(unwritten), "{messages:?}");
     assert_eq!(messages[1], (String::new(), String::new()), "the record is up to date");
     assert!(!format!("{messages:?}").contains(TOKEN));

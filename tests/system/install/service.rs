@@ -247,8 +247,8 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
     );
     assert_eq!(
         notes,
-        ["kept /etc/dynflare/dynflare.toml and /var/lib/dynflare; to delete configuration and \
-          state, add `--purge`"]
+        ["kept /etc/dynflare/dynflare.toml and /var/lib/dynflare; to delete the configuration \
+             and the state directory, add `--purge`"]
     );
     assert!(system.read("run/log").contains("systemctl --quiet disable dynflare.service"));
     let status = system.run(&[], &["/opt/dynflare", "status"]);
@@ -509,7 +509,12 @@ fn a_followed_log_ends_with_the_program() {
 }
 
 /// The answers of a user without a network who accepts all defaults of `init`.
-const LAST_ANSWERS: &str = r#"[["Continue anyway?", "y"], ["[none]: ", ""], ["[no page]: ", ""], ["automatically with [", ""]]"#;
+const LAST_ANSWERS: &str = r#"[
+    ["Continue anyway?", "y"],
+    ["URL (press Enter to skip): ", ""],
+    ["not shown; press Enter to skip): ", ""],
+    ["be started? [", ""]
+]"#;
 
 #[test]
 fn the_last_question_of_init_installs_the_service() {
@@ -611,7 +616,7 @@ fn init_mentions_the_configuration_of_the_service_that_it_extends() {
     let conversation = [
         "python3",
         "/opt/conversation.py",
-        "[[\"Names to update\", \"^C\"]]",
+        "[[\"Hostnames to update\", \"^C\"]]",
         "/opt/dynflare",
         "init",
     ];
@@ -619,7 +624,7 @@ fn init_mentions_the_configuration_of_the_service_that_it_extends() {
     let ran = system.run(&["TERM=dumb", "HOME=/tmp"], &[&user[..], &conversation].concat());
     let shown = &ran.stdout;
     assert!(
-        shown.contains("/etc/dynflare/dynflare.toml exists, so the names are added to it"),
+        shown.contains("/etc/dynflare/dynflare.toml exists, so new hostnames are added to it"),
         "{ran:?}"
     );
 }

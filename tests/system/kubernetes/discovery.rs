@@ -194,7 +194,7 @@ async fn objects_get_records_and_lose_them_only_if_they_are_deleted() {
     published(&lab, &["rpc", "shop", "tls"]).await;
 
     cluster.kill();
-    daemon.says("so their records are kept").await;
+    daemon.says("so their records are not deleted").await;
     // Longer than the grace period.
     sleep(Duration::from_secs(4)).await;
     published(&lab, &["rpc", "shop", "tls"]).await;

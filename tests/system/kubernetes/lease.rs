@@ -171,7 +171,7 @@ fn opened(path: &Path) -> impl Future<Output = ()> + use<> {
 /// Waits until the replica has found the record to be up to date.
 async fn sleep_until_checked(replica: &Replica) {
     let status = async || replica.ask(&["status"]).await.0;
-    wait_for(status, |status| status.contains("up to date: 1 name")).await;
+    wait_for(status, |status| status.contains("up to date: 1 hostname")).await;
 }
 
 #[tokio::test]

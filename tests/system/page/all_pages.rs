@@ -41,13 +41,13 @@ async fn inspect_all_pages(browser: &mut Browser, situation: &str, width: u64) {
         ("History", "Past problems", "history"),
         ("Diagnosis", "Counters", "diagnosis"),
         ("Look for problems", "Checks that passed", "doctor"),
-        ("Status", "Add a name", "status"),
+        ("Status", "Add a hostname", "status"),
         ("home.example.org", "Recent events", "name"),
     ] {
         activate(browser, button, text).await;
         inspect(browser, &format!("pages-{situation}-{page}"), width).await;
     }
-    activate(browser, "Status", "Add a name").await;
+    activate(browser, "Status", "Add a hostname").await;
 }
 
 #[tokio::test]

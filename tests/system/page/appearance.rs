@@ -75,7 +75,7 @@ async fn the_pictures_work_without_scripts_on_a_phone_and_in_the_dark() {
 
             let vote = browser.text(".ipv4 .vote").await.join(" ");
             assert!(
-                ["3 services agree", "1 disagrees", "1 failed"]
+                ["3 IP lookups agree", "1 disagrees", "1 failed"]
                     .iter()
                     .all(|part| vote.contains(part)),
                 "{vote}"
@@ -87,7 +87,7 @@ async fn the_pictures_work_without_scripts_on_a_phone_and_in_the_dark() {
 
             let expected = match name {
                 "no-names" | "first-day" => "",
-                "daily-changes" => "The address has changed 30 times.",
+                "daily-changes" => "The IP address has changed 30 times.",
                 _ => {
                     "The IPv4 address has changed 3 times. The IPv6 address has changed once. \
                      Dynflare has reported 3 problems."

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 async fn page_matches_status_and_updates_live() {
     let Some(mut browser) = Browser::start() else { return };
     let mut daemon = Daemon::start(&["--json", "--listen", "127.0.0.1:0"]).await;
-    let note = daemon.says("status pages at http://").await;
+    let note = daemon.says("web UI at http://").await;
     let note: Value = serde_json::from_str(&note).expect("an object a line");
     let at =
         note["text"].as_str().expect("a text").rsplit('/').next().expect("an address").to_owned();
@@ -53,7 +53,7 @@ async fn page_matches_status_and_updates_live() {
     browser
         .wait_until("document.querySelector('#records tbody tr').innerText.includes('203.0.113.8')")
         .await;
-    wait_for_text(&mut browser, "The address has changed once.").await;
+    wait_for_text(&mut browser, "The IP address has changed once.").await;
     assert_eq!(browser.evaluate("window.same").await, json!(true), "the page was not reloaded");
     assert_eq!(browser.reported_problems().await, json!([]));
     daemon.stop().await;

@@ -92,7 +92,7 @@ async fn every_form_survives_a_wrong_value_going_back_and_a_double_click() {
     fill(browser, "password", PASSWORD).await;
     double_click(browser, "Log in", "Log out").await;
 
-    activate(browser, "Add a name", "Which name").await;
+    activate(browser, "Add a hostname", "Which hostname").await;
     assert_eq!(
         fail_and_go_back(browser, "names", "blog.example.org", "Continue").await,
         "blog.example.org"
@@ -107,7 +107,7 @@ async fn every_form_survives_a_wrong_value_going_back_and_a_double_click() {
 
     assert_eq!(fail_and_go_back(browser, "port", "web", "Check the port").await, "web");
     activate(browser, "Back to nas.example.org", "Settings").await;
-    double_click(browser, "Remove, and delete the records", "Delete these DNS records?").await;
+    double_click(browser, "Remove, and delete the DNS records", "Delete these DNS records?").await;
     double_click(browser, "Delete the records", "Removed nas.example.org").await;
     assert!(home.record("nas.example.org").is_none());
 
@@ -118,7 +118,7 @@ async fn every_form_survives_a_wrong_value_going_back_and_a_double_click() {
 
     let (server, messages) = ntfy().await;
     let topic = format!("{}/home", server.base());
-    activate(browser, "Notifications", "Get a message").await;
+    activate(browser, "Notifications", "Get notified").await;
     browser.evaluate("document.querySelector('[name=notify][value=ntfy]').click()").await;
     fail_and_go_back(browser, "ntfy.topic", "https://", "Test and save").await;
     // The server refuses its first message.
@@ -133,12 +133,12 @@ async fn the_form_and_the_buttons_of_hints_set_confirm_and_the_type() {
     let (_daemon, mut visitor) = start_with_password(&home).await;
     let page = log_in(&mut visitor).await;
     let name = "name=cloudflare:home.example.org";
-    visitor.get(&format!("/name?{name}")).await.shows(&["Compare with public DNS"]);
+    visitor.get(&format!("/name?{name}")).await.shows(&["Verify the IP address in public DNS"]);
 
     for (fields, result, entry) in [
         ("shown.confirm=false&confirm=true", "comparison with public DNS is on", "?confirm=true"),
         ("confirm=false", "comparison with public DNS is off", "?confirm=false"),
-        ("type=A", "Only IPv4 is on", ":A:home"),
+        ("type=A", "Only IPv4 is updated", ":A:home"),
     ] {
         visitor.submit(&page, "/name", &format!("{name}&{fields}")).await.shows(&[result]);
         let text = home.read("dynflare.toml");

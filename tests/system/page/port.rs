@@ -7,7 +7,7 @@ use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
 use dynflare_testkit::requirements::installed;
 
-const CLOSED: &str = "the page stays closed, because `listen` only has a port";
+const CLOSED: &str = "the web UI is off, because it has no password and `listen` only sets a port";
 
 /// A public address. No packet leaves the machine, which has it.
 const PUBLIC: &str = "11.22.33.99";
@@ -58,7 +58,7 @@ fn a_port_alone_moves_the_page_with_all_its_protections() {
     let statuses = |settings: &str, variables: &[(&str, &str)], arguments: &[&str]| {
         let machine = Machine::new()?;
         let daemon = machine.start(settings, &[&[password], variables].concat(), arguments);
-        daemon.logs_blocking("status pages at http");
+        daemon.logs_blocking("web UI at http");
         Some([9153, 8001].map(|port| machine.statuses(port)))
     };
     let closed = [[0; 4]; 2];

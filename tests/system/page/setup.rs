@@ -15,29 +15,29 @@ async fn the_form_creates_a_working_configuration_and_closes() {
     let lab = world().await;
     let mut setup = BrowserSetup::start(&lab, &[]).await;
     let form = setup.open().await;
-    form.shows(&["Which name should point to this machine?"]);
+    form.shows(&["Which hostname should point to this machine?"]);
     let mut submit =
         async |path: &str, answers: &str| setup.visitor.submit(&form, path, answers).await;
-    submit("/add", "names=home").await.shows(&["not a complete name"]);
+    submit("/add", "names=home").await.shows(&["not a full hostname"]);
     let names = "names=home.example.org,+vpn.example.org&types=A";
     submit("/add", &format!("{names}&other=true"))
         .await
-        .shows(&["Who manages this domain?", "value=\"duckdns\">Duck"]);
+        .shows(&["Who hosts the DNS for this domain?", "value=\"duckdns\">Duck"]);
     submit("/add", &format!("{names}&provider=cloudfl"))
         .await
         .shows(&["did you mean", "secondary\" name=\"provider\" value=\"cloudflare\""]);
     let answers = format!("{names}&provider=Cloudflare");
     submit("/add", &answers).await.shows(&[
-        "Access to Cloudflare",
+        "Connect to Cloudflare",
         "https://dash.cloudflare.com/",
         "type=\"password\"",
     ]);
     let answers = format!("{answers}&has_credentials=true&token=");
     submit("/add", &format!("{answers}cfut_wrongAndShownNowhere"))
         .await
-        .shows(&["Cannot add", "Access to Cloudflare"]);
+        .shows(&["Cannot add", "Connect to Cloudflare"]);
     let typo = format!("{answers}{TOKEN}").replace("vpn.example", "vpn.exmaple");
-    submit("/add", &typo).await.shows(&["Cannot add vpn.exmaple.org", "Access to Cloudflare"]);
+    submit("/add", &typo).await.shows(&["Cannot add vpn.exmaple.org", "Connect to Cloudflare"]);
     submit("/add", &format!("{answers}{TOKEN}")).await.shows(&[
         "Check and save",
         "<dt>vpn.example.org</dt><dd>no address → 203.0.113.7</dd>",
@@ -69,7 +69,7 @@ async fn an_accepted_offer_shortens_the_ttl_of_a_correct_record() {
     let mut setup = BrowserSetup::start(&lab, &[&given[..], &["--type", "A"]].concat()).await;
 
     let form = setup.open().await;
-    form.shows(&["Shorten this to 60 seconds"]);
+    form.shows(&["Shorten the TTL to 60 seconds"]);
     let answers = "notify=&start=none&shorten_ttl=true";
     setup.visitor.submit(&form, "/save", answers).await.shows(&["Dynflare is set up"]);
     setup.process.finish().await.exits(0);
@@ -96,9 +96,9 @@ async fn the_form_works_by_keyboard_on_a_phone_and_without_scripts() {
             "the key is not in the address bar"
         );
         fill(browser, "names", "home.example.org").await;
-        activate(browser, "Continue", "Who manages this domain?").await;
+        activate(browser, "Continue", "Who hosts the DNS for this domain?").await;
         inspect(browser, "setup-provider", width).await;
-        activate(browser, "Cloudflare", "Access to Cloudflare").await;
+        activate(browser, "Cloudflare", "Connect to Cloudflare").await;
         for (token, expected) in [("wrong", "Cannot add"), (TOKEN, "Check and save")] {
             fill(browser, "token", token).await;
             browser.follow().await;

@@ -22,7 +22,7 @@ async fn every_task_works_by_keyboard_on_a_phone_and_without_scripts() {
         browser.open(&format!("http://{}/", visitor.address), options).await;
         inspect(browser, "tasks-login", width).await;
         fill(browser, "password", PASSWORD).await;
-        activate(browser, "Log in", "Add a name").await;
+        activate(browser, "Log in", "Add a hostname").await;
         change_names(browser, &home, width).await;
         change_accounts(browser, &home, width).await;
 
@@ -32,7 +32,7 @@ async fn every_task_works_by_keyboard_on_a_phone_and_without_scripts() {
             home.addresses("home.example.org") == ["203.0.113.8"]
         })
         .await;
-        reload_until(browser, "The address has changed once").await;
+        reload_until(browser, "The IP address has changed once").await;
         inspect(browser, "tasks-status", width).await;
         assert_eq!(browser.reported_problems().await, json!([]));
     }
@@ -55,10 +55,10 @@ async fn back(browser: &mut Browser) {
 }
 
 async fn change_names(browser: &mut Browser, home: &ConfiguredUser, width: u64) {
-    activate(browser, "Add a name", "Which name").await;
+    activate(browser, "Add a hostname", "Which hostname").await;
     inspect(browser, "tasks-add", width).await;
     fill(browser, "names", "www.example.org").await;
-    activate(browser, "Continue", "Replace the address of an existing record?").await;
+    activate(browser, "Continue", "Replace the IP address of an existing record?").await;
     inspect(browser, "tasks-confirm", width).await;
     assert_eq!(
         browser.text("main :is(dt, dd, li)").await,
@@ -71,7 +71,7 @@ async fn change_names(browser: &mut Browser, home: &ConfiguredUser, width: u64) 
         Some((ADDRESS.to_owned(), 60))
     );
 
-    activate(browser, "www.example.org", "Remove, and keep").await;
+    activate(browser, "www.example.org", "Remove, but keep").await;
     inspect(browser, "tasks-name", width).await;
     fill(browser, "proxied", "On").await;
     activate(browser, "Save", "Proxy is on").await;
@@ -85,8 +85,8 @@ async fn change_names(browser: &mut Browser, home: &ConfiguredUser, width: u64) 
         assert_eq!(home.read("dynflare.toml").contains("paused=true"), is_paused);
     }
 
-    activate(browser, "Remove, and delete the records", "Delete these DNS records?").await;
-    assert_eq!(browser.text("main dd").await, ["Cloudflare's proxy for 203.0.113.7 → no address"]);
+    activate(browser, "Remove, and delete the DNS records", "Delete these DNS records?").await;
+    assert_eq!(browser.text("main dd").await, ["203.0.113.7 via Cloudflare's proxy → no address"]);
     activate(browser, "Delete the records", "Removed www.example.org").await;
     assert!(
         home.record("www.example.org").is_none() && !home.read("dynflare.toml").contains("www")
@@ -94,7 +94,7 @@ async fn change_names(browser: &mut Browser, home: &ConfiguredUser, width: u64) 
 
     activate(browser, "home.example.org", "Recent events").await;
     fill(browser, "type", "O").await;
-    activate(browser, "Save", "Only IPv4 is on").await;
+    activate(browser, "Save", "Only IPv4 is updated").await;
     assert!(home.read("dynflare.toml").contains(":A:home"), "{}", home.read("dynflare.toml"));
     back(browser).await;
 }
@@ -114,7 +114,7 @@ async fn change_accounts(browser: &mut Browser, home: &ConfiguredUser, width: u6
 
     let (server, count) = ntfy().await;
     count.store(1, Ordering::Relaxed);
-    activate(browser, "Notifications", "Get a message").await;
+    activate(browser, "Notifications", "Get notified").await;
     browser.evaluate("document.querySelector('[name=notify][value=ntfy]').focus()").await;
     browser.press("Space").await;
     fill(browser, "ntfy.topic", "secret-topic").await;
@@ -126,8 +126,8 @@ async fn change_accounts(browser: &mut Browser, home: &ConfiguredUser, width: u6
     activate(browser, "Test and save", "Added the notification target my-phone").await;
     inspect(browser, "tasks-targets", width).await;
     activate(browser, "Send a test message", "Sent a test message").await;
-    activate(browser, "Remove", "Send no more messages to my-phone?").await;
-    activate(browser, "Remove the target", "Removed the notification").await;
+    activate(browser, "Remove", "Stop sending notifications to my-phone?").await;
+    activate(browser, "Remove the notification target", "Removed the notification").await;
     assert!(count.load(Ordering::Relaxed) >= 3 && !home.read("dynflare.toml").contains("ntfy"));
     back(browser).await;
 }
@@ -143,7 +143,7 @@ async fn a_name_that_the_saved_credentials_may_not_write_gets_a_further_account(
     visitor
         .submit(&page, "/add", names)
         .await
-        .shows(&["The saved credentials may not change nas.example.org"]);
+        .shows(&["The saved credentials are not allowed to update nas.example.org"]);
     let answers = format!("{names}&provider=cloudflare&has_credentials=true&token={NEW_TOKEN}");
     visitor
         .submit(&page, "/add", &answers)

@@ -25,7 +25,7 @@ async fn commands_of_root_share_the_configuration_credentials_and_state_of_the_s
     machine.run_checked(&["rm", "/etc/dynflare/cloudflare-token"]);
 
     let expected = [
-        (&["status"][..], 0, "up to date: 1 name"),
+        (&["status"][..], 0, "up to date: 1 hostname"),
         (&["history"], 0, "home.example.org"),
         (&["check"], 0, "the configuration is valid"),
         (&["records"], 0, "203.0.113.5"),
@@ -47,7 +47,10 @@ async fn commands_of_root_share_the_configuration_credentials_and_state_of_the_s
         assert!(!text.contains("no daemon is running"), "the service is running: {text}");
     }
     let (_, json) = run_as(&machine, "nobody", &["status", "--json"]);
-    assert!(json.contains("\"running\": true") && json.contains("only root can ask"), "{json}");
+    assert!(
+        json.contains("\"running\": true") && json.contains("only root can read its status"),
+        "{json}"
+    );
 
     // A change by root is part of the service's history, and all files still belong to the service.
     world.lab.set_wan("203.0.113.9".parse().expect("an address"));

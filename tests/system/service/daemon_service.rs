@@ -68,7 +68,7 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
     machine.run_checked(&["systemctl", "start", UNIT]);
     wait_until_running(&machine);
     holds(&world, &machine, "home", "203.0.113.5");
-    says(&machine, "1 of 1 name up to date; 203.0.113.5");
+    says(&machine, "1 of 1 hostname up to date; 203.0.113.5");
     has_entry(&machine, "home.example.org", "created 203.0.113.5");
     let first = machine.property(UNIT, "MainPID");
     machine.wait_until("the state is saved", |machine| {
@@ -80,7 +80,7 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
     machine.wait_for_property(UNIT, "NRestarts", "1");
     wait_until_running(&machine);
     assert_ne!(machine.property(UNIT, "MainPID"), first);
-    says(&machine, "1 of 1 name up to date");
+    says(&machine, "1 of 1 hostname up to date");
 
     // A reload applies a changed configuration. An invalid one is reported and changes nothing.
     let process = machine.property(UNIT, "MainPID");
@@ -96,17 +96,17 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
     world.lab.block(LabHost::HOME, "ip daddr 198.51.100.0/24", PacketAction::Drop);
     machine.run_checked(&["systemctl", "kill", "--signal=USR1", UNIT]);
     move_to(&world, "203.0.113.9");
-    says(&machine, "0 of 2 names up to date");
+    says(&machine, "0 of 2 hostnames up to date");
     // The daemon gets no event when the network is back. It retries within seconds.
     world.lab.unblock(LabHost::HOME);
     holds(&world, &machine, "home", "203.0.113.9");
-    says(&machine, "2 of 2 names up to date");
+    says(&machine, "2 of 2 hostnames up to date");
 
     // The service also survives an outage of the provider.
     world.lab.block(LabHost::HOME, &format!("ip daddr {PROVIDER}"), PacketAction::Reject);
     move_to(&world, "203.0.113.21");
     machine.run_checked(&["systemctl", "kill", "--signal=USR1", UNIT]);
-    says(&machine, "0 of 2 names up to date");
+    says(&machine, "0 of 2 hostnames up to date");
     world.lab.unblock(LabHost::HOME);
     holds(&world, &machine, "more", "203.0.113.21");
     holds(&world, &machine, "home", "203.0.113.21");
@@ -127,7 +127,7 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
     let health = page(&world, "/healthz");
     assert!(health.starts_with("HTTP/1.1 "), "{health}");
     wait_until_running(&machine);
-    says(&machine, "1 of 1 name up to date");
+    says(&machine, "1 of 1 hostname up to date");
     let metrics = page(&world, "/metrics");
     assert!(metrics.contains("# TYPE"), "{metrics}");
 
@@ -147,10 +147,10 @@ async fn a_normal_start_reload_and_stop_log_no_warnings() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = world.machine(&ServiceNetwork::config(&["home"], ""), "") else { return };
     machine.run_checked(&["systemctl", "start", UNIT]);
-    says(&machine, "1 of 1 name up to date");
+    says(&machine, "1 of 1 hostname up to date");
     machine.write("etc/dynflare/dynflare.toml", &ServiceNetwork::config(&["home", "more"], ""));
     machine.run_checked(&["systemctl", "reload", UNIT]);
-    says(&machine, "2 of 2 names up to date");
+    says(&machine, "2 of 2 hostnames up to date");
     machine.run_checked(&["systemctl", "stop", UNIT]);
     let entries = |priority: &str| {
         let priority = format!("--priority={priority}");
@@ -158,7 +158,7 @@ async fn a_normal_start_reload_and_stop_log_no_warnings() {
             ["journalctl", "--no-pager", "--output=cat", "--identifier=dynflare", &priority];
         machine.run(&filter).stdout
     };
-    for text in ["started, managing 1 name", "the configuration was reloaded", "stopping"] {
+    for text in ["started, managing 1 hostname", "the configuration was reloaded", "stopping"] {
         machine
             .wait_until(&format!("the journal has {text:?}"), |_| entries("notice").contains(text));
     }

@@ -111,7 +111,7 @@ fn do_all_tasks(drop_in: &str) {
 
     // The service saves what the browser changes.
     succeed(&machine, "echo correct-horse | dynflare page --password-file -");
-    assert!(submit(&machine, "login", "password=correct-horse").contains("Add a name"));
+    assert!(submit(&machine, "login", "password=correct-horse").contains("Add a hostname"));
     let fields = format!(
         "names=git.example.com&provider=cloudflare&has_credentials=true&token={}",
         TOKENS[3].0
@@ -202,14 +202,14 @@ async fn the_status_shows_what_keeps_the_service_from_a_part_of_its_work() {
 
     let set_password = "echo correct-horse | dynflare page --password-file -";
     succeed(&machine, &format!("systemctl start other.socket; {set_password}"));
-    let taken = "the page cannot listen on 0.0.0.0:9153";
+    let taken = "the web UI cannot listen on 0.0.0.0:9153";
     wait_for_status(taken, true);
     assert!(shell(&machine, "dynflare doctor").1.contains(taken));
     succeed(&machine, "systemctl stop other.socket");
     wait_for_status(taken, false);
 
     succeed(&machine, "mv /etc/dynflare /root/old; cp -a /root/old /etc/dynflare");
-    let read_only = "saving changes on the page needs more access";
+    let read_only = "saving changes in the web UI needs access";
     let shown = succeed(&machine, set_password);
     let restart = "restart the service with `dynflare service install`";
     assert!(shown.contains(read_only) && shown.contains(restart), "{shown}");
@@ -223,5 +223,5 @@ async fn the_status_shows_what_keeps_the_service_from_a_part_of_its_work() {
     succeed(&machine, "rm -r /var/lib/dynflare");
     world.follow_new_address(&machine, &["home.example.org"]);
     machine.wait_until("the daemon is found", |machine| shell(machine, "dynflare kick").0);
-    wait_for_status("the state is not saved", true);
+    wait_for_status("the state file cannot be saved", true);
 }

@@ -165,9 +165,9 @@ async fn what_version_0_4_has_handed_over_works_again_after_the_printed_steps() 
     succeed(&home.machine, leftovers);
 
     let (has_succeeded, refusal) = shell(&home.machine, "dynflare update");
-    assert!(!has_succeeded && refusal.contains("although the page is off"), "{refusal}");
+    assert!(!has_succeeded && refusal.contains("although the web UI is off"), "{refusal}");
     let (_, findings) = shell(&home.machine, "dynflare doctor -v");
-    assert!(findings.contains("so root does not trust it"), "{findings}");
+    assert!(findings.contains("so root does not trust these files"), "{findings}");
 
     home.take_files_back(&refusal);
     succeed(&home.machine, "dynflare update");

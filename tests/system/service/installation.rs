@@ -213,10 +213,7 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
         ),
         (&format!("{link}; dynflare add more.example.org"), "cannot read home directories"),
         ("dynflare service install", "cannot read home and temporary directories"),
-        (
-            "echo correct-horse | dynflare page --password-file -",
-            "cannot turn on changes in the browser",
-        ),
+        ("echo correct-horse | dynflare page --password-file -", "cannot turn on the web UI"),
     ] {
         let (has_succeeded, shown) = shell(&machine, line);
         assert!(!has_succeeded && shown.contains(cause), "{line}: {shown}");
@@ -267,7 +264,8 @@ async fn a_configuration_of_the_user_works_with_its_own_state_directory_and_afte
 
     let shown = succeed(&machine, &format!("{PROGRAM} service install"));
     assert!(
-        shown.contains("cannot save its state in /srv/state") && !shown.contains("does not answer"),
+        shown.contains("cannot save its state file in /srv/state")
+            && !shown.contains("does not answer"),
         "{shown}"
     );
 

@@ -152,7 +152,7 @@ fn following_the_guide_creates_a_server_whose_names_follow_the_home_address() {
     // inadyn.
     let add = &commands("Add accounts")[0];
     let events = home.vps.does(add);
-    let table = between(&events, "may update these names\n", "\n# the password").join("\n");
+    let table = between(&events, "may update these hostnames\n", "\n# the password").join("\n");
     home.vps.configure(&table);
     let password = between(&events, "is not shown again\n", "\n#").join("");
     let url = events
@@ -183,7 +183,8 @@ fn following_the_guide_creates_a_server_whose_names_follow_the_home_address() {
     // The guide's steps to use Dynflare at home, and to enable the other services.
     let add = commands("Use Dynflare at home");
     let events = home.vps.does(&add[0]);
-    home.vps.configure(&between(&events, "may update these names\n", "\n# the token").join("\n"));
+    home.vps
+        .configure(&between(&events, "may update these hostnames\n", "\n# the token").join("\n"));
     let token = between(&events, "is not shown again\n", "\n#").join("");
     let key = home.vps.does(&add[1]);
     let lines: Vec<&str> = key.lines().collect();

@@ -34,11 +34,11 @@ const PAM_RULES: &str = "auth required pam_permit.so\n\
 
 /// The answers of the guide.
 const ANSWERS: [[&str; 2]; 5] = [
-    ["Use it? [Y/n]: ", ""],
+    ["Update the record there? [Y/n]: ", ""],
     ["(not shown): ", ServiceNetwork::TOKEN],
-    ["[none]: ", ""],
-    ["[no page]: ", ""],
-    ["automatically with [", ""],
+    ["URL (press Enter to skip): ", ""],
+    ["not shown; press Enter to skip): ", ""],
+    ["be started? [", ""],
 ];
 
 /// A new machine in a home without IPv6, whose domain is at Cloudflare. Its user may use `sudo`.
@@ -191,7 +191,7 @@ async fn the_guide_shows_the_real_output_and_init_fits_on_one_screen() {
 
     assert!(init.lines().count() <= 30, "{init}");
     assert_is_block(&init, 1);
-    assert!(status.starts_with("up to date: 1 name"), "{status}");
+    assert!(status.starts_with("up to date: 1 hostname"), "{status}");
 
     add_name_with_long_ttl(&home);
 }
@@ -221,7 +221,7 @@ async fn init_and_later_hints_work_if_sudo_does_not_search_the_folder_of_the_pro
     };
 
     let init = home.talk("dynflare init home.example.org", &ANSWERS, 0);
-    assert!(init.contains("mail.example.org also has your address"), "{init}");
+    assert!(init.contains("mail.example.org also has your IP address"), "{init}");
     assert!(home.talk("sudo dynflare status", &[], 1).contains("command not found"));
     paste(&init);
 

@@ -112,7 +112,7 @@ async fn init_offers_the_service_that_was_uninstalled_and_doctor_finds_another_c
     succeed(&machine, &format!("{PROGRAM} service install && {PROGRAM} service uninstall"));
 
     let dialogue = format!(
-        "(until grep -qs 'Install it now' /root/screen; do sleep 0.1; done; echo; until systemctl \
+        "(until grep -qs 'service now?' /root/screen; do sleep 0.1; done; echo; until systemctl \
          -q is-active dynflare; do sleep 0.1; done) | script -qefc '{PROGRAM} init \
          home.example.org' /root/screen"
     );

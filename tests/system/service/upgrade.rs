@@ -85,7 +85,9 @@ async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service
     wait_for_failed_upgrade(&machine);
     assert_eq!(machine.property(UNIT, "DynamicUser"), "yes");
     assert!(
-        shell(&machine, "dynflare doctor").1.contains("still has the units of an earlier version")
+        shell(&machine, "dynflare doctor")
+            .1
+            .contains("still has the systemd units of an earlier version")
     );
     world.follow_new_address(&machine, &HOME);
 

@@ -53,7 +53,7 @@ async fn add_asks_before_it_gives_up_a_record_at_a_write_only_provider() {
     let before = home.read("dynflare.toml");
     let add = ["add", ROUTER, "--type", "AAAA", "source=fd00::7"];
 
-    let steps = [("This stops the updates of a record. Continue? [y/N]: ", "")];
+    let steps = [("A record will no longer be updated. Continue? [y/N]: ", "")];
     let Some((shown, code, _)) = talk("dumb", &home.words(&add), &steps).await else { return };
     assert!(shown.contains("router.example.com A will no longer be updated"), "{shown}");
     assert_eq!((code, home.read("dynflare.toml")), (1, before), "{shown}");

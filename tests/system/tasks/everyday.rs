@@ -67,8 +67,11 @@ async fn a_second_provider_is_found_by_its_domain_and_only_saved_if_it_accepts_t
     let ran = home.run_with(&add, &[("DUCKDNS_TOKEN", "wrong")]).await;
     assert_eq!((ran.code == 0, home.everything()), (false, before), "{ran:?}");
 
-    let steps =
-        [("Use it? [Y/n]: ", ""), ("(not shown): ", "mistyped"), ("(not shown): ", "a-b-c")];
+    let steps = [
+        ("Update the record there? [Y/n]: ", ""),
+        ("(not shown): ", "mistyped"),
+        ("(not shown): ", "a-b-c"),
+    ];
     let Some((shown, code, _)) = talk("dumb", &home.words(&add), &steps).await else { return };
     assert_eq!((code, home.read("duckdns-token").as_str()), (0, "a-b-c\n"), "{shown}");
     home.run(&["check"]).await.exits(0);

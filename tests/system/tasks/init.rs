@@ -20,7 +20,7 @@ async fn creates_a_working_configuration_from_arguments() {
     let ran = init(&lab, &[&ALL[..], &["--token-file", &token]].concat(), &[]).await.exits(0);
     let new = lab.folder.path().join("new");
     assert!(
-        ran.stdout.contains("the configuration is valid: 2 records (1 name) at 1 account"),
+        ran.stdout.contains("the configuration is valid: 2 records (1 hostname) at 1 account"),
         "{}",
         ran.stdout
     );
@@ -95,7 +95,7 @@ async fn a_dialogue_about_a_given_name_asks_only_the_rest() {
     let (server, _) = crate::support::configured_user::ntfy().await;
     let url = format!("{}/secret-topic?scheme=http", server.base().replace("http:", "ntfy:"));
     let steps = [
-        ("token or file:PATH (not shown): ", TOKEN),
+        ("token, or file:PATH to read it from a file (not shown): ", TOKEN),
         // The server refuses the first message.
         (NOTIFICATION.0, &url),
         (NOTIFICATION.0, &url),
@@ -119,9 +119,9 @@ async fn a_dialogue_about_a_given_name_asks_only_the_rest() {
 
 /// The first question, and the last three with their shortest answers.
 const NAMES: &str = "such as home.example.org: ";
-const NOTIFICATION: (&str, &str) = ("Notification URL [none]: ", "");
-const PAGE: (&str, &str) = ("[no page]: ", "");
-const START: (&str, &str) = ("Start Dynflare automatically with [", "none");
+const NOTIFICATION: (&str, &str) = ("Notification URL (press Enter to skip): ", "");
+const PAGE: (&str, &str) = ("not shown; press Enter to skip): ", "");
+const START: (&str, &str) = ("How should Dynflare be started? [", "none");
 
 /// Creates a configuration for a name at Duck DNS, which needs no request.
 async fn duckdns(folder: &Folder, config: &str, token: &str, more: &[&str]) -> TestOutput {
@@ -238,8 +238,11 @@ async fn a_dialogue_at_a_terminal_never_shows_the_token_and_creates_a_working_co
         (NAMES, "home.exmaple.org"),
         ("? for a list)", "cloudfalre"),
         ("? for a list) [cloudflare]: ", ""),
-        ("token or file:PATH (not shown): ", "cfut_mistypedAndShownNowhere0123456789"),
-        ("token or file:PATH (not shown): ", TOKEN),
+        (
+            "token, or file:PATH to read it from a file (not shown): ",
+            "cfut_mistypedAndShownNowhere0123456789",
+        ),
+        ("token, or file:PATH to read it from a file (not shown): ", TOKEN),
         ("other credentials [home.exmaple.org]: ", "home.example.org"),
         ("Continue? [y/N]: ", "y"),
         ("(ttl=60)? [Y/n]: ", "n"),
@@ -293,7 +296,7 @@ async fn an_accepted_ttl_is_written_after_the_last_answer_and_the_address_stays(
 
     with_written(&lab, "update").await.exits(0);
     let status = with_written(&lab, "status").await.exits(0);
-    assert!(status.stdout.starts_with("up to date: 2 names"), "{status:?}");
+    assert!(status.stdout.starts_with("up to date: 2 hostnames"), "{status:?}");
 }
 
 #[tokio::test]
@@ -326,7 +329,7 @@ async fn an_accepted_ttl_does_not_reach_the_records_of_another_machine() {
     records.sort_by_key(|record| record.content.clone());
     let ttls: Vec<_> = records.iter().map(|record| record.ttl).collect();
     assert_eq!(ttls, [60, 3600, 3600, 3600], "{shown}");
-    assert!(shown.contains("the shorter TTL of nas.example.org is set at the provider"), "{shown}");
+    assert!(shown.contains("the shorter TTL of nas.example.org has been applied"), "{shown}");
 }
 
 #[tokio::test]
@@ -356,7 +359,7 @@ async fn each_name_gets_its_own_true_result_of_an_accepted_ttl() {
     for said in [
         "could not confirm the shorter TTL of a.example.org",
         "`dynflare set a.example.org ttl=60 --config ",
-        "the shorter TTL of b.example.org is set at the provider",
+        "the shorter TTL of b.example.org has been applied",
         "the shorter TTL of c.example.org is not set",
     ] {
         assert!(shown.contains(said), "{said:?} in {shown}");
@@ -368,7 +371,10 @@ async fn answers_can_be_edited_and_the_provider_can_be_searched() {
     let lab = world().await;
     for steps in [
         &[("DNS provider: ", "^C")][..],
-        &[("DNS provider: ", ""), ("token or file:PATH (not shown): ", "^C")],
+        &[
+            ("DNS provider: ", ""),
+            ("token, or file:PATH to read it from a file (not shown): ", "^C"),
+        ],
     ] {
         let Some((shown, code, echoes)) =
             conversation_at("xterm", &lab, steps, &["a.example.org"]).await
@@ -383,7 +389,7 @@ async fn answers_can_be_edited_and_the_provider_can_be_searched() {
         (NAMES, "xo\u{1b}[D\u{7f}\u{1b}[Cfice\u{1b}OD\u{1b}OD\u{1b}ODf\u{5}.example.org"),
         // The second of the providers whose name contains this text, and back to the first.
         ("DNS provider: ", "cloudfl\u{1b}[B\u{1b}[A"),
-        ("token or file:PATH (not shown): ", TOKEN),
+        ("token, or file:PATH to read it from a file (not shown): ", TOKEN),
         NOTIFICATION,
         PAGE,
         (START.0, "wrong\u{15}none"),
@@ -407,15 +413,12 @@ async fn asks_before_all_other_questions_whether_to_overwrite_an_existing_file()
     let question = "dynflare.toml already exists. Overwrite it? [y/N]: ";
     let Some((shown, code, _)) = conversation(&lab, &[(question, "")], &[]).await else { return };
     assert_eq!(code, 1, "{shown}");
-    assert!(
-        shown.contains("no longer updates old.example.org") && !shown.contains(NAMES),
-        "{shown}"
-    );
+    assert!(shown.contains("stops updating old.example.org") && !shown.contains(NAMES), "{shown}");
     assert_eq!(fs::read_to_string(&file).expect("the file"), text);
     let steps = [
         (question, "y"),
         (NAMES, "nas.example.org"),
-        ("token or file:PATH (not shown): ", TOKEN),
+        ("token, or file:PATH to read it from a file (not shown): ", TOKEN),
         NOTIFICATION,
         PAGE,
         START,
@@ -434,8 +437,12 @@ async fn ctrl_c_restores_the_terminal_and_writes_no_file() {
     let name = (NAMES, "nas.example.org");
     for steps in [
         vec![(NAMES, "^C")],
-        vec![name, ("token or file:PATH (not shown): ", "^C")],
-        vec![name, ("token or file:PATH (not shown): ", TOKEN), (NOTIFICATION.0, "^C")],
+        vec![name, ("token, or file:PATH to read it from a file (not shown): ", "^C")],
+        vec![
+            name,
+            ("token, or file:PATH to read it from a file (not shown): ", TOKEN),
+            (NOTIFICATION.0, "^C"),
+        ],
     ] {
         let Some((shown, code, echoes)) =
             conversation(&lab, &steps, &["--provider", "cloudflare"]).await
@@ -458,5 +465,5 @@ async fn a_name_that_is_set_up_again_is_not_said_to_be_lost() {
 
     let steps = [("Overwrite it? [y/N]: ", "")];
     let Some((shown, ..)) = conversation(&lab, &steps, &["nas.example.org"]).await else { return };
-    assert!(shown.contains("no longer updates old.example.org. To add"), "{shown}");
+    assert!(shown.contains("stops updating old.example.org. To add"), "{shown}");
 }

@@ -34,7 +34,7 @@ async fn a_task_for_one_account_leaves_the_same_name_in_another_alone() {
 
     assert_says(
         &home.type_in("set home.example.org source=192.168.7.3").await.exits(2),
-        "the name is in several accounts",
+        "the hostname is in several accounts",
     );
     assert_says(
         &home.type_in("set pihole:home.example.org proxied=true").await.exits(2),
@@ -230,7 +230,7 @@ async fn remove_offers_to_forget_an_account_without_names() {
     .await
     .exits(0);
 
-    let steps = [("records too? [y/N]: ", "n"), ("Remove it too? [y/N]: ", "y")];
+    let steps = [("records too? [y/N]: ", "n"), ("Remove the account too? [y/N]: ", "y")];
     let Some((shown, code, _)) =
         talk("dumb", &home.words(&["remove", "vpn.example.net"]), &steps).await
     else {

@@ -8,7 +8,7 @@ use crate::tasks::safe_changes::key_text;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
 
-const BECOMES_PUBLIC: &str = "warning: shop.example.org leaves Cloudflare's proxy";
+const BECOMES_PUBLIC: &str = "warning: shop.example.org will no longer use Cloudflare's proxy";
 
 #[tokio::test]
 async fn a_record_of_the_other_family_is_named_and_only_deleted_on_request() {
@@ -19,7 +19,7 @@ async fn a_record_of_the_other_family_is_named_and_only_deleted_on_request() {
     .await;
     let preview = home.type_in("add shop.example.org --dry-run").await.exits(0);
     assert_says(&preview, "shop.example.org A: 198.51.100.80 -> 203.0.113.7");
-    assert!(!preview.stdout.contains("will get"), "that would repeat it: {preview:?}");
+    assert!(!preview.stdout.contains("will point to"), "that would repeat it: {preview:?}");
 
     let ran = home.type_in("add shop.example.org --yes --json").await.exits(0);
     assert!(ran.stdout.contains("also has the AAAA record 2001:db8::80"), "{ran:?}");
@@ -43,12 +43,12 @@ async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent_or_a_w
         assert!(!ran.stderr.contains(BECOMES_PUBLIC), "{ran:?}");
     }
 
-    let steps = [("hidden address public. Continue? [y/N]: ", "")];
+    let steps = [("behind Cloudflare's proxy. Continue? [y/N]: ", "")];
     let Some((shown, code, _)) = talk("dumb", &home.words(&["add", SHOP]), &steps).await else {
         return;
     };
     assert_eq!((code, home.record(SHOP)), (1, None), "{shown}");
-    assert!(shown.contains("(from *.example.org) so far, and will get 203.0.113.7"), "{shown}");
+    assert!(shown.contains("(from *.example.org), and will point to 203.0.113.7"), "{shown}");
 
     assert_says(&home.type_in("add shop.example.org").await.exits(0), BECOMES_PUBLIC);
     assert_eq!(shop_records(&home.lab), ["A"]);
@@ -120,8 +120,8 @@ async fn a_name_server_shows_wildcards_aliases_and_the_other_family() {
     let home = home_with_name_server(&knot).await;
 
     for (name, code, expected) in [
-        ("app", 0, "once it is updated, app.example.org no longer leads to host.example.net"),
-        ("app.lab", 0, "no longer leads to 198.51.100.80 (from *.lab.example.org)"),
+        ("app", 0, "once it is updated, app.example.org will no longer point to host.example.net"),
+        ("app.lab", 0, "will no longer point to 198.51.100.80 (from *.lab.example.org)"),
         ("shop", 0, "also has the AAAA record 2001:db8::80"),
         ("blog", 1, "host.example.net"),
     ] {

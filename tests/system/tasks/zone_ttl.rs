@@ -75,14 +75,14 @@ async fn add_and_doctor_note_the_long_ttl_of_a_zone() {
     let config = folder.file("dynflare.toml", &text).display().to_string();
 
     for (command, note) in [
-        ("doctor -v", Some("home.example.org keep an old address for up to 60 minutes")),
+        ("doctor -v", Some("home.example.org may get the old IP address for up to 60 minutes")),
         (
             "add netcup:example.org:A:nas",
-            Some("nas.example.org keep an old address for up to 60 minutes"),
+            Some("nas.example.org may get the old IP address for up to 60 minutes"),
         ),
         (
             "add netcup:example.org:A:new",
-            Some("new.example.org keep an old address for up to 2 hours"),
+            Some("new.example.org may get the old IP address for up to 2 hours"),
         ),
         ("add netcup:example.org:A:www", None),
     ] {

@@ -88,7 +88,7 @@ async fn the_commands_for_a_container_with_the_page_work_on_the_host() {
     let log = host.wait_for_log("failing for");
     assert_eq!(log.matches("error: cannot update").count(), 1, "{log}");
     let screen = host.paste(&copy(&log, "login"), &second);
-    assert!(!screen.contains("once you no longer need it"), "{screen}");
+    assert!(!screen.contains("delete it"), "{screen}");
     host.wait_for_record("home", "11.22.33.50");
 
     // A command without a terminal says what it lacks.
@@ -171,6 +171,16 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
     host.docker.succeed("docker exec dynflare dynflare add nas.example.org");
     host.docker.wait_for("docker exec dynflare dynflare status", "nas.example.org");
     host.docker.wait_for("docker exec dynflare dynflare status --check; echo code $?", "code 0");
+
+    // The printed Compose file starts the same configuration.
+    let lines = imported.lines().skip_while(|line| line.trim_end() != "services:");
+    let lines: Vec<&str> = lines.take_while(|line| !line.contains("hint:")).collect();
+    host.docker.write("docker-compose.yml", &lines.join("\n"));
+    host.docker.succeed("docker rm --force dynflare");
+    host.paste(&copy(&imported, "compose up"), "");
+    host.docker.wait_for("docker exec dynflare dynflare status", "up to date: 2 hostnames");
+    host.docker.succeed("docker exec dynflare dynflare add git.example.org");
+    host.wait_for_record("git", ADDRESS);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

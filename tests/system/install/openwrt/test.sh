@@ -52,7 +52,7 @@ start() {
 	kill "$process"
 	wait "$process" || true
 }
-expected='managing 2 names' start
+expected='managing 2 hostnames' start
 echo "the service has started as the user $user"
 
 # A single value may be an option.
@@ -66,7 +66,7 @@ printf 'version = 1\nrecords = ["a.example.org", "b.example.org", "c.example.org
 chmod go= /etc/dynflare /etc/dynflare/dynflare.toml
 sed -i '/name/d' /etc/config/dynflare
 /etc/init.d/dynflare restart
-expected='managing 3 names' start
+expected='managing 3 hostnames' start
 echo "the configuration file is used by the user $user"
 
 sed -i "s/enabled '1'/enabled '0'/" /etc/config/dynflare

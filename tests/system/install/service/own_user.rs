@@ -100,7 +100,7 @@ fn a_service_that_keeps_root_has_no_page() {
     let config = format!("{PLAIN}uplink.second.mark = 2\n");
     system.write(CONFIG, &format!("{config}page_password = \"0123456789\"\n"));
     let output = start(&system, "");
-    assert!(output.starts_with("runs as root") && output.contains("the page is off"), "{output}");
+    assert!(output.starts_with("runs as root") && output.contains("the web UI is off"), "{output}");
     assert!(!output.contains("9153"), "{output}");
 
     system.write(CONFIG, &config);
