@@ -145,8 +145,9 @@ fn a_configuration_error_says_that_the_old_one_stays_active() {
         title_and_text(&config),
         [
             "dynflare's new configuration is invalid",
-            "the new configuration is invalid, so Dynflare keeps using the previous one until it \
-             restarts: unknown setting `pannel`\nhint: run `dynflare check` to see the errors"
+            "the new configuration is invalid, so Dynflare keeps using the previous one, and a \
+             restart would fail: unknown setting `pannel`\n\
+             hint: run `dynflare check` to see the errors"
         ]
     );
     let config_event = HistoryEvent { record: None, ..event(HistoryEventDetails::ConfigRight) };

@@ -455,8 +455,8 @@ fn verbose_output_contains_complete_tables() {
          servers in 0.8 s | ",
         "www.example.org | A | cloudflare |  | failing for 10 minutes |  |  | in 60 s",
         "IPv4 | liar | Liar |  | 192.0.2.1",
-        "kick | active | 2 | 30 s ago",
-        "router | inactive: it does not answer | 0 | ",
+        "manual request (kick) | active | 2 | 30 s ago",
+        "message from the router | inactive: it does not answer | 0 | ",
         "dynflare 0.1.0, running for 8 minutes (process 7): 0 checks, 0 with errors, 0 changes",
     ] {
         assert!(shown.lines().any(|other| other == line), "{line}\n{shown}");

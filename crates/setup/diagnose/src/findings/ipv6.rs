@@ -153,7 +153,7 @@ mod tests {
                 vec![local, stable, temporary],
                 "2001:db8::50",
                 ProblemLevel::Ok,
-                "IP lookup services see 2001:db8::50 on lan0: stable, preferred for 1800 s; other \
+                "IP lookup services see 2001:db8::50 on lan0: stable; other \
                  addresses: 2001:db8::7e57 (temporary)",
             ),
             (
