@@ -1,4 +1,4 @@
-# Checks what Dynflare assumes about the default address services and Cloudflare, which change without a commit.
+# Checks what Dynflare assumes about the default IP lookup services and Cloudflare, which change without a commit.
 # Without the two secrets, writing is not checked. Neither is IPv6, if the runner lacks it.
 name: live
 on:

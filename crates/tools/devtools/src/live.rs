@@ -1,4 +1,4 @@
-//! `cargo xtask live`: checks what Dynflare assumes about the default address services and about
+//! `cargo xtask live`: checks what Dynflare assumes about the default IP lookup services and about
 //! Cloudflare, and prints one table. Only an address service gets a second chance.
 
 mod cloudflare;
@@ -14,7 +14,7 @@ pub(crate) fn run(program: &str) -> Result<(), String> {
     let program = IsolatedProgram::new(program)?;
 
     let mut rows = services::check(&program)
-        .unwrap_or_else(|reason| vec![LiveRow::new("address services", Err(reason))]);
+        .unwrap_or_else(|reason| vec![LiveRow::new("IP lookup services", Err(reason))]);
     rows.push(LiveRow::new("Cloudflare, invalid token", cloudflare::check_refusal(&program)));
     rows.push(LiveRow::new("Cloudflare, address ranges", cloudflare::check_ranges()));
     rows.push(cloudflare::check_writing(&program));

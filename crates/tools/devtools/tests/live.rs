@@ -223,7 +223,7 @@ async fn a_missing_family_and_empty_secrets_are_not_checked_and_no_request_is_re
 
     let table = setup.run("", "");
 
-    assert_eq!(table.checks("not checked"), ["address services, IPv6", WRITE_ROW], "{}", table.0);
+    assert_eq!(table.checks("not checked"), ["IP lookup services, IPv6", WRITE_ROW], "{}", table.0);
     assert!(table.checks("FAILED").is_empty(), "{}", table.0);
     assert_eq!(setup.state().paths, [TRACE_PATH, "/client/v4/zones", RANGES_PATH]);
 }
@@ -258,7 +258,7 @@ async fn a_family_with_a_route_but_no_answers_fails_and_so_does_a_machine_withou
     let table = setup.run("", "");
     assert_eq!(
         table.checks("FAILED"),
-        ["address services", REFUSAL_ROW, RANGES_ROW],
+        ["IP lookup services", REFUSAL_ROW, RANGES_ROW],
         "{}",
         table.0
     );

@@ -16,9 +16,9 @@ override the file, and options override both. `DYNFLARE_DEBUG` is no setting; it
 const SERVE_TABLES: &[&str] = &["accounts", "keys", "limits", "secondaries", "tls", "zones"];
 
 const RECORD_FORMAT: &str = "
-A record is a name, such as `home.example.org` or `*.lab.example.org`. It gets the IPv4 address of \
-this machine, and the IPv6 address if there is one. If you have several accounts, write the \
-account in front of the name: `cloudflare:home.example.org`.
+A record is a hostname, such as `home.example.org` or `*.lab.example.org`. It gets the IPv4 \
+address of this machine, and the IPv6 address if there is one. If you have several accounts, \
+write the account in front of the hostname: `cloudflare:home.example.org`.
 
 For other types, or if your provider cannot look up the zone, write `PROVIDER:ZONE:TYPE:NAME`, for \
 example `cloudflare:example.org:A+AAAA:home`:
@@ -47,7 +47,7 @@ records = [
 const SECRETS: &str = "
 ## Secrets
 
-In place of a secret, you can write a [reference](../guide/configuration.md#secrets) such as \
+In place of a secret, you can say [where to read it](../guide/configuration.md#secrets), such as \
 `file:PATH`.
 
 * A relative path is relative to the configuration file.
@@ -116,7 +116,7 @@ pub(super) fn page() -> String {
         "\nThe guide [Multiple Internet connections](../guide/several-uplinks.md) has an \
          example.\n",
     );
-    page.push_str("\n## Services: `[discovery]`\n");
+    page.push_str("\n## Apps: `[discovery]`\n");
     add_keys(&mut page, "setting", config::DISCOVERY_KEYS, &[]);
     page.push_str(
         "\nEach of these settings is also an environment variable: `docker` is \

@@ -41,8 +41,8 @@ By default, a target receives all events. To select some of them, set `on`. `cha
 changed options, such as the TTL. If you only want the changes of A records or of AAAA records, \
 write `changed-ipv4` or `changed-ipv6` instead. `refused` includes warnings, for example if the \
 address alternates, or if an option differs at the provider. If the machine loses IPv6 \
-while a name \
-still has an AAAA record, you get one such warning at the first check after \
+while a \
+hostname still has an AAAA record, you get one such warning at the first check after \
 `no_address_grace`.
 ";
 
@@ -69,8 +69,8 @@ oldest are dropped.
 removed, there is only one more attempt.
 * Targets do not delay each other, or the updates. The daemon logs once which target it cannot \
 reach, and when it reaches it again.
-* A target that has lost a message is a warning in `status`, `doctor`, `notify list` and on the \
-page, until a message or `dynflare notify test` succeeds. After a temporary fault, the warning \
+* A target that has lost a message is a warning in `status`, `doctor`, `notify list` and in the \
+web UI, until a message or `dynflare notify test` succeeds. After a temporary fault, the warning \
 also ends within a day. A lasting refusal is sent once to the other targets for people as the \
 event `refused`, if the state can be saved. Health and the exit code of `update` do not change.
 * A monitor's refusal is lasting after 15 minutes, and a program's only if it cannot start. The \

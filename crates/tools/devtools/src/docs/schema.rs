@@ -57,7 +57,7 @@ fn records() -> Value {
     let mut options: Map<String, Value> = Map::new();
     options.insert(
         "record".to_owned(),
-        json!({ "type": "string", "description": "a name, or PROVIDER:ZONE:TYPE:NAME" }),
+        json!({ "type": "string", "description": "a hostname, or PROVIDER:ZONE:TYPE:NAME" }),
     );
     for option in config::OPTIONS {
         options.insert(option.key.to_owned(), json!({ "description": option.description }));
@@ -93,7 +93,7 @@ fn serve() -> Value {
     use config::serve::keys;
     let mut json = table(keys::SERVE_KEYS);
     for (key, description, each) in [
-        ("zones", "a zone whose names can be updated", keys::SERVE_ZONE_KEYS),
+        ("zones", "a zone whose hostnames can be updated", keys::SERVE_ZONE_KEYS),
         ("accounts", "an account for updates", keys::SERVE_ACCOUNT_KEYS),
         ("keys", "a TSIG key", keys::SERVE_KEY_KEYS),
         ("secondaries", "a name server that copies the zones", keys::SERVE_SECONDARY_KEYS),

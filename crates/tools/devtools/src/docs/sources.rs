@@ -8,7 +8,7 @@ use dynflare_core::quorum::VotingRight;
 use dynflare_source::{BuiltInSource, SOURCES};
 
 const INTRODUCTION: &str = "\
-A source reports your public address. For each vote, Dynflare chooses sources at random and \
+A source reports your public IP address. For each lookup, Dynflare chooses sources at random and \
 accepts the address on which most of them agree. Sources of the same operator share one vote. \
 `dynflare sources` shows their past results.
 
@@ -114,7 +114,7 @@ the only source, with `quorum = 1`. Set `public_key` or `key` for this.
 
 ### Fixed address, file or program
 
-* `static:192.0.2.1,2001:db8::1` is a fixed address, at most one for each address family.
+* `static:192.0.2.1,2001:db8::1` is a fixed address, at most one for each IP version.
 * `file:/run/address` is a file that contains the addresses. If it is empty, there is no address; if it is missing, the address
   is unknown.
 * `command:/usr/local/bin/address --family {family}` is a program that prints them. `{family}` is `4` or `6`. It runs

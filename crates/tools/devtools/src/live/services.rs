@@ -34,7 +34,7 @@ pub(super) fn check(program: &IsolatedProgram) -> Result<Vec<LiveRow>, String> {
 
         if !has_family(family, detection) {
             let reason = format!("this machine has no {family} route to the Internet");
-            rows.push(LiveRow::not_checked(&format!("address services, {family}"), reason));
+            rows.push(LiveRow::not_checked(&format!("IP lookup services, {family}"), reason));
             continue;
         }
 
