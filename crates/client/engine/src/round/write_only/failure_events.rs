@@ -115,7 +115,7 @@ fn refusal_hint(pause: &Pause, has_worked: bool) -> Option<String> {
             own_account_advice(name)
         )),
         (PauseReach::Name, FaultClass::Denied) => {
-            Some("check the hostname in your account at the provider".to_owned())
+            Some("check the hostname in your account".to_owned())
         }
         _ => None,
     }
