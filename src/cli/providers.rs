@@ -88,7 +88,7 @@ fn page(info: &ProviderInfo, output: &Output) {
         ("quota", info.quota.map(|quota| quota.to_string()).unwrap_or_default()),
         ("warning", info.warning.unwrap_or_default().to_owned()),
         ("note", info.note.unwrap_or_default().to_owned()),
-        ("checked against", info.evidence_text()),
+        ("checked with", info.evidence_text()),
         ("API", info.docs.to_owned()),
         ("credentials", info.credential_page.unwrap_or_default().to_owned()),
     ];

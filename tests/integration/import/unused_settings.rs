@@ -42,6 +42,6 @@ fn the_old_names_of_the_global_options_of_openwrt_are_known() {
 fn no_remark_names_a_variable_of_duck_dns_that_is_not_set() {
     let file = "docker run -e SUBDOMAINS=myhome -e TOKEN=t lscr.io/linuxserver/duckdns\n";
     let printed = run_with_file(&["import"], file).stderr;
-    assert!(printed.contains("instead of letting Duck DNS detect the address"), "{printed}");
+    assert!(printed.contains("does not rely on Duck DNS for your IP address"), "{printed}");
     assert!(!printed.contains("UPDATE_IP"), "{printed}");
 }

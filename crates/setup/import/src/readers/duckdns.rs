@@ -39,7 +39,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
     let (source, label) = if variables.has("UPDATE_IP") {
         ("one IP lookup service", variables.label("UPDATE_IP"))
     } else {
-        ("letting Duck DNS detect the address", variables.label("SUBDOMAINS"))
+        ("Duck DNS", variables.label("SUBDOMAINS"))
     };
     draft.add_source(families, AddressSource::Public(source.to_owned()), &label);
 
