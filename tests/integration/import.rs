@@ -204,7 +204,7 @@ fn mode_is_private(path: &Path) -> bool {
 
 #[test]
 fn a_zone_that_no_name_uses_gets_a_note() {
-    let note = "has no effect, because no imported name uses it";
+    let note = "has no effect, because no imported hostname uses it";
     for (zone, has_note) in [("Example.com.", false), ("example.test", true)] {
         let output = run(&samples(), &["import", "inadyn.conf", "--zone", zone, "-v"]);
         assert_eq!(output.stderr.contains(note), has_note, "{output:?}");

@@ -44,7 +44,7 @@ const DUCKDNS: (&str, &str) = ("DUCKDNS_TOKEN", "test-token");
 #[tokio::test]
 async fn the_hint_for_several_accounts_only_has_entries_that_work() {
     let ran = check_domains("\"example.com\"", &[CLOUDFLARE, DUCKDNS]).await.exits(2);
-    assert!(ran.stderr.contains("in front of the name: `cloudflare:example.com`\n"), "{ran:?}");
+    assert!(ran.stderr.contains("in front of the hostname: `cloudflare:example.com`\n"), "{ran:?}");
     check_domains("\"cloudflare:example.com\"", &[CLOUDFLARE, DUCKDNS]).await.exits(0).warns("");
 
     for (name, entries) in [
@@ -52,7 +52,7 @@ async fn the_hint_for_several_accounts_only_has_entries_that_work() {
         ("home.duckdns.org", "`duckdns:home.duckdns.org`\n"),
     ] {
         let ran = run(&["check", name], &[DUCKDNS]).await.exits(2);
-        assert!(ran.stderr.contains(&format!("in front of the name: {entries}")), "{ran:?}");
+        assert!(ran.stderr.contains(&format!("in front of the hostname: {entries}")), "{ran:?}");
     }
 }
 
@@ -63,7 +63,11 @@ async fn messages_about_a_domain_of_services_invent_no_name() {
         ("\"example.com\"", &[][..], "cannot update example.com without the credentials"),
         ("\"duckdns:example.com\"", &[DUCKDNS], "use an account at the provider of example.com"),
         ("\"home.duckdns.org\"", &[DUCKDNS], "remove home.duckdns.org from `domains`"),
-        ("\"example.com\"", &[freedns], "use an account that can update all names of the domain"),
+        (
+            "\"example.com\"",
+            &[freedns],
+            "use an account that can update all hostnames of the domain",
+        ),
     ] {
         let ran = check_domains(domains, variables).await;
         assert!(ran.stderr.contains(expected) && !ran.stderr.contains("service."), "{ran:?}");

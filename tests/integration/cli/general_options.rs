@@ -14,8 +14,8 @@ const HOME: &str = "records = [\"cloudflare:example.org:A:home\"]";
 const EFFECTS: &[(&str, &str, &str)] = &[
     ("plan", "--record nas.example.org", "nas.example.org A: create"),
     ("plan --panel 1", "--source static:203.0.113.9", "203.0.113.9"),
-    ("check", "--privacy provider-only", "would reveal this machine's address"),
-    ("sources", "--panel 3", "each check asks 3 services"),
+    ("check", "--privacy provider-only", "would reveal this machine's IP address"),
+    ("sources", "--panel 3", "Dynflare asks 3 of these sources"),
     ("plan", "--quorum 5", "cannot"),
     ("check --panel 5 --quorum 2", "--rule plurality", "the configuration is valid"),
     ("config", "--deadline 37s", "37s"),
@@ -83,7 +83,7 @@ async fn every_general_option_has_its_effect() {
 async fn an_option_that_loses_against_the_configuration_gets_a_note() {
     let lab = lab().await;
     let fixed = "records = [\"home.example.org?source=203.0.113.9\"]";
-    let note = "`--quorum` has no effect, because each name has its own `source`";
+    let note = "`--quorum` has no effect, because each hostname has its own `source`";
     assert!(output(&lab, fixed, "check --quorum 4 -v").await.contains(note));
     assert!(!output(&lab, fixed, "check --quorum 4").await.contains(note));
     assert!(!output(&lab, HOME, "check --quorum 4 -v").await.contains(note));
@@ -93,7 +93,7 @@ async fn an_option_that_loses_against_the_configuration_gets_a_note() {
          providers.work = {{ type = \"cloudflare\", token = \"{TOKEN}\" }}"
     );
     let line = format!("check -v --cloudflare-api-token {TOKEN}");
-    let note = "`--cloudflare-api-token` has no effect, because no name uses the account";
+    let note = "`--cloudflare-api-token` has no effect, because no hostname uses the account";
     let shown = output(&lab, &own_name, &line).await;
     assert!(shown.contains(note), "{shown}");
     assert!(!output(&lab, HOME, &line).await.contains("no effect"));
@@ -121,8 +121,8 @@ async fn add_and_set_warn_about_options_that_later_checks_lack() {
 
     // The warning comes before the error that the option causes.
     let ran = home.run(&["add", "lan.example.org", "--source", "interface:lo"]).await.exits(2);
-    let expected = "warning: `--source` replaces the address services, and is not saved\n  hint: \
-                    write `source=interface:lo` after the name instead\n";
+    let expected = "warning: `--source` replaces the IP lookup services, and is not saved\n  hint: \
+                    write `source=interface:lo` after the hostname instead\n";
     assert!(ran.stderr.starts_with(expected), "{ran:?}");
 
     let ran = home.run(&["add", "nas.example.org", "--owner", "office"]).await.exits(0);
@@ -253,7 +253,7 @@ async fn page_says_that_the_daemon_or_a_variable_chooses_another_address() {
     let page = ["page", "-c", &config, "--password-file", &password, "--listen", "127.0.0.1:8006"];
 
     let ran = daemon.asked(&page).await.exits(0);
-    assert!(ran.stderr.contains("takes the address of the page from --listen"), "{ran:?}");
+    assert!(ran.stderr.contains("takes the address of the web UI from --listen"), "{ran:?}");
 
     let state = daemon.lab.folder.path().join("other").display().to_string();
     let variables = [("STATE_DIRECTORY", state.as_str()), ("DYNFLARE_LISTEN", ":8007")];
@@ -266,7 +266,7 @@ async fn a_closed_page_is_no_subject_for_a_single_run() {
     let lab = lab().await;
     let config = format!("{HOME}\nlisten = \":8001\"");
     lab.run(&config, &["update"]).await.exits(0).warns("");
-    assert!(output(&lab, &config, "check").await.contains("the page stays closed"));
+    assert!(output(&lab, &config, "check").await.contains("the web UI is off"));
 }
 
 #[tokio::test]
@@ -279,7 +279,8 @@ async fn commands_say_that_the_daemon_has_another_configuration() {
     for command in ["kick", "status", "history"] {
         for (config, is_other) in [(&own, false), (&other, true)] {
             let ran = daemon.asked(&[command, "--config", config]).await.exits(0);
-            let says_so = (ran.stdout + &ran.stderr).contains("has another configuration");
+            let says_so =
+                (ran.stdout + &ran.stderr).contains("uses a different configuration file");
             assert_eq!(says_so, is_other, "{command} {config}");
         }
     }

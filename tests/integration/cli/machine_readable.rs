@@ -58,7 +58,7 @@ async fn every_error_has_a_message_in_the_list_of_mistakes() {
         (&["check", "--panel", "0"][..], 2, "`panel`"),
         (&["history", "--since", "foo"], 2, "cannot use --since: expected a time"),
         (&["init"], 2, "the DNS provider is missing: there is no terminal"),
-        (&["kick", "--state-dir", &there], 1, "cannot start a check: "),
+        (&["kick", "--state-dir", &there], 1, "cannot start an update check: "),
         (
             &["generate", "compose", "--output", &there],
             2,
@@ -72,7 +72,7 @@ async fn every_error_has_a_message_in_the_list_of_mistakes() {
         (&["serve", "init", "foo"], 2, "cannot plan the server: `foo` is not a zone"),
         (&["serve", "account", "add", "b d"], 2, "use letters, digits"),
         (&["serve", "--echo", "--listen", &at], 75, "cannot listen on 127.0.0.1:"),
-        (&["serve", "--echo", "--key", "literal"], 2, "`--key` requires a reference"),
+        (&["serve", "--echo", "--key", "literal"], 2, "`--key` does not accept the secret itself"),
         (
             &["demo", "--at", "127.0.0.1:1", "--move-to", "203.0.113.9"],
             1,

@@ -9,7 +9,7 @@ use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 async fn shows_the_access_and_the_example_of_a_provider() {
     for id in ["cloudflare", "digitalocean", "exec", "get", "http", "rfc2136"] {
         let ran = dynflare(["providers", id]).run().await.exits(0);
-        let parts = ran.stdout.split_once("\n  configuration\n");
+        let parts = ran.stdout.split_once("\n  example configuration file:\n");
         let (about, configuration) = parts.unwrap_or_else(|| panic!("{}", ran.stdout));
         let access = if matches!(id, "get" | "http") { "update only" } else { "read and update" };
         assert!(about.contains(&format!("\n  access       {access}\n")), "{}", ran.stdout);

@@ -7,7 +7,8 @@ use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
 use std::fs;
 
-const REMARK: &str = "`PROXIED`: the first update also turns the proxy on for existing records";
+const REMARK: &str =
+    "`PROXIED`: the first update also turns on Cloudflare's proxy for existing records";
 
 /// A Compose file for favonia's client, which only uses `PROXIED` for new records.
 fn compose_file(proxied: &str) -> String {

@@ -68,7 +68,7 @@ fn a_name_needs_its_provider_if_there_are_credentials_of_several() {
     };
     let (code, _, report) = import("home.example.org");
     assert_eq!(code, 1, "{report}");
-    assert!(report.contains("write the one of this record in front of its name"), "{report}");
+    assert!(report.contains("write the one of this record in front of its hostname"), "{report}");
     let (code, written, report) = import("duckdns:home.duckdns.org");
     assert_eq!(code, 0, "{report}");
     assert!(written.contains("\n    \"home.duckdns.org\", # line 1\n"), "{written}");

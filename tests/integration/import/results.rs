@@ -301,7 +301,7 @@ fn a_variable_that_is_not_set_is_named_and_the_file_is_kept() {
     for output in [import(folder.path(), compose, &[]), run(folder.path(), &["import", "input"])] {
         assert_eq!(output.code, 1, "{output:?}");
         let printed = output.stderr;
-        assert!(printed.contains("the variable `OTHER_TOKEN` is not set"), "{printed}");
+        assert!(printed.contains("the environment variable `OTHER_TOKEN` is not set"), "{printed}");
         assert!(!printed.contains("service install"), "{printed}");
     }
     assert!(folder.path().join("dynflare.toml").is_file());
@@ -398,9 +398,11 @@ fn a_change_from_http_to_https_needs_action_at_an_unknown_server() {
         let output = import(folder.path(), &contents, &[]);
         let printed = output.stderr;
         assert!(output.code == 0 && !printed.contains("made"), "{contents}{printed}");
-        for part in
-            ["Action required:", "add `base_url = \"http://192.0.2.1:81\"`", "resolve the remarks"]
-        {
+        for part in [
+            "Action required:",
+            "add `base_url = \"http://192.0.2.1:81\"`",
+            "fix the problems listed above",
+        ] {
             assert_eq!(printed.contains(part), needs_action, "{contents}{printed}");
         }
         // The server may support HTTPS, so the file can still be used as it is.

@@ -120,7 +120,7 @@ fn the_next_steps_contain_the_directory_of_the_files() {
             ][..],
         ),
         ("cron", &["Run `crontab -e` and add the line from AT/crontab."]),
-        ("kubernetes", &["In AT/deployment.yaml, replace the name", "kubectl apply -k AT\n"]),
+        ("kubernetes", &["In AT/deployment.yaml, set `image:` to", "kubectl apply -k AT\n"]),
         ("launchd", &["install -m 644 AT/io.github.dynflare.plist /Library/LaunchDaemons/"]),
         ("windows", &["/XML \"AT/dynflare.xml\""]),
     ] {

@@ -81,7 +81,7 @@ async fn behind_a_trusted_proxy_each_network_has_its_own_count_and_changes_are_l
     visitor
         .submit(&page, "/notifications", "test=missing")
         .await
-        .shows(&["This target no longer exists"]);
+        .shows(&["This notification target no longer exists"]);
 
     let lines = [
         "page: wrong password from 2001:db8:1::3\n",
@@ -96,7 +96,7 @@ async fn the_command_prints_a_link_and_says_when_the_page_stays_open_without_a_p
     let home = ConfiguredUser::new().await;
     let notes = set_password(&home, PASSWORD, &["--listen", "0.0.0.0:0"]).await;
     let link = notes
-        .split("the page is at http://")
+        .split("the web UI is at http://")
         .nth(1)
         .and_then(|rest| rest.split('/').next())
         .expect(&notes);
@@ -109,7 +109,7 @@ async fn the_command_prints_a_link_and_says_when_the_page_stays_open_without_a_p
     let (daemon, visitor) = start_web_ui(home.words(&["run"]), &[]).await;
     assert_eq!(visitor.send("GET", "/login", "Host: nas.local:9153\r\n", "").await.status, 200);
 
-    let warning = "everyone who can connect can read";
+    let warning = "anyone who can reach the web UI can see";
     assert!(run_page(&home, &["--off"]).await.contains(warning));
     wait_until("the daemon warns, too", async || daemon.log().contains(warning)).await;
 }

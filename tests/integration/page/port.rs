@@ -6,7 +6,7 @@ use dynflare_testkit::harness::wait_until;
 
 const OPEN_ROUTES: &str = "programs can read /status and /metrics without a login";
 
-const CLOSED: &str = "the page stays closed, because `listen` only has a port";
+const CLOSED: &str = "the web UI is off, because it has no password and `listen` only sets a port";
 
 #[tokio::test]
 async fn the_command_saves_a_port_and_the_page_closes_with_its_password() {
@@ -22,7 +22,7 @@ async fn the_command_saves_a_port_and_the_page_closes_with_its_password() {
     assert!(shown.lines().any(is_port), "{shown}");
 
     let ran = home.run(&["page", "--off"]).await.exits(0);
-    assert!(!ran.stderr.contains("stays open"), "{ran:?}");
+    assert!(!ran.stderr.contains("stays reachable"), "{ran:?}");
     let ran = home.run(&["check"]).await.exits(0);
     assert!(ran.stderr.contains(CLOSED), "{ran:?}");
 }

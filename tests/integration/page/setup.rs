@@ -141,7 +141,7 @@ async fn a_daemon_opens_the_form_before_its_first_start_but_not_if_its_configura
         "names=home.example.org&types=A&provider=rfc2136&has_credentials=true&server=127.0.0.1:1";
     setup.visitor.submit(&form, "/add", answers).await.shows(&["Check and save"]);
     setup.visitor.submit(&form, "/save", "").await.shows(&["Dynflare starts now"]);
-    setup.process.logs("managing 1 name").await;
+    setup.process.logs("managing 1 hostname").await;
     setup.process.kill();
 
     let state = lab.folder.path().join("state");

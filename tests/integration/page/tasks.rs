@@ -114,7 +114,7 @@ async fn a_container_needs_only_the_password_and_follows_its_first_name() {
     ];
     let (_daemon, mut visitor) = start_web_ui(words.map(str::to_owned).into(), &variables).await;
     let page = log_in(&mut visitor).await;
-    page.shows(&["Which name should point to this machine?"]);
+    page.shows(&["Which hostname should point to this machine?"]);
     wait_for(async || visitor.get("/").await.body, |page| page.contains(ADDRESS)).await;
 
     // The browser cannot choose another server for a provider, so the file leads to the fake one.
@@ -256,7 +256,7 @@ async fn a_form_only_changes_what_was_edited_and_the_next_page_shows_the_result(
     let solved = visitor
         .submit(&page, "/name", "name=cloudflare:home.example.org&proxied=true&back=./")
         .await;
-    solved.shows(&["home.example.org: proxy is on", "The name is up to date"]);
+    solved.shows(&["home.example.org: proxy is on", "The hostname is up to date"]);
 }
 
 #[tokio::test]

@@ -247,7 +247,7 @@ async fn a_refusal_among_names_of_two_providers_names_the_refused_one() {
     let page = log_in(&mut visitor).await;
 
     let result = visitor.submit(&page, "/add", "names=nas.example.org+typo.example.com").await;
-    result.shows(&["Which name", "Cannot update typo.example.com"]);
+    result.shows(&["Which hostname", "Cannot update typo.example.com"]);
     assert!(home.record("nas.example.org").is_none());
 }
 
@@ -291,7 +291,7 @@ async fn set_only_stops_sending_an_address_that_it_takes_out_of_the_file() {
     home.edit(&both, ipv4);
 
     let refused = home.type_in("remove router.example.com:AAAA --delete-records").await.exits(1);
-    assert_says(&refused, "delete the name on the provider's website");
+    assert_says(&refused, "delete the hostname on the provider's website");
 
     // The address may belong to another job.
     let unchanged = home.type_in("set router.example.com type=A").await.exits(0);

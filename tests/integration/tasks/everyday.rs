@@ -179,7 +179,7 @@ async fn only_a_hash_of_the_password_is_saved() {
             .contains("8 characters")
     );
     let ran = home.run(&["page", "--password-file", &file("correct horse")]).await.exits(0);
-    assert!(ran.stderr.contains(":9153/") && ran.stderr.contains("not encrypted"), "{ran:?}");
+    assert!(ran.stderr.contains(":9153/") && ran.stderr.contains("does not use HTTPS"), "{ran:?}");
     assert!(home.read("page-password").starts_with("$argon2id$"));
     let shown = home
         .run_with(&["config"], &[("DYNFLARE_PAGE_PASSWORD", "correct horse")])
@@ -246,7 +246,7 @@ async fn remove_says_that_a_name_was_not_in_this_configuration() {
     let ran = dynflare(words).run().await.exits(0);
     ran.says("forgot home.example.org\n").warns(&format!(
         "note: home.example.org was not in this configuration ({missing} does not exist); the DNS \
-         records stay; another job may update it\n"
+         records stay; another Dynflare job may still update it\n"
     ));
     assert!(!home.path("typo.toml").exists());
 }

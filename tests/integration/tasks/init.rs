@@ -82,7 +82,7 @@ async fn takes_full_names_and_finds_their_zone() {
     }
     fs::remove_dir_all(lab.folder.path().join("new")).expect("the folder");
     for (names, expected) in [
-        (&["home"][..], "error: cannot set up `home`\n  cause: it is not a full name\n"),
+        (&["home"][..], "error: cannot set up `home`\n  cause: it is not a full hostname\n"),
         (
             &["home.example.net"],
             "error: cannot add home.example.net with the account `cloudflare`\n",

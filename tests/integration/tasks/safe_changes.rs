@@ -110,7 +110,7 @@ async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
     let home = ConfiguredUser::new().await;
     let _daemon =
         home.start_daemon(&[("RECORDS", HOME), ("CLOUDFLARE_API_TOKEN", ORG_TOKEN)]).await;
-    assert_says(&home.type_in("add nas.example.org").await.exits(1), "it takes its names from");
+    assert_says(&home.type_in("add nas.example.org").await.exits(1), "it takes its hostnames from");
     assert_says(
         &home.type_in(&format!("login {}", home.token_option(NEW_TOKEN))).await.exits(1),
         "CLOUDFLARE_API_TOKEN",
@@ -323,7 +323,7 @@ async fn a_task_names_what_it_leaves_unfinished() {
         password.display(),
         taken.local_addr().expect("an address")
     );
-    assert_says(&home.type_in(&page).await.exits(0), "the page may not start");
+    assert_says(&home.type_in(&page).await.exits(0), "the web UI may not start");
 }
 
 #[tokio::test]

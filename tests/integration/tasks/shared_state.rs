@@ -4,7 +4,7 @@ use crate::support::configured_user::ConfiguredUser;
 use crate::support::program::dynflare;
 use std::fs;
 
-const NOTE: &str = "is not in this configuration, and was last written";
+const NOTE: &str = "is no longer updated, and was last set to";
 
 async fn status(home: &ConfiguredUser) -> String {
     home.run(&["status"]).await.exits(0).stdout
@@ -97,7 +97,7 @@ async fn a_removal_that_only_changes_the_state_fails_if_that_cannot_be_saved() {
     let without_files = "trap '' XFSZ; ulimit -f 0; exec \"$0\" \"$@\"";
     let remove = dynflare(home.words(&["remove", "nas.example.org", "--keep-records"]));
     let output = remove.behind(["sh", "-c", without_files]).run().await.exits(1).says("");
-    assert!(output.stderr.contains("cannot save state"), "{output:?}");
+    assert!(output.stderr.contains("cannot save the state file"), "{output:?}");
 }
 
 #[tokio::test]
@@ -109,7 +109,7 @@ async fn a_task_that_also_changes_the_file_says_once_that_the_state_cannot_be_sa
     for task in ["add nas.example.org", "remove nas.example.org --keep-records"] {
         let words = task.split(' ').chain(["--config", &config, "--state-dir", &below_a_file]);
         let ran = dynflare(words).run().await.exits(0);
-        assert_eq!(ran.stderr.matches("cannot save state").count(), 1, "{ran:?}");
+        assert_eq!(ran.stderr.matches("cannot save the state file").count(), 1, "{ran:?}");
     }
 }
 

@@ -41,7 +41,7 @@ async fn the_page_asks_the_same_questions_and_only_applies_what_it_has_shown() {
     visitor
         .submit(&page, "/add", "names=app.example.org")
         .await
-        .shows(&["Make your address public?"]);
+        .shows(&["Make your IP address public?"]);
     assert_eq!(home.record("app.example.org"), None);
 
     let first = visitor.submit(&page, "/add", "names=shop.example.org").await;
