@@ -24,9 +24,9 @@ fn the_first_question_names_the_usual_mistake() {
         ("hetzner-cloud", "old DNS Console"),
         ("hostinger", "never expires"),
         ("ionos", "with a dot"),
-        ("namesilo", "allow all addresses"),
+        ("namesilo", "allow all IP addresses"),
         ("ovh", "\"Unlimited\""),
-        ("porkbun", "allow all addresses for it, and enable API access"),
+        ("porkbun", "allow all IP addresses for it, and enable API access"),
     ] {
         let description = registry::find(id).expect("a provider").fields[0].description;
         assert!(description.contains(advice), "{id}: {description}");
@@ -54,7 +54,7 @@ async fn a_refusal_names_the_usual_mistake() {
             "create a token",
         ),
         ("hostinger", 401, r#"{"message":"Unauthenticated."}"#, "expired", "create a new"),
-        ("namesilo", 200, namesilo, "this machine's address", "allow all addresses"),
+        ("namesilo", 200, namesilo, "this machine's address", "allow all IP addresses"),
     ] {
         let fault = fault_after(id, status, body).await;
         assert_eq!(fault.class, FaultClass::Denied, "{fault:?}");

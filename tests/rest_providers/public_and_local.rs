@@ -154,12 +154,12 @@ async fn each_account_gets_its_own_address_through_a_day() {
 
     // After a restart with an empty mount, the records stay and follow their addresses. The daemon
     // must first have noted its writes, because it only deletes values that it knows to be its own.
-    home.wait_for_status("up to date: 2 names").await;
+    home.wait_for_status("up to date: 2 hostnames").await;
     daemon.kill();
     let [sites, hidden] = ["nginx/proxy_host", "hidden"].map(|name| home.folder.path().join(name));
     fs::rename(&sites, &hidden).expect("an own folder");
     let mut daemon = home.start("");
-    home.wait_for_status("has no configuration of nginx").await;
+    home.wait_for_status("has no nginx configuration").await;
     home.change_addresses(3, 3).await;
     tokio::time::sleep(Duration::from_secs(4)).await;
     home.wait_for("admin", ["203.0.113.3", "192.168.1.3"]).await;
@@ -210,7 +210,7 @@ async fn a_fixed_ipv4_address_ends_the_aaaa_records_that_dynflare_has_created() 
     home.run("update", IPV4).await;
     assert!(home.cloudflare.writes().is_empty());
     let status = home.run("status", IPV4).await;
-    assert!(status.contains("up to date: 2 names"), "{status}");
+    assert!(status.contains("up to date: 2 hostnames"), "{status}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -33,7 +33,7 @@ fn assert_outcomes(events: &[RecordEvent], expected: &[&str]) {
 fn assert_reported(event: &RecordEvent, value: &str) {
     let found = warnings(event, &Cleaner::default());
     let [warning] = found.as_slice() else { panic!("{event:?}") };
-    assert!(warning.cause.contains(&format!("\"{value}\" is not an address")), "{warning:?}");
+    assert!(warning.cause.contains(&format!("\"{value}\" is not an IP address")), "{warning:?}");
     assert_eq!(warning.hint.as_deref(), Some("delete this value at the provider"));
     // The daemon keeps such a warning until it reads the record again.
     assert!(warning.differs && has_difference(event));

@@ -38,7 +38,7 @@ async fn login_tests_them_with_a_paused_record() {
 
     let login = user.run("login hestiacp --credential secret_key=env:HESTIACP_SECRET_KEY").await;
     login.assert_success();
-    login.assert_shows("writing was not tested");
+    login.assert_shows("write access was not tested");
 }
 
 #[tokio::test]

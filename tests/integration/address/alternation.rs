@@ -40,7 +40,7 @@ async fn publishes_each_return_from_another_address_at_once() {
 #[tokio::test]
 async fn delays_a_second_return_and_reports_it_once() {
     let lab = after_failover().await;
-    let cause = "the address alternates: 203.0.113.8 was replaced only recently";
+    let cause = "the IP address has changed back to 203.0.113.8, which was replaced only recently";
     for _ in 0..2 {
         let ran = update(&lab, BACKUP, "", &[]).await.exits(75);
         assert!(

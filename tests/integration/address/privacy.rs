@@ -55,7 +55,7 @@ async fn provider_only_allows_cloudflares_sources_the_router_and_the_interface()
         value["pool"].as_array().expect("a list").iter().all(|one| one["votes"] == true),
         "{value}"
     );
-    let expected = "with `privacy` = provider-only, a single operator determines the address: \
+    let expected = "with `privacy` = provider-only, a single source determines your IP address: \
                     cloudflare, otherwise router, otherwise this machine";
     assert!(ran.stderr.starts_with(&format!("note: {expected}\n")), "{}", ran.stderr);
 }
@@ -67,10 +67,10 @@ async fn provider_only_uses_the_router_and_the_interface_if_the_provider_has_no_
         assert!(ran.stdout.contains(row), "{}", ran.stdout);
     }
     let ran = run_with_preset(DYNAMIC, &["check"]).await.exits(0);
-    assert!(ran.stdout.contains("one source decides about the address"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("a single source can decide your IP address"), "{}", ran.stdout);
     assert!(
         ran.stderr
-            .contains("a single operator determines the address: router, otherwise this machine"),
+            .contains("a single source determines your IP address: router, otherwise this machine"),
         "{}",
         ran.stderr
     );
@@ -128,13 +128,13 @@ async fn provider_only_rejects_sources_of_other_operators() {
     let config = format!("{BOTH}\npool = [\"cloudflare\", \"ipify\"]");
     let ran = run_with_preset(&config, &["check"]).await.exits(2);
     let told_of =
-        "`ipify` would reveal this machine's address to ipify, but `privacy` is provider-only";
+        "`ipify` would reveal this machine's IP address to ipify, but `privacy` is provider-only";
     assert!(ran.stderr.contains(told_of), "{}", ran.stderr);
     assert!(ran.stderr.contains("operator = \"self\""), "{}", ran.stderr);
     let config = format!("{DYNAMIC}\n").replacen('\n', "\npool = [\"cloudflare\"]\n", 1);
     let ran = run_with_preset(&config, &["check"]).await.exits(2);
     assert!(
-        ran.stderr.contains("`cloudflare` would reveal this machine's address to cloudflare"),
+        ran.stderr.contains("`cloudflare` would reveal this machine's IP address to cloudflare"),
         "no record is at Cloudflare: {}",
         ran.stderr
     );
@@ -143,7 +143,7 @@ async fn provider_only_rejects_sources_of_other_operators() {
 #[tokio::test]
 async fn suggests_sources_for_a_family_that_has_none() {
     let ran = run_with_preset(&format!("{BOTH}\npool = [\"router\"]"), &["check"]).await.exits(2);
-    assert!(ran.stderr.contains("the pool has no voting source for IPv6"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("`pool` has no trusted source for IPv6"), "{}", ran.stderr);
     assert!(ran.stderr.contains("add `interface`"), "{}", ran.stderr);
     assert!(ran.stderr.contains("or `cloudflare`"), "{}", ran.stderr);
     let only_v4 = "records = [\"cloudflare:example.org:A:home\"]\npool = [\"router\"]";
@@ -178,7 +178,8 @@ async fn provider_only_asks_cloudflare_first_then_the_users_source_and_no_others
     };
     let ran = run("update").await.exits(0);
     assert!(
-        ran.stderr.contains("a single operator determines the address: cloudflare, otherwise self"),
+        ran.stderr
+            .contains("a single source determines your IP address: cloudflare, otherwise self"),
         "{}",
         ran.stderr
     );

@@ -42,8 +42,8 @@ async fn an_address_reported_only_by_witnesses_is_not_accepted() {
                   [sources.seen]\nspec = \"static:203.0.113.7\"\ntrust = \"witness\"\n";
     let file = folder.file("dynflare.toml", config).display().to_string();
     let ran = dynflare(["--config", &file, "detect"]).run().await.exits(3);
-    let verdict = "IPv4: unknown\n  cause: only sources without a vote reported the IPv4 address: \
-                   203.0.113.7 from seen";
+    let verdict = "IPv4: unknown\n  cause: the IPv4 address was only reported by sources whose \
+                   answers do not count: 203.0.113.7 from seen";
     assert!(ran.stdout.contains(verdict), "{}", ran.stdout);
 }
 
@@ -98,9 +98,9 @@ async fn writes_nothing_without_a_majority_and_reports_why() {
     let ran = lab.update(&[RECORD], &[]).await.exits(3).says("");
     assert!(
         ran.stderr.starts_with(
-            "error: cannot update home.example.org A at cloudflare\n  cause: the services disagree \
-             about the IPv4 address: 203.0.113.1 from akamai and amazon, 203.0.113.2 from hetzner \
-             and ipify (3 must agree, 1 failed)\n"
+            "error: cannot update home.example.org A at cloudflare\n  cause: the IP lookup \
+             services disagree about the IPv4 address: 203.0.113.1 from akamai and amazon, \
+             203.0.113.2 from hetzner and ipify (3 must agree, 1 failed)\n"
         ),
         "{}",
         ran.stderr
@@ -153,7 +153,8 @@ async fn too_few_operators_for_the_quorum_is_a_configuration_error() {
     let lab = world().await;
     let ran = lab.update(&[RECORD], &["-s", "ipify", "-s", "mullvad"]).await.exits(2);
     assert!(
-        ran.stderr.contains("error: the quorum is 3, but the pool has only 2 voting operators"),
+        ran.stderr
+            .contains("error: `quorum` is 3, but `pool` has only 2 independent trusted sources"),
         "{}",
         ran.stderr
     );

@@ -174,7 +174,7 @@ async fn does_not_repeat_a_request_with_refused_credentials() {
         assert_eq!(
             fault.hint.as_deref(),
             Some(
-                "give the token Zone.DNS:Edit on example.org \
+                "give the token the permission Zone.DNS:Edit on example.org \
                  (https://dash.cloudflare.com/profile/api-tokens)"
             )
         );

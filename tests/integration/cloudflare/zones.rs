@@ -120,7 +120,7 @@ async fn reports_a_token_without_access_to_any_zone() {
 async fn lists_the_visible_zones_if_the_requested_one_is_missing() {
     let setting = having(&["example.com", "example.net"]).await;
     let zone = name("exmaple.com");
-    let wanted = "correct the name in your settings, or give the token access to that domain";
+    let wanted = "check the spelling of the hostname, or give the token access to that domain";
     for asked in [Some(&zone), None] {
         let fault = setting.cloudflare.find_zone(asked, &zone).await.expect_err("no such zone");
         let cause = "the token has no access to exmaple.com, only to example.com and example.net";

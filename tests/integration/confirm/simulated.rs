@@ -137,8 +137,8 @@ async fn ignores_answers_from_a_resolver_cache() {
     let confirmation = place.confirming().await.confirm(question(&[NEW], &[]), |_| {}).await;
     assert_eq!(
         confirmation_text(&confirmation),
-        "confirmed by 1 of 2 name servers: ns2.example.net (127.0.53.3) cannot be checked, because \
-         the local network answers"
+        "confirmed by 1 of 2 name servers: ns2.example.net (127.0.53.3) cannot be checked, \
+         because the local network intercepts DNS queries"
     );
 }
 

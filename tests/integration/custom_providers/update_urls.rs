@@ -83,7 +83,7 @@ async fn an_unknown_name_at_dynu_does_not_stop_the_others() {
     let [Err(error), Ok(PushOutcome::Updated)] = &results[..] else { panic!("{results:?}") };
     assert_eq!(error.scope, ReplyScope::Name);
     assert!(
-        error.fault.what.starts_with("Dynu rejected the credentials or the name; a name below")
+        error.fault.what.starts_with("Dynu rejected the credentials or the hostname; a subdomain")
     );
 }
 
@@ -148,15 +148,19 @@ async fn a_refusal_names_the_usual_mistake_at_its_provider() {
     type Respond = fn(&str, &Requests) -> Response<Bytes>;
     let cases: [(&str, Respond, &str); 6] = [
         ("freedns", |_, _| reply(404, "Error 404 : Page not found"), "/dynamic/v2/"),
-        ("he", |_, _| reply(200, "badauth"), "each name has its own key"),
-        ("ipv64", |_, _| reply(409, r#"{"info":"CNAME is set."}"#), "the name has a CNAME record"),
+        ("he", |_, _| reply(200, "badauth"), "each hostname has its own key"),
+        (
+            "ipv64",
+            |_, _| reply(409, r#"{"info":"CNAME is set."}"#),
+            "the hostname has a CNAME record",
+        ),
         ("noip", |_, _| reply(200, "nohost"), "every 30 days"),
         (
             "ovh-dynhost",
             |_, _| reply(400, r#"{"class":"Client::BadRequest"}"#),
             "rejected the request",
         ),
-        ("strato", |_, _| reply(200, "badauth"), "enabled for each name"),
+        ("strato", |_, _| reply(200, "badauth"), "enabled for each hostname"),
     ];
     for (id, respond, expected) in cases {
         let (results, _) = push(id, &[("", "home.example.org")], respond).await;

@@ -31,7 +31,7 @@ async fn warns_about_a_token_that_expires_soon_and_cannot_write_with_one_further
     daemon.says("the token expires in").await;
     daemon.says("the token can read example.org, but not edit DNS records there").await;
     assert_eq!(daemon.lab.cloudflare.log().len(), single_run.len() + 1);
-    daemon.shows("1 name").await;
+    daemon.shows("1 hostname").await;
 
     // The next start only logs the warning.
     daemon.process.kill();

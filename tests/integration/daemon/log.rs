@@ -24,21 +24,24 @@ fn start(lab: Lab, settings: &str) -> Daemon {
 #[tokio::test]
 async fn has_the_result_of_the_first_check_only() {
     let mut daemon = start(correct_record().await, "");
-    daemon.shows("up to date: 1 name").await;
+    daemon.shows("up to date: 1 hostname").await;
 
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     daemon.signal(Signal::USR1);
     daemon.says("-> 203.0.113.8").await;
 
     let log = daemon.stop().await;
-    assert!(log.contains("note: first check: up to date: 1 name · IPv4 203.0.113.7\n"), "{log}");
+    assert!(
+        log.contains("note: first check: up to date: 1 hostname · IPv4 203.0.113.7\n"),
+        "{log}"
+    );
     assert_eq!(log.matches("first check").count(), 1, "{log}");
 }
 
 #[tokio::test]
 async fn has_a_new_address_that_the_provider_already_had() {
     let mut daemon = start(correct_record().await, "");
-    daemon.shows("up to date: 1 name").await;
+    daemon.shows("up to date: 1 hostname").await;
 
     let cloudflare = &daemon.lab.cloudflare;
     cloudflare.remove_record(&cloudflare.records("example.org")[0].id);
@@ -54,10 +57,10 @@ async fn has_a_new_address_that_the_provider_already_had() {
 #[tokio::test]
 async fn does_not_repeat_what_a_command_has_written() {
     let mut daemon = start(correct_record().await, "");
-    daemon.shows("up to date: 1 name").await;
+    daemon.shows("up to date: 1 hostname").await;
 
     daemon.task(&["add", "nas.example.org"]).await.exits(0);
-    daemon.shows("up to date: 2 names").await;
+    daemon.shows("up to date: 2 hostnames").await;
 
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     daemon.signal(Signal::USR1);
@@ -70,7 +73,7 @@ async fn has_the_end_of_a_brief_error_that_the_history_lacks() {
     let lab = correct_record().await;
     lab.cloudflare.fail_next(RequestFilter::Read, ScriptedFailure::html(502, "Bad Gateway"));
     let daemon = start(lab, "");
-    daemon.shows("up to date: 1 name").await;
+    daemon.shows("up to date: 1 hostname").await;
 
     let history = daemon.asked(&["history"]).await.exits(0).stdout;
     assert!(!history.contains("home.example.org"), "{history}");
@@ -87,7 +90,7 @@ async fn has_the_end_of_a_notified_error_only_once() {
     let refusal = ScriptedFailure::refusal(403, 9109, "Invalid access token");
     lab.cloudflare.fail_next(RequestFilter::Read, refusal);
     let mut daemon = start(lab, "");
-    daemon.shows("1 name failing").await;
+    daemon.shows("1 hostname failing").await;
 
     daemon.asked(&["kick"]).await.exits(0);
     daemon.says("home.example.org A at cloudflare: up to date again after ").await;

@@ -23,7 +23,7 @@ async fn get(at: &str, path: &str) -> String {
 #[tokio::test]
 async fn a_daemon_answers_status_kick_metrics_and_history() {
     let mut daemon = Daemon::start(&["--json", "--listen", "127.0.0.1:0"]).await;
-    let note = daemon.says("status pages at http://").await;
+    let note = daemon.says("web UI at http://").await;
     let note: serde_json::Value = serde_json::from_str(&note).expect("an object a line");
     assert_eq!(note["event"], "note");
     let at =
@@ -37,7 +37,7 @@ async fn a_daemon_answers_status_kick_metrics_and_history() {
     assert!(record["at"].as_u64().is_some() && record["detections"][0]["address"] == "203.0.113.7");
 
     let shown = daemon.asked(&["status"]).await.exits(0);
-    assert!(shown.stdout.starts_with("up to date: 1 name · "), "{shown:?}");
+    assert!(shown.stdout.starts_with("up to date: 1 hostname · "), "{shown:?}");
     assert!(shown.stdout.contains("  home.example.org  A  203.0.113.7  changed "), "{shown:?}");
     daemon.asked(&["status", "--check"]).await.exits(0);
     assert!(get(&at, "/healthz").await.starts_with("HTTP/1.1 200 "));
@@ -93,7 +93,7 @@ async fn the_status_page_shows_changes_from_before_a_restart() {
     wait_for(history, |history| history.contains("created 203.0.113.7")).await;
     daemon.process.kill();
     daemon.again(&arguments);
-    let note = daemon.says("status pages at http://").await;
+    let note = daemon.says("web UI at http://").await;
     let note: serde_json::Value = serde_json::from_str(&note).expect("an object per line");
     let at =
         note["text"].as_str().expect("a text").rsplit('/').next().expect("an address").to_owned();
@@ -117,12 +117,11 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
     daemon.says("created 203.0.113.7").await;
     daemon.lab.folder.file("dynflare.toml", &one);
     let status = async || daemon.asked(&["status"]).await.stdout;
-    wait_for(status, |status| status.starts_with("up to date; 1 name is no")).await;
+    wait_for(status, |status| status.starts_with("up to date; 1 hostname is no")).await;
     let output = daemon.stop().await;
-    let notice =
-        "nas.example.org A is not in this configuration, and was last written as 203.0.113.7";
+    let notice = "nas.example.org A is no longer updated, and was last set to 203.0.113.7";
     assert_eq!(output.matches(notice).count(), 1, "{output}");
-    assert!(!output.contains("home.example.org A is not in"), "{output}");
+    assert!(!output.contains("home.example.org A is no longer updated"), "{output}");
 }
 
 #[tokio::test]
@@ -141,7 +140,7 @@ async fn refuses_to_start_a_second_daemon_with_the_same_state_directory() {
     let pid = daemon.process.id();
     let expected = format!(
         "error: cannot start\n  cause: already running (pid {pid}) with the state directory \
-         {state}\n  hint: stop it, or give each its own `state_dir`\n"
+         {state}\n  hint: stop the other daemon, or give each daemon its own `state_dir`\n"
     );
     assert_eq!(second.stderr, expected);
     daemon.asked(&["status", "--check"]).await.exits(0);
@@ -156,8 +155,8 @@ async fn log_lines_start_with_the_time_and_an_open_listener_is_noted() {
     assert!(stamp.starts_with("20") && stamp.ends_with("+00:00 "), "{line}");
     assert!(rest.starts_with("home.example.org A at cloudflare: created 203.0.113.7"), "{line}");
     let output = daemon.stop().await;
-    let notice = "the status pages at 0.0.0.0:0 have no authentication: anyone who can connect can \
-                  read them";
+    let notice = "the web UI at 0.0.0.0:0 has no password: anyone who can connect can see your \
+                  hostnames and IP addresses";
     assert!(output.contains(notice), "{output}");
 }
 
@@ -169,7 +168,7 @@ async fn retries_a_listen_address_that_is_in_use() {
     let note = daemon.says("cannot listen on").await;
     assert!(note.contains("; Dynflare keeps trying"), "{note}");
     drop(taken);
-    daemon.says(&format!("status pages at http://{at}")).await;
+    daemon.says(&format!("web UI at http://{at}")).await;
     assert!(get(&at, "/healthz").await.starts_with("HTTP/1.1 200 "));
     daemon.stop().await;
 }
@@ -226,7 +225,7 @@ async fn a_daemon_never_logs_shows_or_saves_the_token() {
             shown.extend([ran.stdout, ran.stderr]);
         }
         if arguments.contains(&"--listen") {
-            output.push_str(&up_to(&mut daemon, "status pages at http://").await);
+            output.push_str(&up_to(&mut daemon, "web UI at http://").await);
             let at = output.rsplit("http://").next().and_then(|rest| rest.split('"').next());
             for path in ["/", "/healthz", "/metrics", "/status"] {
                 shown.push_str(&get(at.expect("an address"), path).await);

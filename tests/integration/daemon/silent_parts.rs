@@ -29,11 +29,12 @@ async fn a_platform_that_does_not_answer_is_a_failure_everywhere() {
         base = server.base()
     );
     let daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
-    let cause = "cannot ask docker for services";
+    let cause = "cannot ask docker for its apps";
 
     let status = daemon.shows(cause).await;
     assert!(
-        status.starts_with("names may be missing") && status.contains("restart this container"),
+        status.starts_with("some hostnames may not be updated")
+            && status.contains("restart this container"),
         "{status}"
     );
     assert!(daemon.asked(&["status", "--check"]).await.exits(1).stdout.contains(cause));
@@ -48,7 +49,7 @@ async fn a_platform_that_does_not_answer_is_a_failure_everywhere() {
         .lab
         .folder
         .file("dynflare.toml", &daemon.lab.config("records = [\"cloudflare:example.org:A:home\"]"));
-    daemon.shows("up to date: 1 name").await;
+    daemon.shows("up to date: 1 hostname").await;
     daemon.stop().await;
 }
 

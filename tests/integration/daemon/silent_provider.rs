@@ -86,7 +86,7 @@ async fn a_write_whose_answer_is_missing_stays_in_the_status_until_the_next_daem
     ended.exits(0);
 
     let status = daemon.asked(&["status"]).await.stdout;
-    assert!(status.starts_with("1 name failing"), "{status}");
+    assert!(status.starts_with("1 hostname failing"), "{status}");
     assert!(status.contains("could not confirm the last update"), "{status}");
 
     // The address has changed back to the last one that the provider confirmed.
@@ -95,6 +95,6 @@ async fn a_write_whose_answer_is_missing_stays_in_the_status_until_the_next_daem
     daemon.again(&["-v"]);
     daemon.says("203.0.113.7").await;
     assert_eq!(server.address("home.example.org"), "203.0.113.7");
-    daemon.shows("up to date: 1 name").await;
+    daemon.shows("up to date: 1 hostname").await;
     daemon.stop().await;
 }

@@ -24,7 +24,7 @@ async fn daemon_resumes_updates_after_a_single_run_with_retry_stopped() {
     server.set_behaviour(Dyndns2Behaviour::Reply(200, "abuse".to_owned()));
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     daemon.signal(Signal::USR1);
-    daemon.shows("no further attempt until you act").await;
+    daemon.shows("no further attempt until you fix this").await;
 
     server.set_behaviour(Dyndns2Behaviour::Protocol);
     let config = daemon.lab.folder.path().join("dynflare.toml").display().to_string();

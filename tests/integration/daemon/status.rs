@@ -18,7 +18,7 @@ async fn shows_the_status_of_a_daemon_as_text_and_as_json() {
     let lines: Vec<&str> = shown.stdout.lines().collect();
     assert_eq!(
         lines,
-        ["up to date: 1 name · last checked 3 minutes ago, next check in 2 minutes", ROW]
+        ["up to date: 1 hostname · last checked 3 minutes ago, next check in 2 minutes", ROW]
     );
     let json = daemon.asked(&["status", "--json"]).await.exits(0);
     let value: serde_json::Value = serde_json::from_str(&json.stdout).expect("one value");
@@ -73,21 +73,24 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
     lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0);
     let state = lab.folder.path().join("state");
     let shown = ask(&state, &["status"]).await.exits(0).warns("");
-    let none = format!("no daemon is running with the state directory {}", state.display());
+    let none = format!("no daemon is running (state directory {})", state.display());
     let lines: Vec<&str> = shown.stdout.lines().collect();
-    assert!(lines[0].starts_with("up to date: 1 name · last run "), "{lines:?}");
+    assert!(lines[0].starts_with("up to date: 1 hostname · last run "), "{lines:?}");
     assert!(lines[1].starts_with("  home.example.org  A  203.0.113.7  changed "), "{lines:?}");
-    assert_eq!(lines[2], "without a daemon, checks come from cron or by hand");
+    assert_eq!(
+        lines[2],
+        "without a daemon, records are only updated when you or a cron job run Dynflare"
+    );
     ask(&state, &["status", "--check"]).await.exits(1).says(&format!("not healthy: {none}\n"));
     let kicked = ask(&state, &["kick"]).await.exits(1).says("");
     let option = format!("--state-dir {}", state.display());
     let hint = format!(
-        "start the daemon with `dynflare run {option}`, or check once with `dynflare update \
-         {option}`"
+        "start the daemon with `dynflare run {option}`, or update the records once with `dynflare \
+         update {option}`"
     );
     assert_eq!(
         kicked.stderr,
-        format!("error: cannot start a check\n  cause: {none}\n  hint: {hint}\n")
+        format!("error: cannot start an update check\n  cause: {none}\n  hint: {hint}\n")
     );
     let json = ask(&state, &["status", "--json"]).await.exits(0);
     let value: serde_json::Value = serde_json::from_str(&json.stdout).expect("one value");
@@ -113,7 +116,7 @@ async fn without_ipv6_a_rejected_token_fails_one_record_of_a_name() {
         "{failed:?}"
     );
     let shown = run("status").await.stdout;
-    assert!(shown.starts_with("1 name failing · "), "{shown}");
+    assert!(shown.starts_with("1 hostname failing · "), "{shown}");
     assert!(!shown.contains("AAAA") && shown.matches("no IPv6").count() == 1, "{shown}");
 }
 
@@ -133,7 +136,7 @@ async fn does_not_advise_init_for_an_existing_file_without_records() {
 async fn reports_that_there_is_no_saved_state_and_creates_none() {
     let folder = Folder::new();
     let state = folder.path().join("state");
-    let none = format!("no daemon is running with the state directory {}", state.display());
+    let none = format!("no daemon is running (state directory {})", state.display());
     let shown = ask(&state, &["status"]).await.exits(0);
     assert_eq!(shown.stdout, format!("{none}; no earlier run is recorded\n"));
     let init = format!("dynflare init --state-dir {}", state.display());

@@ -27,16 +27,16 @@ fn headline(ran: &TestOutput) -> &str {
 async fn reports_ok_for_every_subject_if_everything_works_and_writes_nothing() {
     let lab = right().await;
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await.warns(""), 0);
-    assert_eq!(about(&ran, "configuration"), ["ok: configuration: valid: 1 name at 1 account"]);
+    assert_eq!(about(&ran, "configuration"), ["ok: configuration: valid: 1 hostname at 1 account"]);
     let token = "ok: credential: `cloudflare`: the token is valid and does not expire; it has \
                  access to example.org";
     assert_eq!(about(&ran, "credential"), [token]);
     let record = "ok: record: home.example.org A at cloudflare: up to date (203.0.113.7)";
     assert_eq!(about(&ran, "record"), [record]);
-    let sources = "ok: sources: IPv4: all 5 services report 203.0.113.7";
+    let sources = "ok: sources: IPv4: all 5 IP lookup services report 203.0.113.7";
     assert_eq!(about(&ran, "sources"), [sources]);
-    let quorum = "ok: quorum: IPv4: 5 operators agree, 3 must, so 2 may fail";
-    assert_eq!(about(&ran, "quorum"), [quorum]);
+    let quorum = "ok: ip-address: IPv4: confirmed by 5 independent sources (3 required)";
+    assert_eq!(about(&ran, "ip-address"), [quorum]);
     assert!(ran.stdout.contains(SAFE_FILES), "{}", ran.stdout);
     assert!(!ran.stdout.contains("error:"), "{}", ran.stdout);
     assert_eq!(
@@ -61,8 +61,8 @@ async fn notes_a_ttl_above_five_minutes() {
         let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 0);
         let notes: Vec<&str> =
             about(&ran, "record").into_iter().filter(|line| line.contains("visitors")).collect();
-        let note =
-            "note: record: visitors of home.example.org keep an old address for up to 60 minutes";
+        let note = "note: record: after a change, visitors of home.example.org may get the old \
+                    IP address for up to 60 minutes";
         assert_eq!(notes, is_noted.then_some(note).as_slice());
     }
 }
@@ -112,7 +112,7 @@ async fn reports_a_refused_token_once_with_a_hint() {
         records[0].contains("cannot read home.example.org A and nas.example.org A at cloudflare"),
         "{records:?}"
     );
-    let sources = "ok: sources: IPv4: all 5 services report 203.0.113.7";
+    let sources = "ok: sources: IPv4: all 5 IP lookup services report 203.0.113.7";
     assert!(
         about(&ran, "sources").contains(&sources),
         "the other checks still run: {}",
@@ -130,7 +130,7 @@ async fn lists_the_visible_zones_if_the_token_cannot_see_the_right_one() {
     let said = "error: record: cannot read home.example.org A at cloudflare: the token has no \
                 access to example.org, only to example.com";
     assert_eq!(about(&ran, "record"), [said]);
-    assert!(ran.stdout.contains("hint: correct the name"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("hint: check the spelling of the hostname"), "{}", ran.stdout);
     assert!(headline(&ran).starts_with("1 error"), "{}", ran.stdout);
 }
 
@@ -197,8 +197,8 @@ async fn warns_about_a_zone_that_is_not_active_yet() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org").status("pending"));
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 5);
-    let said = "warning: record: the zone example.org at cloudflare is `pending`, so its records \
-                are not published";
+    let said = "warning: record: the zone example.org at cloudflare is `pending`, so its \
+                records are not published";
     assert!(about(&ran, "record").contains(&said), "{}", ran.stdout);
 }
 
@@ -232,14 +232,14 @@ async fn names_a_source_with_a_wrong_address_while_the_quorum_holds() {
     lab.say(3, "198.51.100.9");
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 5);
     let said = format!(
-        "warning: sources: IPv4: {} reports 198.51.100.9, but the other services agree on \
-         203.0.113.7",
+        "warning: sources: IPv4: {} reports 198.51.100.9, but the other IP lookup services agree \
+         on 203.0.113.7",
         OPERATED[3]
     );
     assert!(about(&ran, "sources").contains(&said.as_str()), "{}", ran.stdout);
     assert_eq!(
-        about(&ran, "quorum"),
-        ["ok: quorum: IPv4: 4 operators agree, 3 must, so 1 may fail"]
+        about(&ran, "ip-address"),
+        ["ok: ip-address: IPv4: confirmed by 4 independent sources (3 required)"]
     );
     assert!(
         headline(&ran).ends_with("warning") || headline(&ran).ends_with("warnings"),
@@ -255,9 +255,9 @@ async fn too_few_operators_are_an_error_and_just_enough_a_warning() {
         lab.sources[source].set_answer(EchoAnswer::Reply(503, Vec::new()));
     }
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 5);
-    let said = "warning: quorum: IPv4: 3 operators agree, 3 must; if another one fails, the \
-                address is unknown";
-    assert_eq!(about(&ran, "quorum"), [said]);
+    let said = "warning: ip-address: IPv4: confirmed by 3 independent sources (3 required); if \
+                one fails, Dynflare cannot detect your IP address";
+    assert_eq!(about(&ran, "ip-address"), [said]);
     let silent = format!(
         "no usable answer from {} and {}: temporarily unavailable (HTTP 503)",
         OPERATED[0], OPERATED[1]
@@ -272,15 +272,18 @@ async fn too_few_operators_are_an_error_and_just_enough_a_warning() {
 
     lab.sources[2].set_answer(EchoAnswer::Reply(503, Vec::new()));
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 1);
-    let [quorum] = about(&ran, "quorum")[..] else { panic!("{}", ran.stdout) };
+    let [quorum] = about(&ran, "ip-address")[..] else { panic!("{}", ran.stdout) };
     assert!(
-        quorum.starts_with("error: quorum: IPv4: too few services reported the IPv4 address"),
+        quorum.starts_with(
+            "error: ip-address: IPv4: too few IP lookup services reported the IPv4 address"
+        ),
         "{quorum}"
     );
     let record = "error: record: home.example.org A at cloudflare: cannot be updated, because the \
                   IPv4 address is unknown";
     assert_eq!(about(&ran, "record"), [record]);
-    assert!(!ran.stdout.contains("see `quorum`"), "{}", ran.stdout);
+    assert!(!ran.stdout.contains("see the result for your"), "{}", ran.stdout);
+    assert!(!ran.stdout.contains("fix its detection first"), "{}", ran.stdout);
     advises(&ran);
     assert!(about(&ran, "credential")[0].starts_with("ok:"), "{}", ran.stdout);
 }
@@ -292,9 +295,11 @@ async fn a_family_that_no_source_supports_is_not_an_error() {
     let arguments = ["doctor", "-v", "-s", &source, "--quorum", "1", "--panel", "1"];
     let ran = lab.run("records = [\"cloudflare:example.org:A+AAAA:home\"]", &arguments).await;
     advises(&ran);
-    let told = "IPv6: no source in `pool` supports IPv6, so its records are skipped";
+    let told = "IPv6: no source in `pool` supports IPv6, so records that need it are skipped";
     assert!(
-        about(&ran, "quorum").iter().any(|line| line.starts_with("note:") && line.ends_with(told)),
+        about(&ran, "ip-address")
+            .iter()
+            .any(|line| line.starts_with("note:") && line.ends_with(told)),
         "{ran:?}"
     );
     assert!(!ran.stdout.contains("error:") && ran.code != 1, "{ran:?}");
@@ -481,14 +486,14 @@ async fn warns_about_a_secret_that_other_users_can_read_and_suggests_chmod() {
     mode(&file, 0o646);
     let ran = exits(run(&file).await, 5);
     let said = format!(
-        "every user on this machine can change `{}`, and so the published addresses",
+        "every user on this machine can change `{}`, and could redirect your hostnames",
         file.display()
     );
     assert!(about(&ran, "files").iter().any(|line| line.contains(&said)), "{}", ran.stdout);
 
     mode(&file, 0o644);
     let ran = exits(run(&file).await, 0);
-    let kept = format!("ok: files: the state will be saved in {state}");
+    let kept = format!("ok: files: the state directory will be created at {state}");
     assert_eq!(
         about(&ran, "files"),
         ["ok: files: other users can neither read secrets nor change the configuration", &kept]
@@ -512,7 +517,7 @@ async fn reports_an_unusable_state_directory_and_unreadable_state_without_changi
     let state = lab.folder.file("state", "a file");
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 5);
     let said = format!(
-        "warning: files: cannot save the state in {}: it is not a directory",
+        "warning: files: cannot write to the state directory {}: it is not a directory",
         state.display()
     );
     assert!(about(&ran, "files").contains(&said.as_str()), "{}", ran.stdout);
@@ -560,8 +565,8 @@ async fn detects_another_client_by_its_changes_and_not_by_its_own_record() {
     }
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 5);
     let said = "warning: other-clients: home.example.org A at cloudflare: another client changed \
-                it 2 times in the last 7 days, and last set it to 198.51.100.9; Dynflare corrected \
-                this ";
+                it 2 times in the last 7 days, and most recently set it to 198.51.100.9; Dynflare \
+                corrected this ";
     assert!(about(&ran, "other-clients")[0].starts_with(said), "{}", ran.stdout);
 }
 
@@ -575,7 +580,7 @@ async fn an_unreadable_ca_file_is_an_error_and_the_other_checks_still_run() {
     );
     let [trust] = about(&ran, "tls-roots")[..] else { panic!("{}", ran.stdout) };
     assert!(trust.starts_with("error:") && trust.contains("no-such.pem"), "{trust}");
-    assert!(about(&ran, "quorum")[0].starts_with("ok:"), "{}", ran.stdout);
+    assert!(about(&ran, "ip-address")[0].starts_with("ok:"), "{}", ran.stdout);
 }
 
 #[tokio::test]
@@ -605,7 +610,7 @@ async fn works_with_arguments_and_variables_only() {
             .await,
         0,
     );
-    assert_eq!(about(&ran, "configuration"), ["ok: configuration: valid: 1 name at 1 account"]);
+    assert_eq!(about(&ran, "configuration"), ["ok: configuration: valid: 1 hostname at 1 account"]);
     let ran = exits(dynflare(["doctor"]).envs(&variables).run().await, 2);
     assert!(
         about(&ran, "configuration")[0].contains("no records are configured"),

@@ -65,7 +65,7 @@ async fn reports_a_token_that_may_only_read() {
         ran.stdout
     );
     assert!(
-        ran.stdout.contains("limited to your names can update them, but cannot pass"),
+        ran.stdout.contains("limited to your hostnames can update them, but cannot pass"),
         "{}",
         ran.stdout
     );
@@ -87,7 +87,7 @@ async fn says_that_a_provider_cannot_create_names() {
     let ran = dynflare(["--config", &config].into_iter().chain(WRITE)).run().await.exits(5);
     assert_eq!(
         report(&ran),
-        "duckdns: not tested, because the provider cannot create and delete names"
+        "duckdns: not tested, because the provider cannot create and delete hostnames"
     );
     assert!(lab.cloudflare.log().is_empty());
 }
@@ -202,6 +202,6 @@ async fn an_unclear_write_is_not_repeated_after_a_foreign_address_of_the_other_f
         .await
         .exits(1);
 
-    assert!(ran.stdout.contains("the name has other records"), "{ran:?}");
+    assert!(ran.stdout.contains("the hostname has other records"), "{ran:?}");
     assert_eq!(lab.cloudflare.writes().len(), 1);
 }

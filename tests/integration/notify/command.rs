@@ -88,8 +88,8 @@ async fn an_unknown_target_and_a_configuration_without_targets_are_errors() {
     let (folder, server) = (Folder::new(), server().await);
     let ran = dynflare(arguments(&folder, &targets(&server), &["phone"])).run().await;
     ran.exits(2).warns(
-        "error: unknown notification target `phone`\n  hint: the configured targets are chat, \
-         webhook\n",
+        "error: unknown notification target `phone`\n  hint: the configured notification targets \
+         are chat, webhook\n",
     );
     let ran = dynflare(arguments(&folder, "", &[])).run().await;
     ran.exits(2).warns(&format!(

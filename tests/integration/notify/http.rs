@@ -72,9 +72,9 @@ async fn seen(
 }
 
 const CHANGED: &str = "home.example.org A at cloudflare is now 203.0.113.7; it was 203.0.113.5";
-const FAILING: &str = "home.example.org A at cloudflare has failed since \
-                       2026-11-23 08:00 UTC: the token was rejected (HTTP 403, \"<no> & \
-                       *never*\")\nhint: run `dynflare status` to see whether it still fails";
+const FAILING: &str = "updates of home.example.org A at cloudflare have failed since 2026-11-23 \
+                       08:00 UTC: the token was rejected (HTTP 403, \"<no> & *never*\")\nhint: \
+                       run `dynflare status` to see whether the problem continues";
 
 #[tokio::test]
 async fn ntfy_receives_json_at_the_root_path() {
@@ -92,7 +92,7 @@ async fn ntfy_receives_json_at_the_root_path() {
     assert_eq!(sent.header("authorization"), Some("Bearer tk_1"));
     assert_eq!(sent.header("content-type"), Some("application/json"));
     let body = json!({
-        "topic": "t0pic", "title": "home.example.org A is failing", "message": FAILING,
+        "topic": "t0pic", "title": "cannot update home.example.org A", "message": FAILING,
         "priority": 4
     });
     assert_eq!(sent.json(), body);
@@ -311,7 +311,7 @@ async fn a_webhook_receives_a_request_from_its_templates() {
         failing(),
     );
     let sent = sent.await;
-    assert_eq!(sent.line, "PUT /failing?t=home.example.org%20A%20is%20failing");
+    assert_eq!(sent.line, "PUT /failing?t=cannot%20update%20home.example.org%20A");
     assert_eq!(
         (sent.header("x-key"), sent.header("content-type")),
         (Some("k3y"), Some("application/vnd.example+json"))

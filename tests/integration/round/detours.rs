@@ -90,8 +90,8 @@ async fn the_records_keep_their_addresses_while_a_vpn_is_on() {
             assert_eq!(
                 problem(finished, 0),
                 "198.51.100.9 probably belongs to your VPN on the interface `wg0`; turn off the \
-                 VPN, or set `allow_vpn = true` if visitors should come through it; to keep the \
-                 VPN, define an uplink for the normal interface"
+                 VPN, or set `allow_vpn = true` if visitors should connect to that address; to \
+                 keep the VPN, define an uplink for the normal interface"
             );
             assert!(warnings(finished).is_empty());
         }
@@ -256,9 +256,9 @@ async fn a_transparent_proxy_is_not_published_and_does_not_cause_a_change_of_the
     let finished = only(RecordType::A, play(proxied, first.saved_state)).await;
     assert_eq!(
         problem(&finished, 0),
-        "fibre: 198.51.100.9 probably belongs to a transparent proxy, because services are reached \
-         at addresses in 198.18.0.0/15; exclude this machine from the proxy and from its name \
-         server, or set `allow_vpn = true` if visitors should come through it"
+        "fibre: 198.51.100.9 probably belongs to a transparent proxy, because IP lookup services \
+         are reached at addresses in 198.18.0.0/15; exclude this machine from the proxy and from \
+         its DNS server, or set `allow_vpn = true` if visitors should connect to that address"
     );
     assert_eq!(account.contents(HOME), ["203.0.113.7"]);
 }

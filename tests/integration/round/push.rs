@@ -215,8 +215,8 @@ async fn waits_if_an_update_would_delete_the_other_familys_unknown_address() {
             .expect("the record has a problem");
         assert_eq!(
             why.cause,
-            "an update at this provider replaces both addresses of the name, and the IPv4 address \
-             is unknown"
+            "an update at this provider replaces both IP addresses of the hostname, and the IPv4 \
+             address is unknown"
         );
     }
     // The update was not confirmed, so the name has either the first or the second address. Neither

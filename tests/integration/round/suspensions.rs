@@ -218,7 +218,8 @@ async fn a_new_name_with_other_credentials_only_holds_up_new_records_while_it_is
 
     assert_eq!(home.run(&all).await, ["home A", "cloud A"]);
     assert!(
-        home.hint(2).starts_with("check that these credentials are also for cloud.example.org")
+        home.hint(2)
+            .starts_with("check that these credentials are also valid for cloud.example.org")
     );
     home.address = "203.0.113.9";
     assert_eq!(home.run(&all).await, ["home A"]);

@@ -57,7 +57,7 @@ fn without_a_configuration_uses_the_server_name_as_the_zone_or_reports_an_error(
         (&["tv", "--server", "192.0.2.53"], "the zone of `tv` is unknown"),
         (
             &["jane.doe", "--server", "ddns.example.net"],
-            "the name that the account may update is missing",
+            "the hostname that the account may update is missing",
         ),
     ] {
         let ran = add(&folder, more);

@@ -124,7 +124,7 @@ fn connects_back_only_with_a_key_that_clients_can_sign_with() {
 #[test]
 fn reports_invalid_arguments_before_it_listens() {
     for (arguments, expected) in [
-        (vec!["--key", "a-literal-secret"], "`--key` requires a reference"),
+        (vec!["--key", "a-literal-secret"], "`--key` does not accept the secret itself"),
         (
             vec!["--key", "file:/nowhere/key"],
             "cannot read the key: `/nowhere/key`: no such file or directory",

@@ -29,8 +29,9 @@ fn check_reports_a_name_server_without_an_address() {
     let (code, errors) = check(&zone("ns2.dyn.example.org"));
     assert_eq!(code, 2, "{errors}");
     assert!(
-        errors
-            .contains("the name server `ns2.dyn.example.org` of `dyn.example.org` has no address"),
+        errors.contains(
+            "the name server `ns2.dyn.example.org` of `dyn.example.org` has no IP address"
+        ),
         "{errors}"
     );
     assert_eq!(check(&zone("ns2.example.net")).0, 0, "another server is responsible for this name");
@@ -42,7 +43,7 @@ fn check_reports_a_name_server_without_an_address() {
     assert_eq!(code, 0, "the account sets the address: {errors}");
     // A server that runs with such a configuration continues to do so.
     let mut serving = Serving::start(&folder, &zone("ns2.dyn.example.org"), &[]);
-    serving.says("the name server `ns2.dyn.example.org` of `dyn.example.org` has no address");
+    serving.says("the name server `ns2.dyn.example.org` of `dyn.example.org` has no IP address");
 }
 
 #[test]

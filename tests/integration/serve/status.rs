@@ -24,7 +24,7 @@ async fn healthz_returns_200_for_a_healthy_daemon_and_503_with_the_reason_otherw
     let value: serde_json::Value = serde_json::from_str(body(&answer)).expect("JSON");
     let why = value["why"].as_str().expect("a reason");
     assert!(why.starts_with("last successful check "), "{why}");
-    assert!(why.ends_with("; 1 name failing"), "{why}");
+    assert!(why.ends_with("; 1 hostname failing"), "{why}");
 }
 
 #[tokio::test]

@@ -96,7 +96,7 @@ async fn the_daemon_is_healthy_without_a_writable_state_directory() {
         },
     );
     let note = daemon.says("cannot save").await;
-    assert!(note.contains(&format!("cannot save state to {state}/memory.json")), "{note}");
+    assert!(note.contains(&format!("cannot save the state file {state}/memory.json")), "{note}");
     let asked =
         async |arguments: &[&str]| dynflare(arguments).env("STATE_DIRECTORY", &state).run().await;
     let start = Instant::now();

@@ -87,7 +87,7 @@ async fn commands_show_the_stored_records_and_events() {
         assert!(status.contains(text), "{text}: {status}");
     }
     // This record was removed from the configuration after it had failed.
-    assert!(status.contains("note: www.example.org AAAA is not in this"), "{status}");
+    assert!(status.contains("note: www.example.org AAAA is no longer updated"), "{status}");
     assert_eq!(status.matches("www.example.org AAAA").count(), 1, "{status}");
     let TestOutput { stdout: history, .. } = run("history").await;
     for text in [

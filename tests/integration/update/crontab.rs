@@ -122,7 +122,7 @@ async fn status_lists_records_that_never_needed_an_update() {
     world.lab.cloudflare.add_record("example.org", ours);
     world.run("", TOKEN, &[]).await.exits(0).says("");
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
-    assert!(shown.stdout.starts_with("up to date: 1 name · last run "), "{shown:?}");
+    assert!(shown.stdout.starts_with("up to date: 1 hostname · last run "), "{shown:?}");
     assert!(shown.stdout.contains("\n  home.example.org  A  203.0.113.7\n"), "{shown:?}");
     let others =
         world.run("", TOKEN, &["-r", "cloudflare:example.org:A:other", "status"]).await.exits(0);
@@ -144,7 +144,9 @@ async fn notifies_about_a_temporary_failure_after_enough_failed_runs() {
     }
     let history = world.run("", TOKEN, &["history"]).await.exits(0);
     assert!(
-        history.stdout.contains(" (3 times in a row): no service reported an IPv4 address"),
+        history
+            .stdout
+            .contains(" (3 times in a row): no IP lookup service reported an IPv4 address"),
         "{history:?}"
     );
     assert_eq!(history.stdout.lines().count(), 1, "{history:?}");
@@ -179,7 +181,7 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
     world.run("", REVOKED, &[]).await.exits(1);
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
     let lines: Vec<&str> = shown.stdout.lines().collect();
-    assert!(lines[0].starts_with("1 name failing · last run "), "{shown:?}");
+    assert!(lines[0].starts_with("1 hostname failing · last run "), "{shown:?}");
     assert_eq!(lines[1], "error: cannot update home.example.org A at cloudflare");
     assert!(lines[2].starts_with("  cause: your Cloudflare token has expired"), "{shown:?}");
     assert!(lines[3].starts_with("  hint: replace the credentials"), "{shown:?}");
@@ -228,12 +230,15 @@ async fn names_a_notification_target_with_an_unreadable_secret_and_still_updates
     let tables = "[notify.healthchecks]\nping_url = \"env:HEALTHCHECKS_URL\"\n";
     let ran = world.run(tables, TOKEN, &[]).await.exits(0);
     assert!(ran.stdout.starts_with("home.example.org A: created 203.0.113.7"), "{ran:?}");
-    let note =
-        "the variable `HEALTHCHECKS_URL` is not set; no notifications are sent to `healthchecks`";
+    let note = "the environment variable `HEALTHCHECKS_URL` is not set; no notifications are \
+                sent to `healthchecks`";
     assert!(ran.stderr.starts_with("note: ") && ran.stderr.contains(note), "{ran:?}");
     // `check` reports the same problem as an error.
     let checked = world.run(tables, TOKEN, &["check"]).await.exits(2);
-    assert!(checked.stderr.contains("the variable `HEALTHCHECKS_URL` is not set\n"), "{checked:?}");
+    assert!(
+        checked.stderr.contains("the environment variable `HEALTHCHECKS_URL` is not set\n"),
+        "{checked:?}"
+    );
 }
 
 #[tokio::test]

@@ -59,8 +59,9 @@ async fn a_name_updates_both_address_types_if_the_machine_has_both() {
     let ran = run_with(&lab, "203.0.113.7\n", &["home.example.org"]).await.exits(0).says("");
     assert_eq!(
         ran.stderr,
-        "warning: home.example.org AAAA: 2001:db8::7 is outdated: this machine has no IPv6 \
-         address\n  hint: if IPv6 does not come back, delete the record at the provider\n"
+        "warning: home.example.org AAAA: the record still points to 2001:db8::7, but this machine \
+         has no IPv6 address\n  hint: if IPv6 does not come back, delete the record at the \
+         provider\n"
     );
     assert_eq!(addresses(&lab, "home.example.org"), published);
 }
@@ -130,6 +131,6 @@ async fn explains_in_two_lines_how_to_set_credentials() {
     let tokens = [("CLOUDFLARE_API_TOKEN", TOKEN), ("DUCKDNS_TOKEN", "a-b-c")];
     for (name, account) in [("home.example.org", "cloudflare"), ("home.duckdns.org", "duckdns")] {
         let ran = dynflare([name]).envs(&tokens).run().await.exits(2);
-        assert!(ran.stderr.ends_with(&format!("the name: `{account}:{name}`\n")), "{ran:?}");
+        assert!(ran.stderr.ends_with(&format!("the hostname: `{account}:{name}`\n")), "{ran:?}");
     }
 }

@@ -53,7 +53,7 @@ async fn applies_each_option_that_the_user_changes_and_lists_it_in_the_history()
             .says(&format!("home.example.org A: corrected ({change})\n"));
         assert_eq!(current(&lab).proxied, options.contains("proxied=true"));
         let status = run(&lab, &["status"], options).await.stdout;
-        assert!(status.starts_with("up to date: 1 name"), "{status}");
+        assert!(status.starts_with("up to date: 1 hostname"), "{status}");
         assert_eq!(
             status.contains("203.0.113.7 (proxied)"),
             options.contains("proxied=true"),
@@ -109,7 +109,9 @@ async fn keeps_a_change_in_the_dashboard_and_shows_it_everywhere_in_the_same_wor
 
     run(&lab, &[], "proxied=true&enforce=true").await.exits(0).warns("");
     assert!(current(&lab).proxied);
-    assert!(run(&lab, &["status"], "proxied=true").await.stdout.starts_with("up to date: 1 name"));
+    assert!(
+        run(&lab, &["status"], "proxied=true").await.stdout.starts_with("up to date: 1 hostname")
+    );
 }
 
 #[tokio::test]

@@ -136,7 +136,7 @@ async fn keeps_marked_records_without_proof_that_it_created_them() {
         lab.cloudflare.contents("example.org", "home.example.org", "A"),
         ["198.51.100.2", "203.0.113.7"]
     );
-    assert!(ran.stderr.contains("no proof that Dynflare created it"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("someone else may have created it"), "{}", ran.stderr);
     lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0).says("");
 }
 
@@ -219,5 +219,8 @@ async fn deletes_only_created_records_on_shutdown_and_names_the_others() {
     let output = daemon.stop().await;
     assert_eq!(cloudflare.contents("example.org", "new.example.org", "A"), Vec::<String>::new());
     assert_eq!(cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
-    assert!(output.contains("203.0.113.7 is no longer needed, but it is kept"), "{output}");
+    assert!(
+        output.contains("203.0.113.7 is no longer needed, but Dynflare does not delete it"),
+        "{output}"
+    );
 }

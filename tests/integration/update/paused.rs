@@ -50,7 +50,7 @@ async fn a_paused_record_is_shown_but_not_updated() {
     assert_eq!([contents(&lab, "home"), contents(&lab, "www")], [["203.0.113.7"], ["203.0.113.8"]]);
 
     let status = lab.update(records, &["status"]).await.exits(0).stdout;
-    assert!(status.starts_with("up to date: 1 name, 1 paused"), "{status}");
+    assert!(status.starts_with("up to date: 1 hostname, 1 paused"), "{status}");
     assert!(status.contains("  home.example.org  A  203.0.113.7  paused\n"), "{status}");
     let status = parse(&lab.update(records, &["status", "--json"]).await.stdout);
     assert_eq!([0, 1].map(|index| status["records"][index]["paused"].clone()), [true, false]);
@@ -69,7 +69,7 @@ async fn only_paused_records_need_no_request_and_do_not_fail() {
     lab.update(&[PAUSED], &[]).await.exits(0).says("").warns("");
     assert!(lab.cloudflare.log().is_empty());
     let status = lab.update(&[PAUSED], &["status"]).await.exits(0).stdout;
-    assert!(status.starts_with("1 name paused") && !status.contains("failing"), "{status}");
+    assert!(status.starts_with("1 hostname paused") && !status.contains("failing"), "{status}");
 }
 
 #[tokio::test]
@@ -89,17 +89,17 @@ async fn a_paused_record_outlasts_the_daemon_and_is_still_managed_afterwards() {
 
     daemon.lab.folder.file("dynflare.toml", &paused);
     daemon.signal(Signal::HUP);
-    daemon.shows("1 name paused").await;
+    daemon.shows("1 hostname paused").await;
     daemon.signal(Signal::TERM);
     let log = daemon.process.finish().await.stderr;
-    assert!(!log.contains("last written"), "{log}");
+    assert!(!log.contains("was last set to"), "{log}");
     assert_eq!(contents(&daemon.lab, "home"), ["203.0.113.7"]);
 
     daemon.lab.cloudflare.clear_log();
     daemon.again(&[]);
     let status = daemon.shows("next check").await;
     assert!(
-        status.starts_with("1 name paused") && status.contains("203.0.113.7  paused"),
+        status.starts_with("1 hostname paused") && status.contains("203.0.113.7  paused"),
         "{status}"
     );
     daemon.asked(&["status", "--check"]).await.exits(0);

@@ -137,7 +137,7 @@ async fn ipv64_only_gets_the_changed_address() {
 
 #[tokio::test]
 async fn names_below_a_duck_dns_name_are_explained_and_stop_no_other() {
-    const CAUSE: &str = "names below home.duckdns.org already follow it";
+    const CAUSE: &str = "subdomains of home.duckdns.org get its IP address automatically";
     let records = ["duckdns:auto:A:*.home.duckdns.org", "duckdns:auto:A:home.duckdns.org"];
     let machine = Machine::new("duckdns", &records, &format!("OK\n{IPV4}\n\nUPDATED")).await;
 
@@ -184,7 +184,10 @@ async fn set_only_warns_about_the_loopback_address_if_inwx_gets_no_other() {
         assert_eq!(ran.stderr.contains("to 127.0.0.1"), warns, "{ran:?}");
 
         machine.take_queries();
-        assert_warns(&machine.run("update --force").await.exits(0), "ignore this if you have kept");
+        assert_warns(
+            &machine.run("update --force").await.exits(0),
+            "ignore this if the hostname still has an A record",
+        );
         assert_eq!(machine.take_queries().concat().contains(IPV4), !warns);
     }
 }
@@ -196,7 +199,7 @@ async fn set_still_repeats_a_kept_address_after_a_new_password() {
     machine.edit_config("env:SECRET", &format!("file:{}", password.display()));
 
     let ran = machine.run("set home.example.org type=AAAA --keep-records").await.exits(0);
-    assert_warns(&ran, "updates repeat the address");
+    assert_warns(&ran, "keeps sending its last IP address");
     assert!(machine.take_queries().iter().all(|query| query.contains(IPV4)));
 }
 
@@ -287,17 +290,17 @@ async fn a_kept_family_is_sent_once_when_it_returns() {
 #[tokio::test]
 async fn the_hint_about_a_removed_family_says_if_a_deletion_cannot_last() {
     for (id, staying, expected) in [
-        ("inwx-dyndns", "AAAA", "each update restores a deleted A record"),
-        ("inwx-dyndns", "A", "an update may undo it"),
-        ("noip", "AAAA", "an update may undo it"),
-        ("joker", "A", "delete it at the provider"),
+        ("inwx-dyndns", "AAAA", "restores a deleted A record with each update"),
+        ("inwx-dyndns", "A", "an update may restore the record"),
+        ("noip", "AAAA", "an update may restore the record"),
+        ("joker", "A", "delete the record at your DNS provider"),
     ] {
         let machine = with_both_families(id).await;
         machine.edit_config("A+AAAA", staying);
 
         let status = machine.run("status").await;
         assert!(status.stdout.contains(expected), "{status:?}");
-        assert_eq!(status.stdout.contains("may undo"), expected.contains("may undo"), "{id}");
+        assert_eq!(status.stdout.contains("may restore"), expected.contains("may restore"), "{id}");
     }
 }
 
@@ -373,7 +376,7 @@ async fn a_refusal_says_what_to_change_at_the_provider() {
 async fn one_name_is_enough_at_mydns() {
     let records = ["mydns-jp:example.org:A:home", "mydns-jp:example.org:A:nas"];
     let machine = Machine::new("mydns-jp", &records, "").await;
-    assert_warns(&machine.run("check").await.exits(2), "list only one name");
+    assert_warns(&machine.run("check").await.exits(2), "list only one hostname");
 }
 
 #[tokio::test]

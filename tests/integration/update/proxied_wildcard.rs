@@ -4,7 +4,8 @@ use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 
 const SHOP: &str = "cloudflare:example.org:A:shop.lab";
-const WARNING: &str = "leaves Cloudflare's proxy for *.example.org, so its address becomes public";
+const WARNING: &str = "unlike *.example.org, this hostname does not use Cloudflare's proxy, so \
+                       its IP address becomes public";
 
 fn address_of(name: &str) -> FakeRecord {
     FakeRecord::new("A", name, "203.0.113.7")

@@ -143,7 +143,7 @@ async fn names_what_an_update_removes_before_it_is_sent() {
     let ran = dynflare(["--config", &file.display().to_string()]).run().await.exits(1);
     let place = |text: &str| ran.stderr.find(text).unwrap_or_else(|| panic!("{text}: {ran:?}"));
     let note =
-        "note: each update at PubYun (3322.org) also removes the mail server (MX) of the name";
+        "note: each update at PubYun (3322.org) also removes the mail server (MX) of the hostname";
     assert!(place(note) < place("rejected the credentials"), "{ran:?}");
 }
 
@@ -209,8 +209,8 @@ async fn refused_credentials_suspend_the_account_until_they_change() {
     for _ in 0..2 {
         let ran = world.run(BOTH).await.exits(1);
         assert!(ran.stderr.contains("rejected the credentials (as of 20"), "{ran:?}");
-        assert!(ran.stderr.contains("\nno update has been sent since; "), "{ran:?}");
-        assert!(ran.stderr.ends_with("no further attempt until you act\n"), "{ran:?}");
+        assert!(ran.stderr.contains("\nno update has been sent since this error; "), "{ran:?}");
+        assert!(ran.stderr.ends_with("no further attempt until you fix this\n"), "{ran:?}");
         world.says("203.0.113.9");
     }
     world.ages(365 * 24 * 60 * 60);
@@ -262,7 +262,7 @@ async fn status_without_a_daemon_says_until_when_a_record_waits() {
     for (reply, text, waits_for_user) in [
         ("911", "tries again in 30 minutes", false),
         ("thank you", "next attempt in ", false),
-        ("nohost", "no further attempt until you act", true),
+        ("nohost", "no further attempt until you fix this", true),
     ] {
         let world = WriteOnlyLab::new().await;
         world.server.set_behaviour(Dyndns2Behaviour::Reply(200, reply.to_owned()));
@@ -274,7 +274,10 @@ async fn status_without_a_daemon_says_until_when_a_record_waits() {
         assert!(status.contains(reply) && status.contains(text), "{status}");
 
         let findings = world.run_as(HOME, PASSWORD, &["doctor"]).await.stdout;
-        assert!(findings.contains("the update of home.example.org A at noip waits"), "{findings}");
+        assert!(
+            findings.contains("the update of home.example.org A at noip is postponed"),
+            "{findings}"
+        );
 
         let json = world.run_as(HOME, PASSWORD, &["status", "--json"]).await.stdout;
         assert_eq!(json.contains("\"waits_for_user\": true"), waits_for_user, "{json}");
@@ -369,7 +372,7 @@ async fn evaluates_each_name_separately_and_does_not_resend_a_refused_one() {
     let ran = world.run(records).await.exits(1);
     assert!(ran.stdout.contains("home.example.org A: set to 203.0.113.7"), "{ran:?}");
     assert!(ran.stderr.contains("cannot update nobody.example.org A at noip"), "{ran:?}");
-    assert!(ran.stderr.contains("does not have this name in your account;"), "{ran:?}");
+    assert!(ran.stderr.contains("does not have this hostname in your account;"), "{ran:?}");
     assert!(ran.stderr.contains("every 30 days (HTTP 200 \"nohost\")"), "{ran:?}");
     world.targets();
     world.says("203.0.113.8");
@@ -624,7 +627,7 @@ async fn supports_any_dyndns2_server() {
         dynflare(["--config", &config]).env("STATE_DIRECTORY", state).run().await
     };
     let ran = run(with("http://dyn.example.org")).await.exits(2);
-    assert!(ran.stderr.contains("`server`: expected the name of an HTTPS server"), "{ran:?}");
+    assert!(ran.stderr.contains("`server`: expected the hostname of an HTTPS server"), "{ran:?}");
     let ran = run(format!("{}base_url = \"{base}\"\n", with("dyn.example.org"))).await.exits(0);
     assert_eq!(ran.stdout.lines().count(), 2, "{ran:?}");
     assert_eq!(world.server.address("office.example.org"), "203.0.113.7");

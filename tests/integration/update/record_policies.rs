@@ -24,8 +24,8 @@ async fn deletes_a_record_without_an_address_after_the_grace_period_if_configure
     assert!(kept.stderr.contains("this machine has no IPv4 address"), "{}", kept.stderr);
     assert_eq!(contents(&lab), ["203.0.113.7"], "kept unless asked for");
     run(&lab, &delete, &[]).await.exits(0).says("").warns(
-        "warning: home.example.org A: this machine has no IPv4 address; the record is deleted in \
-         10 min unless one appears\n",
+        "warning: home.example.org A: this machine has no IPv4 address; the record will be \
+         deleted in 10 min unless an address appears\n",
     );
     let saved_state = lab.folder.path().join("state/memory.json");
     let saved_state = fs::read_to_string(saved_state).expect("the runs have saved their state");
@@ -48,17 +48,21 @@ async fn reports_a_published_address_that_no_longer_exists_once_and_keeps_it_in_
     lab.folder.file("address", "203.0.113.7\n2001:db8::7\n");
     run(&lab, both, &[]).await.exits(0).warns("");
     lab.folder.file("address", "203.0.113.7\n");
-    run(&lab, both, &[]).await.exits(0).says("").warns(
-        "warning: home.example.org AAAA: 2001:db8::7 is outdated: this machine has no IPv6 \
-         address\n  hint: if IPv6 does not come back, delete the record at the provider\n",
-    );
+    let config = lab.folder.path().join("dynflare.toml").display().to_string();
+    run(&lab, both, &[]).await.exits(0).says("").warns(&format!(
+        "warning: home.example.org AAAA: the record still points to 2001:db8::7, but this machine \
+         has no IPv6 address\n  hint: if IPv6 does not come back, run `dynflare set \
+         home.example.org type=A --config {config}` to publish only IPv4\n",
+    ));
     run(&lab, both, &[]).await.exits(0).warns("").says("");
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "AAAA"), ["2001:db8::7"]);
     let state = lab.folder.path().join("state").display().to_string();
     let shown = dynflare(["status"]).env("STATE_DIRECTORY", state).run().await.exits(0);
     let line = shown.stdout.lines().find(|line| line.contains(" AAAA ")).unwrap_or_default();
     assert_eq!(
-        line, "warning: home.example.org AAAA at cloudflare: this address is gone, or has no route",
+        line,
+        "warning: home.example.org AAAA at cloudflare: the record still has an IP address that \
+         is gone, or has no Internet connection",
         "{shown:?}"
     );
     assert!(
@@ -83,7 +87,7 @@ async fn status_and_doctor_both_explain_an_address_that_has_just_disappeared() {
     );
     let doctor = run_command(&lab, "doctor -v", both, &[]).await;
     assert!(!doctor.stdout.contains("warning: record"), "{doctor:?}");
-    assert!(doctor.stdout.contains("2001:db8::7 is outdated"), "{doctor:?}");
+    assert!(doctor.stdout.contains("still points to 2001:db8::7"), "{doctor:?}");
 }
 
 #[tokio::test]
@@ -96,7 +100,7 @@ async fn keeps_an_existing_record_that_was_taken_over() {
     lab.folder.file("address", "");
     let kept = run(&lab, &delete, &[]).await.exits(0);
     assert_eq!(contents(&lab), ["203.0.113.7"], "the record existed before");
-    assert!(kept.stderr.contains("no proof that Dynflare created it"), "{}", kept.stderr);
+    assert!(kept.stderr.contains("someone else may have created it"), "{}", kept.stderr);
 }
 
 #[tokio::test]

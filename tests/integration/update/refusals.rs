@@ -126,8 +126,8 @@ async fn a_deleted_name_does_not_stop_the_others() {
     assert_eq!(provider.take_requests(), ["home,office", "home", "office"]);
     assert!(ran.stdout.contains("office.duckdns.org A: 203.0.113.7 -> 203.0.113.8"), "{ran:?}");
     assert!(ran.stderr.contains("cannot update home.duckdns.org A"), "{ran:?}");
-    assert!(ran.stderr.contains("the credentials or the name (HTTP 200 \"KO\")"), "{ran:?}");
-    assert!(ran.stderr.contains("hint: check the name in your account"), "{ran:?}");
+    assert!(ran.stderr.contains("the credentials or the hostname (HTTP 200 \"KO\")"), "{ran:?}");
+    assert!(ran.stderr.contains("hint: check the hostname in your account"), "{ran:?}");
     change_address(&lab, "203.0.113.9");
     update(&lab, &provider.duck_dns()).await.exits(1);
     assert_eq!(provider.take_requests(), ["office", "home"], "a new address does not wait");
@@ -185,7 +185,7 @@ async fn an_explained_refusal_is_only_retried_if_the_credentials_have_worked() {
         [15 * HOUR]
     );
     let ran = update(&lab, &settings("other token")).await.exits(1);
-    assert!(ran.stderr.contains("no further attempt until you act"), "{ran:?}");
+    assert!(ran.stderr.contains("no further attempt until you fix this"), "{ran:?}");
     assert!(
         retry_times(&lab, &provider, &settings("other token"), (500 * HOUR, 1)).await.is_empty()
     );

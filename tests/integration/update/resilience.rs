@@ -152,7 +152,11 @@ async fn moves_corrupt_state_aside_and_warns_about_an_unwritable_state_directory
         .update(&["cloudflare:example.org:A:other"], &["--state-dir", "/proc/nowhere"])
         .await
         .exits(0);
-    assert!(ran.stderr.contains("note: cannot save state to /proc/nowhere"), "{}", ran.stderr);
+    assert!(
+        ran.stderr.contains("note: cannot save the state file /proc/nowhere"),
+        "{}",
+        ran.stderr
+    );
     assert_eq!(lab.cloudflare.contents("example.org", "other.example.org", "A"), ["203.0.113.7"]);
 }
 

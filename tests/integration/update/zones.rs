@@ -68,7 +68,7 @@ async fn a_remembered_zone_needs_no_lookup_until_it_is_recreated() {
 async fn explains_that_a_subdomain_is_not_a_zone() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
-    let cause = "home.example.org is not a zone, but a name in the zone example.org";
+    let cause = "home.example.org is not a zone, but a subdomain in the zone example.org";
     for (name, corrected) in [("@", "home"), ("nas", "nas.home")] {
         let record = format!("cloudflare:home.example.org:A:{name}");
         let hint = format!(

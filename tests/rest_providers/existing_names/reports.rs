@@ -5,7 +5,8 @@ use super::zone::HostedZone;
 use itertools::Itertools;
 
 const GROUP: &str = "app10.example.org, app11.example.org, app12.example.org and 27 more at \
-                     cloudflare: left alone (alias of always.example.org, which Dynflare updates)\n";
+                     cloudflare: left alone (alias of always.example.org, which Dynflare \
+                     updates)\n";
 
 async fn with_thirty_aliases() -> Homelab {
     let lab = Homelab::new(HostedZone::at_cloudflare().await).await;
@@ -25,7 +26,7 @@ async fn thirty_aliases_make_one_line_that_cron_does_not_repeat() {
     assert_eq!(lab.run("update", 0).await, "");
 
     let status = lab.run("status", 0).await;
-    assert!(status.starts_with("up to date: 1 name, 30 left alone") && status.contains(GROUP));
+    assert!(status.starts_with("up to date: 1 hostname, 30 left alone") && status.contains(GROUP));
 
     // Notifications are made from the events of the history.
     let history = lab.run("history", 0).await;

@@ -37,6 +37,8 @@ async fn the_state_of_an_earlier_version_is_kept_and_causes_no_write() {
     lab.run("update", 0).await;
     assert_eq!([lab.zone.request_counts()[1], pihole.request_counts()[1]], [0, 0]);
 
+    // Each run saves the current wording of a hint.
+    let old = old.replace("if IPv6 does not come back,", "if that is intended,");
     let [old, new] = [old, fs::read_to_string(file).expect("the state")]
         .map(|text| serde_json::from_str::<Value>(&text).expect("JSON"));
     for part in ["services", "details", "outdated"] {

@@ -154,7 +154,7 @@ async fn a_changed_api_shows_in_the_entries_and_its_error_mentions_the_option() 
 
         let text = &output.stderr;
         assert!(Regex::new(evidence).expect("a pattern").is_match(&entries(&output)), "{text}");
-        assert!(text.contains("report it with the output of `--debug`"), "{id}: {text}");
+        assert!(text.contains("run Dynflare with `--debug` and report the output"), "{id}: {text}");
     }
 }
 

@@ -67,9 +67,9 @@ async fn a_task_gives_the_note_for_either_record() {
 async fn the_daemon_logs_the_note_once_and_stays_healthy() {
     let home = PublicAndLocalDns::new().await;
     let daemon = home.start("");
-    home.wait_for_status("up to date: 2 names").await;
+    home.wait_for_status("up to date: 2 hostnames").await;
     home.add_site("shop.conf", "shop.example.org");
-    home.wait_for_status("up to date: 3 names").await;
+    home.wait_for_status("up to date: 3 hostnames").await;
 
     let log = wait_for(async || daemon.log(), |log| log.contains("shop.example.org")).await;
     assert_eq!(log.matches(RULE).count(), 1, "{log}");

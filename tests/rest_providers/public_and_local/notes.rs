@@ -92,11 +92,15 @@ async fn a_command_in_a_file_name_does_not_look_like_advice() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_deletion_is_only_announced_for_records_that_dynflare_has_created() {
-    const MIXED: &str = "unless it does so again, Dynflare deletes A at pihole in 2 s, and keeps A \
-                         at cloudflare without updates";
+    const MIXED: &str = "unless the app comes back, Dynflare deletes A at pihole in 2 s, and \
+                         stops updating A at cloudflare";
     for (domains, take_over, expected) in [
         ("cloudflare:example.org", "false", None),
-        ("cloudflare:example.org", "true", Some("the record is kept, but no longer updated")),
+        (
+            "cloudflare:example.org",
+            "true",
+            Some("its record stays at the provider, but is no longer updated"),
+        ),
         (BOTH, "true", Some(MIXED)),
     ] {
         let home = PublicAndLocalDns::new().await;

@@ -68,7 +68,7 @@ async fn without_an_answer_only_the_own_value_follows_the_address() {
         let ran = single_run(&lab, "home", &home.setting(), &["update"]).await;
         (
             lab.cloudflare.contents("example.org", WEB, "A").join(" "),
-            ran.stderr.contains("is not known to run"),
+            ran.stderr.contains("its app may no longer run here"),
         )
     };
     home.set_down(true);

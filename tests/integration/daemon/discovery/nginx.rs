@@ -26,7 +26,7 @@ async fn a_site_has_a_record_while_it_is_enabled_and_a_broken_folder_deletes_not
     assert!(names(&daemon.lab).contains(&"blog.example.org".to_owned()));
 
     let log = daemon.stop().await;
-    assert!(log.contains("no longer requests shop.example.org; the record is deleted in"), "{log}");
+    assert!(log.contains("no longer requests shop.example.org; its record is deleted in"), "{log}");
 }
 
 #[tokio::test]

@@ -19,7 +19,7 @@ async fn a_foreign_wildcard_at_cloudflare_is_only_hidden_with_take_over() {
     let exists = |host: &str| names(&lab).contains(&complete(host));
     for command in ["plan", "update"] {
         let ran = single_run(&lab, "home", &docker.setting(), &[command]).await.exits(1);
-        let conflict = "the name already leads to 198.51.100.4 through the wildcard \
+        let conflict = "the hostname already leads to 198.51.100.4 through the wildcard \
                         *.vpn.example.org A";
         assert!(ran.stderr.contains(conflict), "{}", ran.stderr);
         let alias = "left alone (*.apps.example.org is an alias of tunnel.example.net";
