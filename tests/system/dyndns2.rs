@@ -320,7 +320,7 @@ async fn dynflare_updates_a_name_with_a_password_or_a_token() {
         );
         let foreign = run_with(right, "other", "foreign").await.expect_err(provider);
         assert!(
-            foreign.contains("does not have this name in your account"),
+            foreign.contains("does not have this hostname in your account"),
             "{provider}: {foreign}"
         );
         assert_eq!(stage.held("other.example.org"), None);

@@ -147,7 +147,7 @@ async fn a_blocked_connection_fails_and_works_again_after_unblocking() {
     assert!(seen(&lab).contains("IPv4: 203.0.113.5 ("));
     lab.link(LabHost::HOME, "lan0", "down");
     let output_text = seen(&lab);
-    assert!(output_text.contains("IPv4: none (no IPv4 route)"), "{output_text}");
+    assert!(output_text.contains("IPv4: none (no IPv4 connection)"), "{output_text}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -163,7 +163,7 @@ async fn a_unique_local_address_without_a_working_router_is_no_connection() {
          route replace ::/0 via fe80::99 dev lan0",
     );
     let output_text = seen(&lab);
-    assert!(output_text.contains("IPv6: none (no IPv6 route)"), "{output_text}");
+    assert!(output_text.contains("IPv6: none (no IPv6 connection)"), "{output_text}");
     assert!(output_text.contains("IPv4: 203.0.113.5 ("), "{output_text}");
 }
 

@@ -22,7 +22,7 @@ async fn host_id_does_not_guess_between_the_prefixes_of_two_interfaces() {
         .replace("A:home", "AAAA:nas?host_id=::1234")
         .replace("192.0.2.0/24", "2001:db8::/32");
     let published = || world.fake.contents("example.com", "nas.example.com", "AAAA");
-    let hint = "because `br-lan` has another one";
+    let hint = "because `br-lan` and the Internet connection have different prefixes";
 
     assert!(world.command(&["update"], &config, 0).contains(hint));
     assert_eq!(published(), ["2001:db8:e2::1234"]);
@@ -55,8 +55,11 @@ async fn a_record_stays_on_one_of_two_lines_until_that_one_fails() {
     rule("numgen random mod 2 == 0");
 
     // The first votes can be unanimous by chance.
-    let has_warning =
-        || world.command(&["update", "--force"], &config, 0).contains("a router with two lines");
+    let has_warning = || {
+        world
+            .command(&["update", "--force"], &config, 0)
+            .contains("your router may have two Internet connections")
+    };
     assert!((0..40).any(|_| has_warning()));
     let mut switches = 0;
     for _ in 0..20 {
@@ -74,6 +77,6 @@ async fn a_record_stays_on_one_of_two_lines_until_that_one_fails() {
         world.lab.nft(LabHost::ROUTER, "delete table ip lines");
         "203.0.113.5"
     };
-    assert!(!world.command(&["update", "--force"], &config, 0).contains("two lines"));
+    assert!(!world.command(&["update", "--force"], &config, 0).contains("two Internet"));
     assert_eq!(world.contents(), [remaining]);
 }

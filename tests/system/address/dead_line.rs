@@ -43,7 +43,14 @@ async fn all_commands_blame_the_line_and_not_this_machine() {
             let text = output(&site, command, HOME, "", code);
             assert!(text.contains("this machine cannot reach the Internet over IPv4"), "{text}");
             assert!(text.contains("check the router and the Internet connection"), "{text}");
-            for blame in ["has no", "do not use", "connect this machine", "outdated"] {
+            for blame in [
+                "has no",
+                "do not use",
+                "connect this machine",
+                "connection of this machine",
+                "outdated",
+                "still points",
+            ] {
                 assert!(!text.contains(blame), "{blame}: {text}");
             }
         }
@@ -101,9 +108,11 @@ async fn a_unique_local_address_without_ipv6_internet_is_no_dead_line() {
     );
     reject(&site, LabHost::ROUTER, "meta nfproto ipv6");
 
-    for command in ["update", "detect"] {
+    for (command, reason) in
+        [("update", "(this machine has no IPv6 connection)"), ("detect", "(no IPv6 connection)")]
+    {
         let text = output(&site, command, HOME, "", 0);
-        assert!(text.contains("(no IPv6 route)") && !text.contains("cannot reach"), "{text}");
+        assert!(text.contains(reason) && !text.contains("cannot reach"), "{text}");
     }
 }
 

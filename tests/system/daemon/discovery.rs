@@ -68,7 +68,7 @@ async fn a_container_has_a_record_while_it_runs() {
     let log = daemon.stop().await;
     assert!(
         log.contains(
-            "container web no longer requests web.example.org; the record is deleted in 2 s"
+            "container web no longer requests web.example.org; its record is deleted in 2 s"
         ),
         "{log}"
     );
@@ -97,14 +97,14 @@ async fn an_unreachable_platform_deletes_nothing_and_the_next_daemon_remembers_i
     keeps(&daemon.lab, &["other.example.org", "web.example.org"]).await;
     let log = daemon.stop().await;
     assert!(
-        log.contains("no longer requests web.example.org; the record is deleted in 32 s"),
+        log.contains("no longer requests web.example.org; its record is deleted in 32 s"),
         "{log}"
     );
 }
 
 #[tokio::test]
 async fn the_status_warns_while_an_invalid_label_keeps_a_name_from_being_updated() {
-    const WARNING: &str = "warning: no updates for 1 name of apps";
+    const WARNING: &str = "warning: cannot update 1 hostname found in your apps";
     let Some(host) = ContainerHost::start() else { return };
     let mut daemon = daemon(lab().await, &format!("docker = \"{}\"", host.address()));
     // This name is updated without its invalid option, so it does not count.
@@ -156,7 +156,7 @@ async fn labels_change_neither_foreign_nor_configured_records() {
         "container home: `ttl`: expected a whole number, found `soon`",
         "container home: unknown label `dynflare.port`",
         "container away: `away.example.net` gets no record, because `[discovery]` only allows \
-         names in example.org",
+         hostnames in example.org",
     ] {
         assert_eq!(plan.stderr.matches(message).count(), 1, "{message}\n{}", plan.stderr);
     }
@@ -190,7 +190,9 @@ async fn the_hosts_of_reverse_proxies_have_records() {
         keeps(&daemon.lab, &["b.example.org", "c.example.org", "d.example.org"]).await;
         let log = daemon.stop().await;
         assert!(
-            log.contains(&format!("cannot ask {name} for services, so their records are kept")),
+            log.contains(&format!(
+                "cannot ask {name} for its apps, so their records are not deleted"
+            )),
             "{log}"
         );
     }

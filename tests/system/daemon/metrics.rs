@@ -35,7 +35,7 @@ async fn get(at: &str, path: &str) -> String {
 /// Starts a daemon and waits for its first round. Also returns the address of its status pages.
 async fn daemon() -> (Daemon, String) {
     let mut daemon = Daemon::start(&["--json", "--listen", "127.0.0.1:0"]).await;
-    let note = daemon.says("status pages at http://").await;
+    let note = daemon.says("web UI at http://").await;
     let note: serde_json::Value = serde_json::from_str(&note).expect("an object a line");
     let at =
         note["text"].as_str().expect("a text").rsplit('/').next().expect("an address").to_owned();

@@ -28,9 +28,9 @@ async fn verbose_output_has_columns_at_a_wide_terminal_and_blocks_at_a_narrow_on
     let asked = ["status", "-v", "--state-dir", &folder];
     let Some((wide, code)) = at_terminal(120, &asked, &[]).await else { return };
     assert_eq!(code, 0, "{wide}");
-    assert!(wide.contains("\u{1b}[1mNAME"), "{wide:?}");
+    assert!(wide.contains("\u{1b}[1mHOSTNAME"), "{wide:?}");
     for line in [
-        "1 of 2 names failing · last checked 3 minutes ago, next check in 2 minutes",
+        "1 of 2 hostnames failing · last checked 3 minutes ago, next check in 2 minutes",
         "error: cannot update www.example.org AAAA at cloudflare",
         "  cause: the token was rejected",
         "home.example.org  A     cloudflare  203.0.113.7  up to date              2 hours ago",

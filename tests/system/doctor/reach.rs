@@ -47,7 +47,7 @@ fn names_a_wrong_record_an_old_answer_of_the_resolver_and_the_proxy() {
     let _service = site.working_service("home", 8000, &["11.22.33.1", HOME6]);
     let result = site.doctor("home", "home.example.org:8000");
     result
-        .reports(1, ["the name does not lead here: ", WORKS])
+        .reports(1, ["the hostname does not resolve to your IP address: ", WORKS])
         .shows("11.22.33.1 for home.example.org instead of 11.22.33.44");
     result.hints("run `dynflare update --force --config ");
 
@@ -56,7 +56,8 @@ fn names_a_wrong_record_an_old_answer_of_the_resolver_and_the_proxy() {
     result.reports(
         1,
         [
-            "the name does not lead here: this machine's resolver returns 11.22.33.1 for another ",
+            "the hostname does not resolve to your IP address: this machine's DNS resolver returns \
+             11.22.33.1, cached for another ",
             WORKS,
         ],
     );
@@ -64,7 +65,7 @@ fn names_a_wrong_record_an_old_answer_of_the_resolver_and_the_proxy() {
 
     let result = site.doctor("home", "typo.example.org:8000");
     result
-        .reports(1, ["the name does not lead here: ", NO_IPV6])
+        .reports(1, ["the hostname does not resolve to your IP address: ", NO_IPV6])
         .hints("`dynflare add typo.example.org --config ");
 
     site.publish("hidden", &["104.16.0.1", "2606:4700::1"]);
@@ -75,8 +76,8 @@ fn names_a_wrong_record_an_old_answer_of_the_resolver_and_the_proxy() {
     let _web = site.working_service("other", 8443, &[WAN]);
     let result = site.doctor("A:hidden", "hidden.example.org:8443");
     result
-        .reports(0, ["not tested: DNS record, From your network", "no fault was found"])
-        .shows("proxy passes TCP port 8443");
+        .reports(0, ["not tested: DNS record, From your network", "no problems found"])
+        .shows("proxy forwards TCP port 8443");
 
     let result = site.doctor("A:home", "hidden.example.org:8443");
     result
@@ -94,9 +95,7 @@ fn names_a_program_that_is_missing_or_listens_at_the_wrong_address() {
     drop(site.working_service("home", 8000, &[WAN, HOME6]));
     site.add_device();
     let doctor = |port: u16| site.doctor("home", &format!("home.example.org:{port}"));
-    doctor(8001)
-        .reports(1, ["visitors cannot connect: no program answers"; 2])
-        .hints("start your app");
+    doctor(8001).reports(1, ["visitors cannot connect: no app answers"; 2]).hints("start your app");
 
     let _loopback = site.listen("127.0.0.1:8002");
     doctor(8002).reports(1, ["only on loopback"; 2]).hints("listen on 0.0.0.0:8002");
@@ -108,7 +107,7 @@ fn names_a_program_that_is_missing_or_listens_at_the_wrong_address() {
     let _here = site.listen("[::]:8004");
     site.forward_by_upnp(8004, OTHER_DEVICE, 8004);
     let result = doctor(8004);
-    result.reports(1, ["visitors cannot connect: no program answers at 192.168.77.60:8004", WORKS]);
+    result.reports(1, ["visitors cannot connect: no app answers at 192.168.77.60:8004", WORKS]);
     result.hints("correct the forwarding");
 }
 
@@ -120,7 +119,7 @@ fn names_a_port_that_is_closed_from_outside_or_from_inside() {
     site.lab.block(LabHost::ROUTER, "iifname wan0 tcp dport 8000", PacketAction::Drop);
     let result = site.doctor("home", "home.example.org:8000");
     result
-        .reports(1, ["cannot connect: your server"; 2])
+        .reports(1, ["cannot connect: your Dynflare server"; 2])
         .hints("in the router, forward TCP port 8000 to 192.168.77.50");
     result.hints("in the router's IPv6 firewall, allow TCP port 8000 to 2001:db8:1:100::50");
 
@@ -130,7 +129,7 @@ fn names_a_port_that_is_closed_from_outside_or_from_inside() {
     result
         .shows("visitors may be unable to connect")
         .hints("over mobile data")
-        .hints("only NAT loopback is missing");
+        .hints("if it works, visitors can connect; use ");
     result.shows("your router does not forward TCP port 8000 to 192.168.77.50, or has no NAT");
 
     site.has_key = true;
@@ -138,14 +137,14 @@ fn names_a_port_that_is_closed_from_outside_or_from_inside() {
     let result = site.doctor("home", "home.example.org:8000");
     result
         .reports(1, ["visitors in your own network cannot connect", WORKS])
-        .shows("(NAT loopback)");
+        .shows("(no NAT loopback)");
     result.hints("`dynflare add 'lan.home.example.org?source=interface:lan0' --config ");
 
     site.publish("lan.home", &[HOME]);
     let result = site.doctor("A:lan.home?source=interface:lan0", "lan.home.example.org:8000");
     result.reports(
         0,
-        ["no fault was found; not tested: Internet connection, From the Internet", NO_IPV6],
+        ["no problems found; not tested: Internet connection, From the Internet", NO_IPV6],
     );
 }
 
@@ -154,7 +153,7 @@ fn names_the_first_of_two_broken_links_and_lists_both_as_json() {
     let Some(site) = Site::new(LabTopology::Plain) else { return };
     site.publish("old", &["11.22.33.1"]);
     site.doctor("A:old", "old.example.org:8000")
-        .reports(1, ["the name does not lead here: ", NO_IPV6]);
+        .reports(1, ["the hostname does not resolve to your IP address: ", NO_IPV6]);
     let result = site.doctor("A:old", "old.example.org:8000 --json");
     let value: Value = serde_json::from_str(&result.text).expect("JSON alone");
     let field = |family: usize, name: &str| -> Vec<Value> {
@@ -197,12 +196,12 @@ fn names_a_connection_without_a_public_address_unless_visitors_get_through() {
     site.lab.block(LabHost::ROUTER, "udp dport 5351", PacketAction::Reject);
     let result = site.doctor("home", "home.example.org:8000");
     result
-        .reports(1, ["cannot connect: your server", WORKS])
-        .hints("does not show 11.22.33.44, you have carrier-grade NAT");
+        .reports(1, ["cannot connect: your Dynflare server", WORKS])
+        .hints("does not show 11.22.33.44 as its WAN address, you are behind carrier-grade NAT");
     site.has_key = false;
     site.doctor("home", "home.example.org:8000")
         .hints("add this port forwarding")
-        .hints("does not show 11.22.33.44, you have carrier-grade NAT");
+        .hints("does not show 11.22.33.44 as its WAN address, you are behind carrier-grade NAT");
     site.has_key = true;
     site.lab.unblock(LabHost::ROUTER);
 
@@ -230,11 +229,11 @@ fn names_a_connection_without_a_public_address_unless_visitors_get_through() {
 fn does_not_blame_the_connection_if_the_port_answers_at_the_public_address() {
     let Some(mut site) = Site::new(LabTopology::CarrierGrade) else { return };
     let _service = site.working_service("home", 8000, &[WAN]);
-    let answers = "the port answers at 11.22.33.44 from inside";
+    let answers = "the port answers at 11.22.33.44 from your network";
 
     site.has_key = false;
     let result = site.doctor("A:home", "home.example.org:8000");
-    result.reports(0, ["no fault was found", NO_IPV6]).shows(answers).hints("mobile data");
+    result.reports(0, ["no problems found", NO_IPV6]).shows(answers).hints("mobile data");
 
     let _silent = site.lab.udp(LabHost::HOME, "0.0.0.0:51820");
     site.add_nat_loopback(51820, HOME);
@@ -246,7 +245,7 @@ fn does_not_blame_the_connection_if_the_port_answers_at_the_public_address() {
     // The user's server shows that only the inner router forwards the port.
     site.has_key = true;
     let result = site.doctor("A:home", "home.example.org:8000");
-    result.reports(1, ["cannot connect: your server", NO_IPV6]).shows(answers);
+    result.reports(1, ["cannot connect: your Dynflare server", NO_IPV6]).shows(answers);
     result.hints("ask your Internet provider");
 }
 
@@ -255,12 +254,15 @@ fn does_not_confirm_what_it_cannot_test() {
     let Some(mut site) = Site::new(LabTopology::Plain) else { return };
     let service = site.working_service("home", 8000, &[WAN, HOME6]);
     service.set_nonblocking(true).expect("a socket can be set up");
-    let untested = "no fault was found; not tested: From the Internet";
+    let untested = "no problems found; not tested: From the Internet";
     site.connects_back = false;
     site.doctor("home", "home.example.org:8000").reports(0, [untested; 2]).shows("--connect-back");
     site.has_key = false;
     let result = site.doctor("home", "home.example.org:8000");
-    result.reports(0, [untested; 2]).shows("needs a server of your own").hints("mobile data");
+    result
+        .reports(0, [untested; 2])
+        .shows("needs a second Dynflare as a server")
+        .hints("mobile data");
     let mut peers = std::iter::from_fn(|| service.accept().ok())
         .map(|(_, peer)| peer.ip().to_canonical().to_string());
     assert!(
@@ -284,7 +286,10 @@ fn does_not_claim_that_a_record_is_missing_if_the_resolver_fails() {
     site.lab.block(LabHost::INTERNET, "ip daddr 198.51.100.70 udp dport 53", PacketAction::Reject);
     let result = site.doctor("A:home", "home.example.org:8000");
     result
-        .reports(1, ["the name does not lead here: cannot query the resolver"; 2])
+        .reports(
+            1,
+            ["the hostname does not resolve to your IP address: cannot query the resolver"; 2],
+        )
         .hints("/etc/resolv.conf");
 }
 
@@ -298,7 +303,7 @@ fn a_complete_server_connects_back_to_the_published_ipv6_address_and_sends_nothi
     site.publish("home", &[published]);
     let service = site.listen(&format!("[{published}]:8000"));
     let result = site.doctor("AAAA:home?host_id=::99", "home.example.org:8000");
-    result.reports(0, ["has no A record", WORKS]).shows("your server has connected");
+    result.reports(0, ["has no A record", WORKS]).shows("your Dynflare server has connected");
     let from_server = |(_, peer): &(_, std::net::SocketAddr)| peer.ip().to_string() != published;
     let (stream, _) =
         std::iter::from_fn(|| service.accept().ok()).find(from_server).expect("a connection");
@@ -327,7 +332,7 @@ async fn init_and_add_warn_only_if_the_router_has_no_public_address() {
         let warns = |command: &str| {
             let words: Vec<&str> = command.split(' ').chain(["--config", &config]).collect();
             let output = site.lab.run(LabHost::HOME, dynflare(words)).exits(0);
-            output.text().contains("may not reach the name over IPv4: the router has no public")
+            output.text().contains("may not reach the hostname over IPv4: the router has no public")
         };
         assert_eq!([warns(&init), warns("add nas.example.org")], [is_shared; 2]);
 
@@ -349,7 +354,7 @@ fn the_page_checks_a_port_of_a_configured_name() {
     let (config, cookies) = (site.config("home"), site.path("cookies"));
     let run = dynflare(["run", "--config", &config, "--listen", "127.0.0.1:9153"]);
     let daemon = site.lab.spawn(LabHost::HOME, run.env("DYNFLARE_PAGE_PASSWORD", "correct-horse"));
-    daemon.logs_blocking("status pages at");
+    daemon.logs_blocking("web UI at");
     let request = |path: &str, form: &[&str]| {
         let url = format!("http://127.0.0.1:9153/{path}");
         let curl = [

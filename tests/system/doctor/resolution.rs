@@ -71,8 +71,9 @@ fn start_resolver(lab: &Lab, fails: FailureRule) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn warns_if_the_resolver_only_fails_for_the_zone() {
     let Some(output) = doctor(AT_CLOUDFLARE, BROKEN_ZONE) else { return };
-    let warning = "warning: record: the resolver returns SERVFAIL for home.example.org, but works \
-                   for other domains\n  hint: if your DNS provider reports no outage, check the";
+    let warning = "warning: record: this machine's DNS resolver returns SERVFAIL for \
+                   home.example.org, but works for other domains\n  hint: if your DNS provider \
+                   reports no outage, check the";
     assert!(output.contains(warning), "{output}");
 }
 

@@ -11,8 +11,14 @@ use dynflare_testkit::lab::LabHost;
 
 #[track_caller]
 fn assert_advises_removal(output: &TestOutput, code: i32, target: &str) {
-    let hint = format!("from the list, because it already follows {target}");
-    assert!(output.code == code && output.text().contains(&hint), "{output:?}");
+    let reason = format!("already gets the IP address of {target}");
+    let hints = [
+        format!("from your configuration, because it {reason}"),
+        format!("{reason}; if you want that, leave the alias out"),
+    ];
+
+    let has_hint = hints.iter().any(|hint| output.text().contains(hint));
+    assert!(output.code == code && has_hint, "{output:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -43,12 +49,15 @@ async fn an_alias_of_a_duck_dns_name_needs_no_other_account() {
     home.provider.add_alias(&home.lab, "*.lab.example.org", TARGET);
 
     assert_advises_removal(&home.run(&["add", ALIAS]), 2, TARGET);
-    assert_advises_removal(&home.run(&["run", TARGET, ALIAS]), 2, "that name");
+
+    let run = home.run(&["run", TARGET, ALIAS]);
+    let hint = "from your configuration, because it already gets the same IP address";
+    assert!(run.code == 2 && run.text().contains(hint), "{run:?}");
 
     for name in ["shop.example.org", "app.lab.example.org"] {
         let output = home.run(&["add", name]);
         assert!(
-            output.text().contains("--provider") && !output.text().contains("follows"),
+            output.text().contains("--provider") && !output.text().contains("already gets"),
             "{output:?}"
         );
     }

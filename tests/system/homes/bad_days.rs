@@ -40,7 +40,7 @@ bad_days! {
     revoked_token: "The token has expired or was revoked",
     changed_password: "The password has changed",
     duck_dns_refusal: "Duck DNS answers KO",
-    mistyped_name: "The name is mistyped",
+    mistyped_name: "The hostname is mistyped",
     provider_outage: "The provider is down",
     provider_name_servers: "The provider's name servers are down",
     no_internet: "The Internet connection is down",
@@ -154,6 +154,12 @@ fn container_without_ipv6() -> Option<String> {
     let mut home = new_home(OnlyIpv4, Direct)?;
     home.variables.push(("DYNFLARE_IN_CONTAINER", "true"));
     home.set_record("cloudflare:example.org:AAAA:home");
+
+    // These are the addresses of Docker's own network.
+    home.lab.ip(LabHost::ROUTER, "addr add 172.17.0.1/16 dev lan0");
+    home.lab.ip(LabHost::HOME, "addr add 172.17.0.2/16 dev lan0");
+    home.lab.ip(LabHost::HOME, "route replace default via 172.17.0.1");
+
     home.start_daemon();
     Some(after_alarm(home))
 }
@@ -267,7 +273,7 @@ fn without_times(text: &str) -> String {
     let date = r"\d{4}-\d\d-\d\d \d\d:\d\d";
     let times = format!(
         "(next check )?in {duration}|{duration} ago|{duration}|{date}|just now|checking now|is due|\
-         in its next check"
+         in its next update check"
     );
 
     let words = text.split_whitespace().collect::<Vec<_>>().join(" ");

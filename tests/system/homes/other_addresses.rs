@@ -11,8 +11,8 @@ use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::length::is_long_run;
 
 const OTHER_IPV6: &str = "2a00:1122:99::80";
-const COUNT: &str = "; 1 name has other addresses";
-const HEADLINE: &str = "up to date; 1 name has other addresses";
+const COUNT: &str = "; 1 hostname also has other IP addresses";
+const HEADLINE: &str = "up to date; 1 hostname also has other IP addresses";
 
 /// Where the user keeps the records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +53,7 @@ async fn a_name_that_is_added_again_gets_a_warning_about_the_address_that_it_los
     home.lab.set_wan([11, 22, 33, 99].into());
 
     let add = home.run(&["add", &ipv4, "--dry-run"]);
-    let is_warning = |line: &str| line.contains("no longer leads to") && line.contains(OTHER_IPV6);
+    let is_warning = |line: &str| line.contains("no longer point to") && line.contains(OTHER_IPV6);
     assert!(add.text().lines().any(is_warning), "{}", add.text());
 }
 
@@ -161,7 +161,7 @@ impl User {
         self.configure(&[&ipv4]);
 
         let status = self.expect_counted_note(address, "; 1 record is no longer updated");
-        assert!(status.text().contains("last written"), "{}", status.text());
+        assert!(status.text().contains("was last set to"), "{}", status.text());
         let doctor = self.home.run(&["doctor"]);
         assert!(doctor.code == 0 && doctor.text().contains(address), "{}", doctor.text());
 
@@ -316,7 +316,7 @@ async fn only_the_owner_sees_the_other_origins_of_a_proxied_name() {
     for (path, shows_note) in [("/", true), ("/status", true), ("/metrics", false)] {
         let text = home.get(path).text();
         assert!(!text.contains(OTHER_ADDRESS) && !text.contains(OTHER_IPV6), "{path}: {text}");
-        assert_eq!(text.contains("at the provider; to keep it"), shows_note, "{path}: {text}");
+        assert_eq!(text.contains("at your DNS provider; to keep it"), shows_note, "{path}: {text}");
     }
 
     // The proxy's addresses in DNS do not show that the others are gone.
@@ -350,7 +350,7 @@ async fn the_address_of_a_skipped_family_is_taken_over_once_the_machine_has_one(
     home.set_records(&[NAME]);
     home.check_and_publish();
     assert!(home.is_reachable(), "{:?}", home.provider.records());
-    assert!(home.run(&["status"]).text().starts_with("up to date: 1 name"));
+    assert!(home.run(&["status"]).text().starts_with("up to date: 1 hostname"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -363,8 +363,8 @@ async fn a_task_that_removes_a_record_causes_no_note_in_the_log() {
     assert_eq!(removed.code, 0, "{}", removed.text());
     home.check_now();
 
-    assert!(!home.log().contains("last written"), "{}", home.log());
-    assert!(home.run(&["status"]).text().starts_with("up to date: 1 name"));
+    assert!(!home.log().contains("and was last"), "{}", home.log());
+    assert!(home.run(&["status"]).text().starts_with("up to date: 1 hostname"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -396,7 +396,7 @@ async fn add_warns_before_it_replaces_a_private_address_at_a_write_only_provider
         let text = home.run(&["add", &record, "--dry-run"]).exits(0).text();
         home.provider.delete_address(&home.lab, address);
 
-        assert_eq!(text.contains(&format!("no longer leads to {address}")), warns, "{text}");
+        assert_eq!(text.contains(&format!("no longer point to {address}")), warns, "{text}");
         assert_eq!(text.contains("?source=interface:lan0"), address == "192.168.77.50", "{text}");
     }
 }

@@ -179,7 +179,7 @@ async fn a_run_with_a_read_only_state_says_that_it_cannot_wait_after_a_refusal()
     for _ in 0..2 {
         let text = home.expect_run(INTERVAL, 1).text();
         assert!(text.contains("badauth") && text.contains("each run sends a failed"), "{text}");
-        assert!(!text.contains("next attempt") && !text.contains("until you act"), "{text}");
+        assert!(!text.contains("next attempt") && !text.contains("until you fix this"), "{text}");
     }
 }
 

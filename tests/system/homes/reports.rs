@@ -48,7 +48,9 @@ impl SimulatedHome {
         for Report { name, is_green, text } in self.reports() {
             assert!(is_green, "{name} is not green: {text}\n{}", self.log());
             if FOR_PEOPLE.contains(&name) {
-                assert_eq!(text.contains("DNS cannot tell"), cannot_tell, "{name}: {text}");
+                let says_so = text.contains("cannot be verified in DNS")
+                    || text.contains("DNS only shows the proxy");
+                assert_eq!(says_so, cannot_tell, "{name}: {text}");
                 assert!(!text.contains("not confirmed by DNS"), "{name}: {text}");
             }
         }
@@ -129,7 +131,7 @@ impl SimulatedHome {
                 Report::by_exit_code("status --check", &self.run(&["status", "--check"])),
                 Report::by_exit_code("/healthz", &self.get("/healthz")),
                 Report::by_text("page", &self.get("/"), |text| {
-                    text.contains("The name is up to date")
+                    text.contains("The hostname is up to date")
                 }),
                 Report::by_text("health metric", &self.get("/metrics"), |text| {
                     is_one(text, "dynflare_healthy ")

@@ -54,13 +54,13 @@ async fn lost_answers_neither_end_an_error_nor_repeat_its_notification() {
     public.always(Reaction::Ignore);
     home.expect_run(HOUR, 0);
     let status = home.run(&["status"]).text();
-    assert!(status.contains("DNS cannot tell"), "{status}");
+    assert!(status.contains("cannot be verified in DNS"), "{status}");
 
     // Now it does, except with `--force`.
     public.always(Reaction::Forward);
     assert_eq!(home.run_from_cron(INTERVAL, &["update", "--force"]).code, 0);
     let status = home.run(&["status"]).text();
-    assert!(!status.contains("DNS cannot tell"), "{status}");
+    assert!(!status.contains("cannot be verified in DNS"), "{status}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -75,7 +75,7 @@ async fn status_and_doctor_show_that_the_resolver_fails_for_the_zone() {
     home.expect_run(INTERVAL, 0);
 
     let status = home.run(&["status"]).text();
-    assert!(status.contains("DNS cannot tell"), "{status}");
+    assert!(status.contains("cannot be verified in DNS"), "{status}");
     let doctor = home.run(&["doctor"]).text();
     assert!(doctor.contains("SERVFAIL"), "{doctor}");
 }

@@ -14,8 +14,8 @@ async fn detect_and_doctor_name_the_missing_ipv6_route() {
     home.add_name();
 
     for (command, expected) in [
-        ("detect", "IPv6: none (no IPv6 route)"),
-        ("doctor", "no IPv6 route, so its records are skipped"),
+        ("detect", "IPv6: none (no IPv6 connection)"),
+        ("doctor", "no IPv6 route, so records that need it are skipped"),
         ("doctor", "plain DNS queries are not intercepted"),
     ] {
         let output = home.run(&[command, "-v"]);
@@ -144,7 +144,7 @@ async fn add_and_doctor_name_the_ipv6_address_of_a_web_host() {
             added.code == 0
                 && added.text().contains(warning)
                 && added.text().contains("198.51.100.80")
-                && !added.text().contains("no longer leads to 198.51.100.80 and"),
+                && !added.text().contains("no longer point to 198.51.100.80 and"),
             "{}",
             added.text()
         );

@@ -18,7 +18,7 @@ async fn single_runs_look_hourly_after_an_agreement_or_silence_but_plan_and_doct
         assert_eq!(looks, [true, false, false, true, false], "{network:?}, {kind:?}");
 
         let status = home.run(&["status"]).text();
-        assert_eq!(status.contains("DNS cannot tell"), network == DnsBlocked, "{status}");
+        assert_eq!(status.contains("cannot be verified in DNS"), network == DnsBlocked, "{status}");
         for command in ["plan", "doctor"] {
             assert!(
                 home.count_queries(|home| drop(home.run(&[command]))) > 0,

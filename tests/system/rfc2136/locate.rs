@@ -41,7 +41,7 @@ async fn explains_that_the_name_is_in_another_zone() {
             (
                 "home.example.org",
                 "home.example.org",
-                "home.example.org is not a zone, but a name in the zone example.org",
+                "home.example.org is not a zone, but a subdomain in the zone example.org",
             ),
             (
                 "example.org",

@@ -101,7 +101,7 @@ fn queries_the_router_for_the_nat_report_only_if_requested() {
     };
     let silent = run(&["--router"]);
     assert!(
-        silent.contains("router: 192.168.77.1 does not report its external address (pcp: "),
+        silent.contains("router: 192.168.77.1 does not report its external IP address (pcp: "),
         "{silent}"
     );
     let Some(_router) = Miniupnpd::start(&lab) else { return };
@@ -266,5 +266,5 @@ fn reports_a_router_that_supports_none_of_the_protocols() {
     assert!(output_text.contains("192.168.77.1 does not respond to NAT-PMP"), "{output_text}");
     lab.ip(LabHost::HOME, "route del default");
     let output_text = detect(&lab, "router");
-    assert!(output_text.contains("IPv4: none (no IPv4 route)"), "{output_text}");
+    assert!(output_text.contains("IPv4: none (no IPv4 connection)"), "{output_text}");
 }

@@ -41,7 +41,7 @@ async fn warns_about_a_full_disk_and_saves_the_state_once_there_is_room() {
     let behind = ["unshare", "-m", "sh", "-c", FILLED, "sh", &folder];
     let start = Start { config: &config, arguments: &["--json"], variables: &[], behind: &behind };
     let mut daemon = Daemon::start_in(lab, &start);
-    let note = daemon.says("cannot save state").await;
+    let note = daemon.says("cannot save the state file").await;
     assert!(
         note.contains("memory.json") && note.to_lowercase().contains("no space left on device"),
         "{note}"

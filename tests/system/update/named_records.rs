@@ -72,7 +72,8 @@ async fn a_run_at_a_terminal_sends_no_ping_while_another_configured_record_fails
     let Some((shown, code)) = by_hand().await else { return };
     assert_eq!((code, count_pings()), (0, 0), "{shown}");
     assert!(
-        shown.contains("no ping is sent, because of the failure of nas.example.net"),
+        shown
+            .contains("no ping is sent to your monitor, because of the failure of nas.example.net"),
         "{shown}"
     );
 

@@ -63,7 +63,8 @@ async fn keeps_values_of_other_clients_in_the_rrset() {
         assert_eq!(values, ["198.51.100.200", "203.0.113.8"], "{:?}", server.kind());
         assert!(
             changed.stderr.contains(
-                "the existing record 198.51.100.200 is kept, because Dynflare does not manage it"
+                "the existing record 198.51.100.200 is left unchanged, because Dynflare does not \
+                 manage it"
             ),
             "{}",
             changed.stderr

@@ -81,7 +81,7 @@ async fn no_output_contains_the_password_of_the_proxy() {
     );
     let doctor = run(&lab, &["doctor", "-v"], (&setting, ""), variable).await;
     assert!(
-        doctor.stdout.contains(&format!("use the proxy {shown}; address sources")),
+        doctor.stdout.contains(&format!("use the proxy {shown}; IP address lookups")),
         "{doctor:?}"
     );
     assert!(

@@ -200,7 +200,7 @@ async fn turning_confirm_off_sends_nothing_to_a_write_only_provider() {
         let (_, output) =
             run_again(&world, &["set", &name, "source=203.0.113.9", option, "--dry-run"]);
         assert_eq!(
-            output.contains(&format!("get {OTHER_ADDRESS} so far")),
+            output.contains(&format!("now points to {OTHER_ADDRESS},")),
             is_asked,
             "{option}: {output}"
         );

@@ -122,15 +122,15 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
         "one source, and no request"
     );
     let status = home.status(&[]);
-    assert_eq!(status.matches("last read").count(), 1, "{status}");
-    assert!(status.contains("(proxied)  last read "), "{status}");
+    assert_eq!(status.matches("last verified").count(), 1, "{status}");
+    assert!(status.contains("(proxied)  last verified "), "{status}");
 
     // The name server lags.
     home.set_in_dns("home", Some("11.22.33.1"));
     home.wait_for_check(4);
     assert_eq!((fake.log().len(), fake.writes().len()), (1, 0));
     let status = home.status(&[]);
-    assert!(status.starts_with("1 of 2 names not confirmed by DNS"), "{status}");
+    assert!(status.starts_with("1 of 2 hostnames not confirmed by DNS"), "{status}");
     assert!(status.contains("a name server returns 11.22.33.1"), "{status}");
 
     fake.remove_record(&id);
@@ -182,7 +182,11 @@ async fn a_record_that_is_changed_at_the_own_name_server_is_restored_by_the_next
             daemon.log()
         );
     }
-    assert!(home.status(&[]).contains("has lost its value more than once"), "{}", home.status(&[]));
+    assert!(
+        home.status(&[]).contains("had to be corrected more than once"),
+        "{}",
+        home.status(&[])
+    );
 
     home.bind.change(&home.world.lab, &format!("update add home.{ZONE} 60 A 11.22.33.2"));
     home.wait_for_check(4);

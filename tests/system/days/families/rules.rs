@@ -256,7 +256,11 @@ fn a_retry_also_says_that_it_may_delete_a_foreign_address() {
         day.assert_addresses(DYNDNS2, &[ipv4(1), foreign(V6)]);
 
         assert_eq!(day.run_command(&["update", "--retry-stopped"]), 0);
-        assert!(day.errors().contains("may delete an IPv6 address"), "{}", day.errors());
+        assert!(
+            day.errors().contains("an IPv6 address, the provider may delete it"),
+            "{}",
+            day.errors()
+        );
     });
 }
 
@@ -288,7 +292,7 @@ fn rejected_credentials_are_not_blamed_on_a_family_that_returns() {
         assert_eq!(day.run_command(&["update"]), 1);
 
         let errors = day.errors();
-        assert!(errors.contains("credentials") && !errors.contains("no IPv6"), "{errors}");
+        assert!(errors.contains("credentials") && !errors.contains("need IPv6"), "{errors}");
     });
 }
 

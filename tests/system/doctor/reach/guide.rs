@@ -76,7 +76,7 @@ fn the_own_server_confirms_the_port_forwarding_and_the_ipv6_firewall_rule() {
 
     run(&site.lab, LabHost::ROUTER, OPEN_THE_PORT);
     let after = doctor();
-    assert_eq!(after.matches("your server has connected").count(), 2, "{after}");
+    assert_eq!(after.matches("your Dynflare server has connected").count(), 2, "{after}");
 }
 
 #[test]

@@ -338,8 +338,8 @@ impl Referee {
 
         for text in [
             "does not list it",
-            "a router with two lines",
-            "the address alternates",
+            "your router may have two Internet connections",
+            "the IP address has changed back",
             "your VPN",
             "but the configuration has",
             "set proxy on",
