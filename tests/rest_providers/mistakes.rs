@@ -24,7 +24,7 @@ fn the_first_question_names_the_usual_mistake() {
         ("hetzner-cloud", "old DNS Console"),
         ("hostinger", "never expires"),
         ("ionos", "with a dot"),
-        ("namesilo", "allow all IP addresses"),
+        ("namesilo", "allow all addresses"),
         ("ovh", "\"Unlimited\""),
         ("porkbun", "allow all IP addresses for it, and enable API access"),
     ] {
@@ -50,11 +50,11 @@ async fn a_refusal_names_the_usual_mistake() {
             "hetzner-cloud",
             403,
             r#"{"error":{"code":"token_readonly"}}"#,
-            "only read",
+            "is read-only",
             "create a token",
         ),
         ("hostinger", 401, r#"{"message":"Unauthenticated."}"#, "expired", "create a new"),
-        ("namesilo", 200, namesilo, "this machine's address", "allow all IP addresses"),
+        ("namesilo", 200, namesilo, "this machine's address", "allow all addresses"),
     ] {
         let fault = fault_after(id, status, body).await;
         assert_eq!(fault.class, FaultClass::Denied, "{fault:?}");
