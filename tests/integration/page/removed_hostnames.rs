@@ -36,3 +36,21 @@ async fn a_hostname_from_the_variable_stays_listed_until_it_is_added_again() {
     )
     .await;
 }
+
+#[tokio::test]
+async fn adding_a_hostname_again_asks_before_it_replaces_the_address_of_its_earlier_source() {
+    let home = ConfiguredUser::new().await;
+    let records = ("RECORDS", "cloudflare:example.org:A:nas?source=192.168.1.60");
+    home.run_with(&["update"], &[IN_CONTAINER, records]).await.exits(0);
+
+    let variables = [IN_CONTAINER, ("DYNFLARE_PAGE_PASSWORD", PASSWORD)];
+    let (_daemon, mut visitor) = start_web_ui(home.words(&["run"]), &variables).await;
+    log_in(&mut visitor).await;
+    let load = async || visitor.send("GET", "/", "", "").await;
+    wait_for(load, |page| page.body.contains("Last check")).await;
+
+    let form = visitor.get("/add?names=nas.example.org").await;
+    let question = visitor.submit(&form, "/add", "names=nas.example.org").await;
+    question.shows(&["Change where this hostname points?", "will now get your public address"]);
+    assert_eq!(home.addresses("nas.example.org"), ["192.168.1.60"]);
+}

@@ -114,6 +114,7 @@ pub(super) fn find(
         concerns.extend(facts.revealed_address(change));
         concerns.extend(facts.other_family(change));
     }
+    concerns.extend(events.iter().filter_map(|event| facts.forgotten_source(event)));
     concerns.extend(edit.named.keys().filter_map(|key| facts.missing_ipv4(key)));
     concerns.extend(edit.removed.iter().filter_map(|key| facts.given_up_record(key)));
 
@@ -219,6 +220,27 @@ impl Facts<'_> {
             format!("once it is updated, {name} will no longer point to {}", join_some(&lost));
         let kind = ConcernKind::Redirects { is_in_preview: false };
         Some(NameConcern { kind, message, hint })
+    }
+
+    /// The user adds a hostname again, but without the `source` that gave it a LAN address or that
+    /// of another server. Dynflare has written that address, so nothing else would ask.
+    fn forgotten_source(&self, event: &RecordEvent) -> Option<NameConcern> {
+        let RecordOutcome::Pending(_, effect) = &event.outcome else { return None };
+        let key = event.account_rrset_key();
+        let is_new_entry = self.edit.named.get(&key)?.is_new_entry;
+        if !is_new_entry || event.entry.named_source.is_some() || effect.removed.is_empty() {
+            return None;
+        }
+
+        let source = self.state.details(&key)?.source.as_ref()?;
+        let message = format!(
+            "{} used to get its IP address from the source `{source}`, and will now get your \
+             public address",
+            key.key
+        );
+        let hint = "to keep that source, add the hostname with the option `source`".to_owned();
+        let kind = ConcernKind::Redirects { is_in_preview: false };
+        Some(NameConcern { kind, message, hint: Some(hint) })
     }
 
     /// A write-only provider may accept an address for an alias, and never publish it.

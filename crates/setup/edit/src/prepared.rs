@@ -86,6 +86,8 @@ pub(super) struct NamedRecord {
     pub(super) keeps_values: bool,
     /// Whether the user has asked for `proxied=false` in this task.
     pub(super) turns_proxy_off: bool,
+    /// Whether this task adds its entry to the configuration.
+    pub(super) is_new_entry: bool,
     /// Whether only its provider suggests that the account has this name.
     pub(super) is_account_guessed: bool,
 }

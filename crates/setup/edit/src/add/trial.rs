@@ -326,6 +326,7 @@ impl AccountTrial<'_> {
         }
 
         let mut named = NamedRecord {
+            is_new_entry: true,
             is_account_guessed: self.kind == TrialKind::Guessed,
             ..NamedRecord::default()
         };
