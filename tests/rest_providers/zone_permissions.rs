@@ -26,7 +26,7 @@ async fn the_commands_accept_them_if_the_zone_is_named_or_configured() {
         }
 
         let doctor = user.run("doctor -v").await;
-        doctor.assert_shows("accepted");
+        doctor.assert_shows("the credentials can read records");
         doctor.assert_lacks("rejected");
     }
 }
