@@ -100,7 +100,7 @@ async fn a_dialogue_about_a_given_name_asks_only_the_rest() {
         (NOTIFICATION.0, &url),
         (NOTIFICATION.0, &url),
         (PAGE.0, "correct horse"),
-        ("again: ", "correct horse"),
+        ("Repeat the password: ", "correct horse"),
         START,
     ];
     let given = ["nas.example.org", "--provider", "cloudflare"];
