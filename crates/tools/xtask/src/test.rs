@@ -61,10 +61,10 @@ pub(crate) fn run() -> Result<(), String> {
     // not be replaced.
     report.time("compiler", || installer.install(|package| BUILD_PACKAGES.contains(&package)));
     let installation = std::thread::spawn(move || install_all(installer));
-    report.build();
 
     // The lints use the time in which the other steps wait.
     let checks = std::thread::spawn(run_checks_in_background);
+    report.build();
     let missing =
         report.time("packages and downloads", || installation.join().expect("it does not panic"));
 
