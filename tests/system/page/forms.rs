@@ -136,8 +136,8 @@ async fn the_form_and_the_buttons_of_hints_set_confirm_and_the_type() {
     visitor.get(&format!("/name?{name}")).await.shows(&["Verify the IP address in public DNS"]);
 
     for (fields, result, entry) in [
-        ("shown.confirm=false&confirm=true", "comparison with public DNS is on", "?confirm=true"),
-        ("confirm=false", "comparison with public DNS is off", "?confirm=false"),
+        ("shown.confirm=false&confirm=true", "verification in public DNS is on", "?confirm=true"),
+        ("confirm=false", "verification in public DNS is off", "?confirm=false"),
         ("type=A", "Only IPv4 is updated", ":A:home"),
     ] {
         visitor.submit(&page, "/name", &format!("{name}&{fields}")).await.shows(&[result]);

@@ -298,9 +298,9 @@ pub(super) fn dismiss_note(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
 /// The effect of an option, as a clause.
 fn describe_option(option: (&str, &str)) -> String {
     let text = match option {
-        ("confirm", "") => "the comparison with public DNS follows the general setting",
-        ("confirm", "true") => "the comparison with public DNS is on",
-        ("confirm", _) => "the comparison with public DNS is off",
+        ("confirm", "") => "the verification in public DNS follows the general setting",
+        ("confirm", "true") => "the verification in public DNS is on",
+        ("confirm", _) => "the verification in public DNS is off",
         ("paused", "true") => "updates are paused",
         ("paused", _) => "updates are on again",
         ("proxied", "") => "the proxy stays as set at Cloudflare",
