@@ -79,6 +79,7 @@ pub struct PreparedEdit {
 
 /// What the user has asked for one record.
 #[derive(Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "these facts are independent of each other")]
 pub(super) struct NamedRecord {
     /// The keys of the options. They are applied even if the file has them already.
     pub(super) options: Vec<String>,

@@ -25,7 +25,6 @@ const MAX_STDIN: u64 = 64 * 1024;
 
 /// The options that replace the questions for credentials.
 #[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
-#[expect(clippy::doc_markdown, reason = "these comments are help texts, and help has no backticks")]
 pub struct CredentialArgs {
     /// File with the provider's API token, key or password; - for standard input
     #[arg(long, value_name = "FILE")]
