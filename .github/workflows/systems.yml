@@ -22,7 +22,7 @@ jobs:
         if: runner.os == 'Linux'
       # Runs a complete update with a name server and five sources on this machine. It fails if the update does.
       - run: cargo run --locked --bin dynflare -- demo --once
-      - run: cargo test --locked -p dynflare-core -p dynflare-record-data -p dynflare-tls
+      - run: cargo test --locked -p dynflare-core -p dynflare-record-data -p dynflare-tls -- --include-ignored
       # The other unit tests need the testkit, which only compiles on Linux, or addresses such as 127.0.0.2.
       - run: cargo test --locked --lib
         if: runner.os == 'Linux'
@@ -42,4 +42,4 @@ jobs:
           run: |
             export CARGO_TARGET_DIR=/tmp/target
             cargo run --locked --bin dynflare -- demo --once
-            cargo test --locked -p dynflare-core -p dynflare-record-data -p dynflare-tls
+            cargo test --locked -p dynflare-core -p dynflare-record-data -p dynflare-tls -- --include-ignored
