@@ -6,6 +6,7 @@ use crate::fake::Fake;
 use crate::fakes::godaddy::ClassicGoDaddy;
 use crate::interrupted::find_fake;
 use crate::running_fake::{NAME, RunningFake, key};
+use crate::store::Store;
 use crate::zone_round::{NEW, OLD, ZoneRounds};
 use dynflare_core::record::RecordType;
 use dynflare_provider::{SharedResponses, rest};
@@ -17,6 +18,12 @@ fn listing_fakes() -> [(&'static dyn Fake, usize); 3] {
 
 fn hostnames(count: usize) -> Vec<String> {
     (0..count).map(|number| format!("host{number}.example.org")).collect()
+}
+
+fn add_addresses(store: &mut Store, names: &[String]) {
+    for name in names {
+        store.add(name, "A", "192.0.2.1", 3600);
+    }
 }
 
 fn requests(world: &RunningFake) -> usize {
@@ -47,15 +54,11 @@ async fn a_large_zone_is_read_completely_but_not_for_a_single_record() {
     names.sort();
 
     for (fake, pages) in listing_fakes() {
-        let world = RunningFake::filled(fake, |store| {
-            for name in &names {
-                store.add(name, "A", "192.0.2.1", 3600);
-            }
-        })
-        .await;
+        let world = RunningFake::filled(fake, |store| add_addresses(store, &names)).await;
         let zone = world.zone().await;
 
-        let keys = [0, 498, 499, 500, 999, 1_199].map(|index| key(&names[index], RecordType::A));
+        let indices = [0, 999, 1_199].into_iter().chain(485..512);
+        let keys: Vec<_> = indices.map(|index| key(&names[index], RecordType::A)).collect();
         let responses = SharedResponses::new(&keys);
         for key in &keys {
             let set = world.adapter.get_shared(&zone, key, &responses).await.expect("a listing");
@@ -70,14 +73,42 @@ async fn a_large_zone_is_read_completely_but_not_for_a_single_record() {
 }
 
 #[tokio::test]
+async fn a_few_hostnames_in_a_large_zone_are_requested_one_by_one_after_the_first_page() {
+    let names = hostnames(2_600);
+
+    for (fake, _) in listing_fakes() {
+        let world = RunningFake::filled(fake, |store| add_addresses(store, &names)).await;
+        let zone = world.zone().await;
+
+        let keys =
+            [&names[0], &names[2_599], "new.example.org"].map(|name| key(name, RecordType::A));
+        let responses = SharedResponses::new(&keys);
+        for (key, count) in keys.iter().zip([1, 1, 0]) {
+            let set = world.adapter.get_shared(&zone, key, &responses).await.expect("a listing");
+            assert_eq!(set.values, ["192.0.2.1"].repeat(count), "{} {key}", fake.id());
+        }
+        assert_eq!((requests(&world), world.adapter.unforeseen_reads()), (4, 3), "{}", fake.id());
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs the system's resolver"]
+async fn doctor_includes_the_pages_of_a_large_zone_in_its_estimate() {
+    let names = hostnames(150);
+    let user = User::new(find_fake("godaddy")).await;
+    user.configure(&names[..4], "");
+    user.run("doctor").await.assert_lacks("GoDaddy allows");
+
+    add_addresses(&mut user.world.state.lock().expect("the mutex is not poisoned").store, &names);
+    let monthly_requests = (288 * 3 + 8 * 3) * 31;
+    user.run("doctor").await.assert_shows(&format!("five minutes needs about {monthly_requests}"));
+}
+
+#[tokio::test]
 async fn two_hostnames_in_a_large_zone_at_godaddy_need_two_requests() {
     let names = hostnames(250);
-    let world = RunningFake::filled(find_fake("godaddy"), |store| {
-        for name in &names {
-            store.add(name, "A", "192.0.2.1", 3600);
-        }
-    })
-    .await;
+    let world =
+        RunningFake::filled(find_fake("godaddy"), |store| add_addresses(store, &names)).await;
     let zone = world.zone().await;
 
     let keys = [0, 249].map(|index| key(&names[index], RecordType::A));

@@ -64,6 +64,10 @@ impl QuotaUsage {
         all
     }
 
+    pub(crate) fn add_reads(&mut self, by_account: &BTreeMap<String, usize>) {
+        self.estimate.reads += by_account.get(&self.account).copied().unwrap_or_default();
+    }
+
     /// The requests of a day with this number of single runs.
     fn cron_requests(&self, runs: usize) -> usize {
         let RequestEstimate { zone_lookups, reads, address_change } = self.estimate;

@@ -189,6 +189,13 @@ impl Settings {
         self.named_files.iter().filter_map(NamedFile::check).collect()
     }
 
+    /// Corrects the estimates for the quotas by the further reads that large zones have needed.
+    pub fn add_unforeseen_reads(&mut self, by_account: &BTreeMap<String, usize>) {
+        for usage in &mut self.quota_usage {
+            usage.add_reads(by_account);
+        }
+    }
+
     /// A warning for each account whose quota the generated cron line would exceed.
     pub fn cron_quota_warnings(&self) -> Vec<Problem> {
         self.quota_usage.iter().filter_map(QuotaUsage::cron_warning).collect()

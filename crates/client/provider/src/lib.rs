@@ -281,6 +281,12 @@ pub trait RrSetAdapter: Send + Sync {
         None
     }
 
+    /// By how many requests a read of all records has exceeded [`rest::RequestEstimate::reads`],
+    /// because their zones have several pages.
+    fn unforeseen_reads(&self) -> usize {
+        0
+    }
+
     /// Whether [`RrSetAdapter::get`] may lack a new record for some seconds.
     fn may_list_late(&self) -> bool {
         false

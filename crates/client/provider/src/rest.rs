@@ -24,6 +24,7 @@ mod json_list;
 mod lists;
 mod paging;
 mod prelude;
+mod record_lister;
 mod record_writes;
 mod records;
 mod refusal;

@@ -74,17 +74,17 @@ impl LoadedConfig {
     }
 
     /// Adds the findings about the sources, the accounts and this machine.
-    async fn check(self, arguments: Args) -> Vec<Finding> {
-        let Self { loaded, has_accounts, mut findings, cleaner } = self;
-        if let Some((settings, notices)) = loaded.as_deref() {
-            findings.extend(
-                Box::pin(gather::gather(settings, notices, has_accounts, arguments, &cleaner))
-                    .await,
-            );
+    async fn check(&mut self, arguments: Args) -> Vec<Finding> {
+        let mut findings = std::mem::take(&mut self.findings);
+        if let Some((settings, notices)) = self.loaded.as_deref_mut() {
+            let checks =
+                gather::gather(settings, notices, self.has_accounts, arguments, &self.cleaner);
+            findings.extend(Box::pin(checks).await);
+            findings.extend(configuration::judge_quotas(settings));
         }
 
-        if !has_accounts {
-            let subject = if loaded.is_some() { Record } else { Sources };
+        if !self.has_accounts {
+            let subject = if self.loaded.is_some() { Record } else { Sources };
             let message = "not checked, because the configuration is invalid";
             findings.push(Finding::note(subject, message).hint("correct the configuration first"));
         }
@@ -110,7 +110,7 @@ pub async fn run(
     confine: impl FnOnce(&Settings),
     ask: Option<impl AsyncFn(&str) -> bool>,
 ) -> Exit {
-    let config = LoadedConfig::load(environment, &invocation.arguments);
+    let mut config = LoadedConfig::load(environment, &invocation.arguments);
     let detail = invocation.detail;
     let output =
         Output { detail, format: invocation.output, cleaner: config.cleaner.clone(), writer: None };
@@ -149,9 +149,9 @@ pub async fn run(
     } else {
         "running the checks that need no account"
     };
-    let cron_warnings = config.settings().map(Settings::cron_quota_warnings).unwrap_or_default();
     let mut findings = progress::show_while(message, &output, config.check(arguments)).await;
 
+    let cron_warnings = config.settings().map(Settings::cron_quota_warnings).unwrap_or_default();
     service::add_daemon_problems(&mut findings, &folders, cron_warnings).await;
     let config_file = config::config_path(environment, &invocation.arguments);
     let daemon_config = DaemonConfig::find_in(&folders, config_file.as_deref()).await;

@@ -4,6 +4,7 @@ use crate::blocking_aliases::BlockingAliases;
 use crate::rest::api_client::{ApiClient, RequestSubject};
 use crate::rest::current_records::{CurrentRecord, CurrentRecords};
 use crate::rest::lists::ZoneEntry;
+use crate::rest::record_lister::RecordLister;
 use crate::rest::record_writes::write_records;
 use crate::rest::records::{ApiRecord, NewRecord, NewRrSet, RecordQuery, RecordWritability};
 use crate::rest::response::{ApiResponse, JsonExt};
@@ -31,6 +32,7 @@ pub(super) const MAX_BULK: usize = 20;
 pub(super) struct RestAdapter {
     pub(super) client: ApiClient,
     pub(super) zones: RestZoneCache,
+    lister: RecordLister,
     /// The minimum TTL of each zone that was asked for it.
     min_ttls: tokio::sync::Mutex<BTreeMap<ProviderZone, u32>>,
     /// The records that had routing lines when they were last read.
@@ -54,6 +56,7 @@ impl RestAdapter {
         Self {
             client,
             zones: RestZoneCache::default(),
+            lister: RecordLister::default(),
             min_ttls: tokio::sync::Mutex::default(),
             routed_records: parking_lot::Mutex::default(),
             aliases: BlockingAliases::default(),
@@ -77,19 +80,13 @@ impl RestAdapter {
         let row = self.client.row;
         let listing = shared.map(|shared| shared.scope.in_run(self.zones.is_complete()));
         let query = RecordQuery { listing, ..self.query(zone, key) };
-        let request = |page: Option<&str>| (row.list_records)(&RecordQuery { page, ..query });
-        let read = |response: &ApiResponse, page: Option<&str>| {
-            self.note_effect(zone, response);
-            self.note_restriction(&query, response);
-            let entries = row.read_records.read(&RecordQuery { page, ..query }, response);
-            entries.map_err(|error| self.client.unreadable_list_fault(response, &error))
-        };
-        let entries =
-            self.client.fetch_all_pages(RequestSubject::Record, shared, request, read).await?;
+        let list = self.lister.fetch(&self.client, query, shared).await?;
+        self.note_effect(zone, &list.last_response);
+        self.note_restriction(&query, &list.last_response);
 
         let mut records = Vec::new();
         let mut other_data = Vec::new();
-        for entry in entries {
+        for entry in list.items {
             match entry {
                 ZoneEntry::Record(record) => records.push(record),
                 ZoneEntry::Other(value) => other_data.push(value),
@@ -321,6 +318,10 @@ impl RrSetAdapter for RestAdapter {
 
     fn restriction(&self, key: &RrSetKey) -> Option<RecordRestriction> {
         self.restrictions.lock().get(key).cloned()
+    }
+
+    fn unforeseen_reads(&self) -> usize {
+        self.lister.unforeseen_reads()
     }
 
     fn may_list_late(&self) -> bool {

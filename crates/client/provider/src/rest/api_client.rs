@@ -6,7 +6,7 @@ use crate::budgets::{CredentialRequestBudget, LimitSignal, RequestBudgets};
 use crate::info::ProviderInfo;
 use crate::quota::RequestQuota;
 use crate::rest::auth::{ApiLogin, LoginRequest, Session, SigningContext};
-use crate::rest::paging::ListPage;
+use crate::rest::paging::{CompleteList, ListPage};
 use crate::rest::refusal::ApiRefusal;
 use crate::rest::request::ApiRequest;
 use crate::rest::response::{ApiResponse, InvalidResponse};
@@ -247,25 +247,50 @@ impl ApiClient {
         shared: Option<&SharedResponses>,
         api_request: impl Fn(Option<&str>) -> ApiRequest,
         read: impl Fn(&ApiResponse, Option<&str>) -> Result<ListPage<T>, Fault>,
-    ) -> Result<Vec<T>, Fault> {
+    ) -> Result<CompleteList<T>, Fault> {
+        let list = self.fetch_pages(MAX_PAGES, subject, shared, api_request, read).await?;
+        list.ok_or_else(|| {
+            Fault::unexpected(format!("a list from {} has too many pages", self.info.name))
+        })
+    }
+
+    /// Like [`Self::fetch_all_pages`], but returns `None` if the list has more than `max_pages`.
+    pub(super) async fn fetch_pages<T>(
+        &self,
+        max_pages: usize,
+        subject: RequestSubject,
+        shared: Option<&SharedResponses>,
+        api_request: impl Fn(Option<&str>) -> ApiRequest,
+        read: impl Fn(&ApiResponse, Option<&str>) -> Result<ListPage<T>, Fault>,
+    ) -> Result<Option<CompleteList<T>>, Fault> {
         let mut all = Vec::new();
         let mut page: Option<String> = None;
-        for _ in 0..MAX_PAGES {
-            let request = api_request(page.as_deref());
-            let fetch = Box::pin(self.fetch_page(&request, subject));
-            let response = match shared {
-                Some(shared) => shared.get_or_send(&request, fetch).await?,
-                None => Arc::new(fetch.await?),
-            };
+        for _ in 0..max_pages {
+            let response =
+                self.fetch_shared(&api_request(page.as_deref()), subject, shared).await?;
 
             let ListPage { items, next } = read(&response, page.as_deref())?;
             all.extend(items);
             match next {
                 Some(next) if page.as_ref() != Some(&next) => page = Some(next),
-                _ => return Ok(all),
+                _ => return Ok(Some(CompleteList { items: all, last_response: response })),
             }
         }
-        Err(Fault::unexpected(format!("a list from {} has too many pages", self.info.name)))
+        Ok(None)
+    }
+
+    /// Sends a request that changes nothing, unless `shared` already has its response.
+    pub(super) async fn fetch_shared(
+        &self,
+        request: &ApiRequest,
+        subject: RequestSubject,
+        shared: Option<&SharedResponses>,
+    ) -> Result<Arc<ApiResponse>, Fault> {
+        let fetch = Box::pin(self.fetch_page(request, subject));
+        match shared {
+            Some(shared) => shared.get_or_send(request, fetch).await,
+            None => fetch.await.map(Arc::new),
+        }
     }
 
     async fn fetch_page(

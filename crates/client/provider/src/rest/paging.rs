@@ -2,6 +2,13 @@
 
 use crate::rest::request::ApiRequest;
 use crate::rest::response::{ApiResponse, JsonExt};
+use std::sync::Arc;
+
+/// The items of all pages of a list.
+pub(super) struct CompleteList<T> {
+    pub(super) items: Vec<T>,
+    pub(super) last_response: Arc<ApiResponse>,
+}
 
 /// One page of a list.
 pub(super) struct ListPage<T> {

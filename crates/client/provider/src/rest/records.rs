@@ -55,12 +55,14 @@ impl<'a> RecordQuery<'a> {
         self.listing.is_some() && self.key.rtype.is_address()
     }
 
-    /// The relative name, unless the listing has other names, too. An API with a quota uses this
+    /// The relative name, unless the whole zone should be listed. An API with a quota uses this
     /// filter and [`Self::type_filter`], so that the whole listing shares one request.
     pub(super) fn name_filter(&self, apex: &'a str) -> Option<&'a str> {
         match self.listing {
             Some(ListingScope::TwoNames | ListingScope::Zone) => None,
-            Some(ListingScope::RrSet | ListingScope::Name) | None => Some(self.relative_name(apex)),
+            Some(ListingScope::RrSet | ListingScope::Name | ListingScope::LargeZone) | None => {
+                Some(self.relative_name(apex))
+            }
         }
     }
 

@@ -21,6 +21,8 @@ pub(super) enum ListingScope {
     /// Two names, in a run that needs no request to find their zone.
     TwoNames,
     Zone,
+    /// Several RRsets of a zone that has too many pages to list it for them.
+    LargeZone,
 }
 
 impl ListingScope {
@@ -29,7 +31,7 @@ impl ListingScope {
             return Self::RrSet;
         }
 
-        match keys.iter().map(|key| &key.name).unique().count() {
+        match count_names(keys) {
             1 => Self::Name,
             2 => Self::TwoNames,
             _ => Self::Zone,
@@ -46,13 +48,24 @@ impl ListingScope {
 /// listing needs its own.
 pub struct SharedResponses {
     pub(super) scope: ListingScope,
+    /// How many pages of the whole zone are read before each name is requested instead.
+    pub(super) max_zone_pages: usize,
     results: Mutex<Vec<(ApiRequest, SharedResult)>>,
 }
 
 impl SharedResponses {
     /// Starts a listing of these RRsets, which are in one zone.
     pub fn new(keys: &[RrSetKey]) -> Self {
-        Self { scope: ListingScope::of(keys), results: Mutex::default() }
+        // The size of a zone is only known after its last page. With this limit, a huge zone costs
+        // half as much again as requesting each name from the start.
+        let max_zone_pages = (count_names(keys) / 2).max(1);
+
+        Self { scope: ListingScope::of(keys), max_zone_pages, results: Mutex::default() }
+    }
+
+    /// The number of different requests so far.
+    pub(super) fn request_count(&self) -> usize {
+        self.results.lock().len()
     }
 
     /// The result of an equal request, or else that of `send`. A fault is shared, too.
@@ -75,4 +88,8 @@ impl SharedResponses {
         results.push((request.clone(), Arc::clone(&result)));
         result
     }
+}
+
+fn count_names(keys: &[RrSetKey]) -> usize {
+    keys.iter().map(|key| &key.name).unique().count()
 }

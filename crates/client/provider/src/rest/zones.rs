@@ -135,7 +135,7 @@ impl RestAdapter {
             |page: Option<&str>| (list.request)(&ZoneListQuery { account: &client.account, page });
         let read =
             |response: &ApiResponse, page: Option<&str>| self.read_zones(list, response, page);
-        client.fetch_all_pages(RequestSubject::Zone, None, request, read).await
+        Ok(client.fetch_all_pages(RequestSubject::Zone, None, request, read).await?.items)
     }
 
     fn read_zones(

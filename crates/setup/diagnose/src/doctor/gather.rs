@@ -34,26 +34,26 @@ struct CheckResults {
     dead_line: Option<Explanation>,
 }
 
-/// Checks the sources and this machine, and the providers if the settings `has_accounts`.
+/// Checks the sources and this machine, and the providers if the settings `has_accounts`. The
+/// settings get the discovered hostnames, and the requests that large zones need.
 pub(super) async fn gather(
-    settings: &Settings,
+    settings: &mut Settings,
     notices: &[Diagnostic],
     has_accounts: bool,
     arguments: Args,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    let mut settings = settings.clone();
     let clocks = ServerClocks::listening();
-    let network = round_setup::network(&settings).with_server_clocks(clocks.clone());
+    let network = round_setup::network(settings).with_server_clocks(clocks.clone());
 
     let results = if has_accounts {
-        check_with_accounts(&mut settings, arguments, &network, cleaner).await
+        check_with_accounts(settings, arguments, &network, cleaner).await
     } else {
-        check_network(&settings, arguments, &network, cleaner).await
+        check_network(settings, arguments, &network, cleaner).await
     };
-    let mut findings = local::check_files(&settings, notices, has_accounts, cleaner);
+    let mut findings = local::check_files(settings, notices, has_accounts, cleaner);
     findings.extend(results.findings);
-    for warning in notification_targets::warnings(&settings).into_values() {
+    for warning in notification_targets::warnings(settings).into_values() {
         let finding = Finding::warning(Configuration, warning.sentence());
         findings.push(finding.optional_hint(warning.hint));
     }
@@ -62,7 +62,7 @@ pub(super) async fn gather(
     findings.extend(clock::judge(
         dynflare_engine::now(),
         &servers,
-        &providers::signed_accounts(&settings),
+        &providers::signed_accounts(settings),
         cleaner,
     ));
 
@@ -97,6 +97,7 @@ async fn check_with_accounts(
     let CheckResults { mut findings, is_offline, dead_line } = network_results;
     let events = value_or_report(plan, &mut findings);
     let permissions = value_or_report(permissions, &mut findings);
+    settings.add_unforeseen_reads(&providers::unforeseen_reads(settings, network, &adapters));
 
     for note in problems.notes.iter().chain(&problems.stops) {
         findings.push(Finding::warning(Configuration, note));

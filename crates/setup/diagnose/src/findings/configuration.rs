@@ -9,17 +9,28 @@ use dynflare_messages::shell::quote;
 use dynflare_report::words::{group, pluralize};
 use itertools::Itertools;
 
-/// The findings about a valid configuration. Notices about permissions belong to the files.
+/// The notes about the quotas that a daemon would exceed. Updates fail once a quota is used up, so
+/// the user sees them without `-v`.
+pub fn judge_quotas(settings: &Settings) -> Vec<Finding> {
+    let finding = |note: &Diagnostic| {
+        Finding::prominent_note(Configuration, note.sentence()).optional_hint(note.hint())
+    };
+    settings.daemon_quota_notes().iter().map(finding).collect()
+}
+
+/// The findings about a valid configuration. Notices about permissions belong to the files, and
+/// quotas are judged after the zones have been read.
 pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> Vec<Finding> {
     let quota_notes = settings.daemon_quota_notes();
     let mut findings = Vec::new();
-    for notice in notices.iter().filter(|notice| !notice.exposes_secret) {
+    for notice in notices {
+        if notice.exposes_secret || quota_notes.contains(notice) {
+            continue;
+        }
+
         let hint = notice.hint().unwrap_or("no action needed; `dynflare check` shows the line");
         let note = Finding::note(Configuration, cleaner.clean(&notice.sentence()));
-
-        // Updates fail once the quota is used up, so the user must see this without `-v`.
-        let is_prominent = quota_notes.contains(notice);
-        findings.push(Finding { is_prominent, ..note }.hint(cleaner.clean(hint)));
+        findings.push(note.hint(cleaner.clean(hint)));
     }
 
     for account in &settings.unused_accounts {
@@ -93,7 +104,8 @@ mod tests {
             load(&environment, &ConfigArguments::default(), SecretsToRead::All).expect("valid");
         notices.push(Diagnostic::new_note("another note", None));
 
-        let found = judge(&settings, &notices, &Cleaner::default());
+        let mut found = judge(&settings, &notices, &Cleaner::default());
+        found.extend(judge_quotas(&settings));
 
         let prominent = found.iter().filter(|finding| finding.is_prominent);
         let message = prominent.exactly_one().expect("one prominent note").message();

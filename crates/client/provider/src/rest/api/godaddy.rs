@@ -245,9 +245,14 @@ fn classic_marker(response: &ApiResponse) -> Option<String> {
     (all.len() >= CLASSIC_ZONES).then(|| last.to_owned())
 }
 
-/// API v1 cannot filter by the name alone. Other clients send the number of a page as `offset`.
+/// API v1 cannot filter by the name alone, so it returns either one RRset or the whole zone.
+fn classic_reads_one_rrset(query: &RecordQuery<'_>) -> bool {
+    query.is_only_rrset() || query.listing == Some(ListingScope::LargeZone)
+}
+
+/// Other clients send the number of a page as `offset`.
 fn classic_records_request(query: &RecordQuery<'_>) -> ApiRequest {
-    if query.is_only_rrset() {
+    if classic_reads_one_rrset(query) {
         return ApiRequest::get(path(query));
     }
 
@@ -257,13 +262,13 @@ fn classic_records_request(query: &RecordQuery<'_>) -> ApiRequest {
 }
 
 fn classic_read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.status == 404 && query.is_only_rrset() {
+    if response.status == 404 && classic_reads_one_rrset(query) {
         return Ok(ListPage::last(Vec::new()));
     }
 
     let all = response.items("")?;
     let records = RecordPointers { id: None, ..RECORD }.read_records(all, query)?;
-    let has_next = !query.is_only_rrset() && all.len() >= CLASSIC_RECORDS;
+    let has_next = !classic_reads_one_rrset(query) && all.len() >= CLASSIC_RECORDS;
     Ok(ListPage::numbered(records, query.page, has_next))
 }
 

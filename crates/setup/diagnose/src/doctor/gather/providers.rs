@@ -19,6 +19,7 @@ use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::fault_text::credential_hint;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
+use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The result of a round that changes nothing. The caller closes the `adapters`.
@@ -36,6 +37,23 @@ pub(super) fn plan_changes(
         RoundMode::Plan,
     );
     async move { round.run().await.records }
+}
+
+/// For each account, the requests of [`plan_changes`] that the estimate for its quota lacks.
+pub(super) fn unforeseen_reads(
+    settings: &Settings,
+    network: &Network,
+    adapters: &OpenAdapters,
+) -> BTreeMap<String, usize> {
+    let setup = RoundSetup::with_adapters(network.clone(), settings, adapters);
+
+    let mut by_account = BTreeMap::new();
+    for record in setup.records.iter().unique_by(|record| record.adapter_key()) {
+        if let Some(Adapter::RrSets(adapter)) = setup.adapter(record) {
+            *by_account.entry(record.account.clone()).or_default() += adapter.unforeseen_reads();
+        }
+    }
+    by_account
 }
 
 /// Whether the provider has answered while this record was read.
