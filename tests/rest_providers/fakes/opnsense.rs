@@ -24,12 +24,16 @@ fn shown(record: &FakeRecord) -> Value {
 const SYSTEM_DOMAIN: &str = "lan.example.org";
 
 /// Each wildcard is a zone of the type `redirect`. Unbound only starts if these have no data below
-/// their top.
+/// their top, and the firewall's own domain always has some.
 fn can_unbound_start(store: &Store) -> bool {
     let enabled =
         store.records.iter().filter(|record| !record.is_disabled && record.rtype != "TXT");
     let names: Vec<&str> = enabled.map(|record| record.name.as_str()).collect();
     let redirects: Vec<&str> = names.iter().filter_map(|name| name.strip_prefix("*.")).collect();
+
+    if redirects.contains(&SYSTEM_DOMAIN) {
+        return false;
+    }
 
     names.iter().all(|name| {
         let owner = name.trim_start_matches("*.");
@@ -37,6 +41,22 @@ fn can_unbound_start(store: &Store) -> bool {
         let zone = domains.find(|domain| *domain == SYSTEM_DOMAIN || redirects.contains(domain));
         zone.is_none_or(|zone| zone == owner || !redirects.contains(&zone))
     })
+}
+
+/// The output of `unbound-control list_local_data`, as OPNsense converts it.
+fn local_data(store: &Store) -> Reply {
+    let entry = |name: &str, rtype: &str, value: &str| {
+        let name = format!("{}.", name.trim_start_matches("*."));
+        json!({ "name": name, "ttl": "3600", "type": "IN", "rrtype": rtype, "value": value })
+    };
+
+    let enabled = store.records.iter().filter(|record| !record.is_disabled);
+    let mut data: Vec<Value> =
+        enabled.map(|one| entry(&one.name, &one.rtype, &one.value)).collect();
+    for name in ["localhost", &format!("localhost.{SYSTEM_DOMAIN}")] {
+        data.extend([entry(name, "A", "127.0.0.1"), entry(name, "AAAA", "::1")]);
+    }
+    with(200, &json!({ "status": "ok", "data": data }))
 }
 
 fn invalid() -> Reply {
@@ -128,6 +148,7 @@ impl Fake for OpnSense {
                 assert!(can_unbound_start(store), "the deletion stops Unbound");
                 with(200, &json!({ "result": result }))
             }
+            ("GET", ["diagnostics", "listlocaldata"]) => local_data(store),
             ("POST", ["service", "reconfigure"]) => with(200, &json!({ "status": "ok" })),
             _ => unknown(asked),
         }

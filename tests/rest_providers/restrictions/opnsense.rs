@@ -152,6 +152,11 @@ async fn overrides_that_unbound_accepts_are_created() {
         (vec![existing("*.s.example.org")], vec![HOST]),
         (vec![existing(WILDCARD), existing(INNER_WILDCARD)], vec![HOST]),
         (vec![existing(HOST), existing(INNER_WILDCARD)], vec![WILDCARD]),
+        (vec![existing(WILDCARD)], vec![HOST, INNER_WILDCARD]),
+        (vec![existing(HOST)], vec![WILDCARD, INNER_WILDCARD]),
+        (vec![existing(WILDCARD)], vec!["lan.example.org", "a.b.lan.example.org"]),
+        (vec![existing("tv.lan.example.org")], vec![WILDCARD]),
+        (vec![], vec![WILDCARD, "tv.lan.example.org"]),
         (vec![ipv6, existing("tv.lan.example.org")], vec![WILDCARD, "nas.lan.example.org"]),
     ] {
         let lan = firewall(&records).await;
@@ -190,18 +195,65 @@ async fn the_top_of_an_inner_wildcard_does_not_prove_that_its_neighbours_are_all
 }
 
 #[tokio::test]
-async fn nested_wildcards_and_the_top_of_the_inner_one_exist_after_two_runs_in_every_order() {
+async fn nested_wildcards_and_the_top_of_the_inner_one_are_added_and_removed_in_every_order() {
     for [first, second] in ORDERS {
         for position in 0..3 {
             let mut names = vec![first, second];
             names.insert(position, INNER_WILDCARD);
             let lan = firewall(&[]).await;
-            lan.configure(&names);
+            lan.configure(&[]);
 
-            // The second half of the pair is refused if it is written before the inner wildcard.
-            lan.run("update").await;
-            lan.assert_succeeds("update").await;
+            let entries: Vec<String> = names.iter().map(|name| lan.entry(name)).collect();
+            lan.assert_succeeds(&format!("add {} --yes", entries.join(" "))).await;
             assert_eq!(lan.names().len(), 3, "{names:?}");
+
+            lan.assert_succeeds(&format!(
+                "remove {INNER_WILDCARD} {second} --delete-records --yes"
+            ))
+            .await;
+            assert_eq!(lan.names(), [first]);
         }
     }
+}
+
+#[tokio::test]
+async fn remove_foresees_that_an_inner_wildcard_with_both_families_must_stay() {
+    let lan = firewall(&[existing(WILDCARD)]).await;
+    let ipv6 = format!("opnsense:example.org:AAAA:{INNER_WILDCARD}?source=fd00::2");
+    lan.write_config(&format!(
+        "records = {:?}",
+        [lan.entry(HOST), lan.entry(INNER_WILDCARD), ipv6]
+    ));
+    lan.assert_succeeds("update").await;
+    let writes = lan.world.writes();
+
+    for option in ["--dry-run", "--yes"] {
+        let command = format!("remove {INNER_WILDCARD} --delete-records {option}");
+        lan.assert_fails(&command, STOPS_UNBOUND).await;
+    }
+    assert_eq!(lan.world.writes(), writes);
+}
+
+#[tokio::test]
+async fn wildcards_in_the_firewalls_own_domain_follow_the_same_rules() {
+    for (records, name) in [
+        (vec![], "*.lan.example.org"),
+        (vec![existing("*.apps.lan.example.org")], "tv.apps.lan.example.org"),
+        (vec![existing("tv.apps.lan.example.org")], "*.apps.lan.example.org"),
+    ] {
+        let lan = firewall(&records).await;
+        lan.configure(&[name]);
+
+        lan.assert_fails("update", STOPS_UNBOUND).await;
+        assert_eq!(lan.world.writes(), 0);
+    }
+}
+
+#[tokio::test]
+async fn an_override_named_localhost_is_not_taken_for_the_firewalls_own_domain() {
+    let localhost = FakeRecord { value: "127.0.0.1".into(), ..existing("localhost.a.example.org") };
+    let lan = firewall(&[localhost]).await;
+    lan.configure(&[WILDCARD]);
+
+    lan.assert_fails("update", STOPS_UNBOUND).await;
 }

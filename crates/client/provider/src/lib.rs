@@ -42,7 +42,7 @@ pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;
 pub use quota::RequestQuota;
 pub use rest::SharedResponses;
-pub use restriction::{RecordRestriction, is_below_wildcard};
+pub use restriction::{AccountPlan, RecordRestriction, RestrictionRule, is_below_wildcard};
 
 use crate::info::ProviderInfo;
 use async_trait::async_trait;
@@ -275,9 +275,9 @@ pub trait RrSetAdapter: Send + Sync {
         None
     }
 
-    /// What prevents this record from getting values, if its last read has shown that.
+    /// What can prevent changes of this record, if its last read has shown that.
     /// [`RrSetAdapter::replace`] checks it again.
-    fn restriction(&self, _key: &RrSetKey) -> Option<RecordRestriction> {
+    fn restriction(&self, _key: &RrSetKey) -> Option<RestrictionRule> {
         None
     }
 
@@ -302,8 +302,9 @@ pub trait RrSetAdapter: Send + Sync {
         self.replace(zone, &unchanged(set)).await.map(|()| true)
     }
 
-    /// Replaces several RRsets of one zone in one request. Returns one result per RRset, in order;
-    /// `None` if the provider only accepts single RRsets.
+    /// Replaces several RRsets of one zone in one request, or in the order that the provider needs.
+    /// Returns one result per RRset, in the order of `steps`; `None` if the caller should replace
+    /// them one by one.
     fn replace_all<'a>(
         &'a self,
         _zone: &'a ProviderZone,

@@ -4,6 +4,22 @@
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
+use dynflare_core::record::RrSetKey;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Finds the restriction of a record, which can depend on what happens to other records. Right
+/// before a write, it gets an empty plan, so that only the provider's real records count.
+pub type RestrictionRule = Arc<dyn Fn(&AccountPlan) -> Option<RecordRestriction> + Send + Sync>;
+
+/// What a run or a task intends to do at one account.
+#[derive(Default)]
+pub struct AccountPlan {
+    /// The names that get or keep values.
+    pub needed: BTreeSet<DomainName>,
+    /// The RRsets that lose all their values.
+    pub deleted: BTreeSet<RrSetKey>,
+}
 
 /// What prevents certain changes of a record. Its values can always be read.
 #[derive(Clone, Debug)]
@@ -12,18 +28,21 @@ pub enum RecordRestriction {
     BelowWildcard(DomainName, Fault),
     /// Another entry or a setting at the provider is in the way.
     Conflict(Fault),
-    /// The record is a new wildcard. It can be created, but no hostname below it can afterwards.
-    ExcludesHostnames,
     /// Other records depend on this one. It can get new values, but cannot be deleted.
     Required(Fault),
 }
 
 impl RecordRestriction {
+    /// The rule for a restriction that no other change can lift.
+    pub(crate) fn into_rule(self) -> RestrictionRule {
+        Arc::new(move |_| Some(self.clone()))
+    }
+
     /// Why the record cannot get values now. `None` if it can.
     pub fn into_fault(self) -> Option<Fault> {
         match self {
             Self::BelowWildcard(_, fault) | Self::Conflict(fault) => Some(fault),
-            Self::ExcludesHostnames | Self::Required(_) => None,
+            Self::Required(_) => None,
         }
     }
 

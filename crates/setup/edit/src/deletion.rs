@@ -12,9 +12,11 @@ use dynflare_core::record::{AccountRrSetKey, Record};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
+use dynflare_provider::{AccountPlan, Adapter, RecordRestriction};
 use dynflare_report::block::Block;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
+use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -68,7 +70,30 @@ impl DeletionRequest {
                 deleted.extend(kept.extract_if(.., |record| has_content(own, record)));
             }
         }
+
+        self.check_restrictions(&deletions)?;
         Ok(deletions)
+    }
+
+    /// Fails before anything is deleted if a record that stays depends on one of these.
+    fn check_restrictions(&self, deletions: &[RecordDeletion]) -> Result<(), EditError> {
+        let complete =
+            deletions.iter().filter(|one| one.kept.is_empty() && !one.deleted.is_empty());
+
+        for of_account in complete.into_group_map_by(|one| &one.found.account).into_values() {
+            let deleted = of_account.iter().map(|one| one.found.key.clone()).collect();
+            let plan = AccountPlan { deleted, ..AccountPlan::default() };
+
+            for RecordDeletion { place, found, .. } in of_account {
+                if let Adapter::RrSets(adapter) = &found.adapter
+                    && let Some(rule) = adapter.restriction(&found.key)
+                    && let Some(RecordRestriction::Required(fault)) = rule(&plan)
+                {
+                    return Err(self.error(&place.key, &fault));
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Selects the values that the user has chosen, or else those that Dynflare manages.

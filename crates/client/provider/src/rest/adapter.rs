@@ -12,7 +12,7 @@ use crate::rest::row::{ApiWrites, BulkRequest};
 use crate::rest::rrset_writes::{new_sets, write_rrsets};
 use crate::rest::shared_responses::SharedResponses;
 use crate::rest::zones::RestZoneCache;
-use crate::{ListedRecord, ProviderZone, RecordRestriction, RrSetAdapter, unchanged};
+use crate::{AccountPlan, ListedRecord, ProviderZone, RestrictionRule, RrSetAdapter, unchanged};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -41,7 +41,7 @@ pub(super) struct RestAdapter {
     /// The zones whose records had no effect when they were last read, with the reason.
     ineffective_zones: parking_lot::Mutex<BTreeMap<ProviderZone, Fault>>,
     /// The records that had a restriction when they were last read.
-    restrictions: parking_lot::Mutex<BTreeMap<RrSetKey, RecordRestriction>>,
+    restrictions: parking_lot::Mutex<BTreeMap<RrSetKey, RestrictionRule>>,
 }
 
 /// What the API has returned for one name and type.
@@ -82,7 +82,7 @@ impl RestAdapter {
         let query = RecordQuery { listing, ..self.query(zone, key) };
         let list = self.lister.fetch(&self.client, query, shared).await?;
         self.note_effect(zone, &list.last_response);
-        self.note_restriction(&query, &list.last_response);
+        self.note_restriction(&query, &list.last_response, shared).await;
 
         let mut records = Vec::new();
         let mut other_data = Vec::new();
@@ -153,9 +153,25 @@ impl RestAdapter {
         };
     }
 
-    fn note_restriction(&self, query: &RecordQuery<'_>, response: &ApiResponse) {
-        match (self.client.api.restriction)(query, response) {
-            Some(restriction) => self.restrictions.lock().insert(query.key.clone(), restriction),
+    async fn note_restriction(
+        &self,
+        query: &RecordQuery<'_>,
+        list: &ApiResponse,
+        shared: Option<&SharedResponses>,
+    ) {
+        let client = &self.client;
+        let mut rule = (client.api.restriction)(query, list, None);
+
+        // If the details cannot be read, the list alone decides.
+        if rule.is_some()
+            && let Some(request) = client.api.extras.restriction_details_request()
+            && let Ok(details) = client.fetch_shared(&request, RequestSubject::Zone, shared).await
+        {
+            rule = (client.api.restriction)(query, list, Some(&details));
+        }
+
+        match rule {
+            Some(rule) => self.restrictions.lock().insert(query.key.clone(), rule),
             None => self.restrictions.lock().remove(query.key),
         };
     }
@@ -177,6 +193,20 @@ impl RestAdapter {
         let min_ttl = response.ttl(pointer)?;
         known.insert(zone.clone(), min_ttl);
         Some(min_ttl)
+    }
+
+    /// Writes the steps at these positions one after another. The results have the order of `steps`.
+    async fn replace_in_order(
+        &self,
+        zone: &ProviderZone,
+        steps: &[RrSetReplacement],
+        order: Vec<usize>,
+    ) -> Vec<Result<(), Fault>> {
+        let mut results = BTreeMap::new();
+        for position in order {
+            results.insert(position, self.replace(zone, &steps[position]).await);
+        }
+        results.into_values().collect()
     }
 
     /// Replaces RRsets with one request. If it is rejected, they are replaced one by one, so that
@@ -316,7 +346,7 @@ impl RrSetAdapter for RestAdapter {
         self.ineffective_zones.lock().get(zone).cloned()
     }
 
-    fn restriction(&self, key: &RrSetKey) -> Option<RecordRestriction> {
+    fn restriction(&self, key: &RrSetKey) -> Option<RestrictionRule> {
         self.restrictions.lock().get(key).cloned()
     }
 
@@ -346,7 +376,8 @@ impl RrSetAdapter for RestAdapter {
         if let Some(obstacle) = client.api.extras.zone_obstacle(&other_data) {
             return Err(obstacle);
         }
-        if let Some(restriction) = self.restriction(query.key)
+        if let Some(rule) = self.restriction(query.key)
+            && let Some(restriction) = rule(&AccountPlan::default())
             && let Some(fault) = restriction.into_fault_for(step)
         {
             return Err(fault);
@@ -406,8 +437,11 @@ impl RrSetAdapter for RestAdapter {
         if steps.len() <= 1 {
             return None;
         }
-        let request = self.client.api.bulk?;
+        if let Some(order) = self.client.api.extras.write_order(steps) {
+            return Some(Box::pin(self.replace_in_order(zone, steps, order)));
+        }
 
+        let request = self.client.api.bulk?;
         Some(Box::pin(async move {
             let mut results = Vec::new();
             for steps in steps.chunks(MAX_BULK) {

@@ -20,9 +20,10 @@ use crate::rest::records::{ApiRecord, NewRecord, NewRrSet, RecordQuery};
 use crate::rest::refusal::ApiRefusal;
 use crate::rest::request::ApiRequest;
 use crate::rest::response::{ApiResponse, InvalidResponse};
-use crate::{ProviderAccount, ProviderZone, RecordRestriction};
+use crate::{ProviderAccount, ProviderZone, RestrictionRule};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
+use dynflare_core::plan::RrSetReplacement;
 use serde_json::Value;
 use std::time::Duration;
 
@@ -76,9 +77,11 @@ pub(super) struct RestApi {
     pub(super) nearest_ttl: fn(u32) -> u32,
     /// Why these values are not possible. Nothing is sent in this case.
     pub(super) value_error: fn(&ProviderAccount, &[String]) -> Option<String>,
-    /// What prevents the requested record from getting values, if the response with its list shows
-    /// that. The list must have only one page.
-    pub(super) restriction: fn(&RecordQuery<'_>, &ApiResponse) -> Option<RecordRestriction>,
+    /// What can prevent changes of the requested record, if the response with its list shows that.
+    /// The list must have only one page. The other response is that to
+    /// [`ApiExtras::restriction_details_request`].
+    pub(super) restriction:
+        fn(&RecordQuery<'_>, &ApiResponse, Option<&ApiResponse>) -> Option<RestrictionRule>,
     /// The requests that take the place of `replace` in [`ApiWrites::RrSets`], if the write depends
     /// on a response.
     pub(super) prepare: fn(&NewRrSet<'_>) -> Option<PreparedWrite>,
@@ -109,7 +112,7 @@ impl RestApi {
         has_aliases: true,
         nearest_ttl: |ttl| ttl,
         value_error: |_, _| None,
-        restriction: |_, _| None,
+        restriction: |_, _, _| None,
         prepare: |_| None,
         bulk: None,
         progress: |_, _, _| None,
@@ -221,6 +224,16 @@ pub(super) trait ApiExtras: Sync {
 
     /// The fault for an exclusive entry of this name, if it is neither an alias nor a policy.
     fn exclusive_entry_fault(&self, _name: &DomainName) -> Option<Fault> {
+        None
+    }
+
+    /// A request for further facts about a restriction. It is only sent if the list shows one.
+    fn restriction_details_request(&self) -> Option<ApiRequest> {
+        None
+    }
+
+    /// The positions of these steps in the order in which they must be written, if that matters.
+    fn write_order(&self, _steps: &[RrSetReplacement]) -> Option<Vec<usize>> {
         None
     }
 

@@ -17,7 +17,7 @@ use dynflare_core::safety::SafetyLimits;
 use dynflare_edit::lookup;
 use dynflare_engine::round::{AddressInput, ManagedRecord, Round, RoundMode, UnsavedFailures};
 use dynflare_engine::state::StateHandle;
-use dynflare_provider::{Adapter, RecordRestriction};
+use dynflare_provider::{AccountPlan, Adapter, RecordRestriction};
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use dynflare_round_setup::RoundSetup;
 use dynflare_round_setup::open_adapters::WRITE_TEST_LABEL;
@@ -119,7 +119,8 @@ impl<'a> ScratchRecord<'a> {
     /// Whether [`Self::prepare`] has found a wildcard that allows no record with this name.
     pub(super) fn is_excluded_by_wildcard(&self) -> bool {
         let Some(Adapter::RrSets(adapter)) = self.setup.adapter(&self.record) else { return false };
-        let restriction = adapter.restriction(self.record.template.key());
+        let rule = adapter.restriction(self.record.template.key());
+        let restriction = rule.and_then(|rule| rule(&AccountPlan::default()));
         matches!(restriction, Some(RecordRestriction::BelowWildcard(..)))
     }
 

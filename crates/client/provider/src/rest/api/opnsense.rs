@@ -8,9 +8,11 @@
 //! privilege for host overrides alone is not enough: it does not cover the reconfiguration, and
 //! since version 25.7 only another spelling of the paths.
 
+mod overrides;
 mod wildcards;
 
 use crate::rest::prelude::*;
+use dynflare_core::plan::RrSetReplacement;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "opnsense",
@@ -21,9 +23,10 @@ const INFO: ProviderInfo = ProviderInfo {
     capabilities: ProviderCapabilities::NAMED_ZONES,
     note: Some(
         "Unbound does not start if a wildcard has a hostname below it, so Dynflare does not create \
-         the second override of such a pair. Never use a wildcard for the firewall's own domain: \
-         it stops Unbound, too, and Dynflare cannot detect that. In older versions of OPNsense, \
-         Dynflare also cannot see the aliases of overrides",
+         the second override of such a pair. If the firewall's own domain is lan.example.org, its \
+         hostnames work next to `*.example.org`. Never use `*.lan.example.org` then: it stops \
+         Unbound, too, and Dynflare can only detect that while Unbound is running. In older \
+         versions of OPNsense, Dynflare cannot see the aliases of overrides",
     ),
     docs: "https://docs.opnsense.org/development/api/core/unbound.html",
     fields: &[
@@ -59,6 +62,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         // An alias of a host override has the same addresses as the host, and allows other ones.
         has_aliases: false,
         publish: |_| Some(ApiRequest::post("/service/reconfigure", json!({}))),
+        extras: &Extras,
         ..RestApi::DEFAULT
     },
     zones: None,
@@ -77,6 +81,18 @@ pub(super) const ROW: RestProvider = RestProvider {
         },
     }),
 };
+
+struct Extras;
+
+impl ApiExtras for Extras {
+    fn restriction_details_request(&self) -> Option<ApiRequest> {
+        Some(ApiRequest::get("/diagnostics/listlocaldata"))
+    }
+
+    fn write_order(&self, steps: &[RrSetReplacement]) -> Option<Vec<usize>> {
+        wildcards::write_order(steps)
+    }
+}
 
 /// The host and the domain of a name.
 fn halves(name: &DomainName) -> (&str, &str) {

@@ -17,7 +17,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordType, RrSetKey};
 use dynflare_provider::registry::AttributeKind;
-use dynflare_provider::{RecordRestriction, RrSetAdapter};
+use dynflare_provider::{AccountPlan, RecordRestriction, RrSetAdapter};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The records that decide about the apps of a zone.
@@ -181,11 +181,10 @@ fn closest_wildcard(
 /// The wildcard because of which the provider cannot have this hostname, as at OPNsense.
 fn exclusive_wildcard(zone: &ReadableZone, name: &DomainName) -> Option<DomainName> {
     let adapter = zone.rrset_adapter()?;
-    address_keys(name).iter().find_map(|key| match adapter.restriction(key)? {
+    let mut rules = address_keys(name).into_iter().filter_map(|key| adapter.restriction(&key));
+    rules.find_map(|rule| match rule(&AccountPlan::default())? {
         RecordRestriction::BelowWildcard(wildcard, _) => Some(wildcard),
-        RecordRestriction::Conflict(_)
-        | RecordRestriction::ExcludesHostnames
-        | RecordRestriction::Required(_) => None,
+        RecordRestriction::Conflict(_) | RecordRestriction::Required(_) => None,
     })
 }
 

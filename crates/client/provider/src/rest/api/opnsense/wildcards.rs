@@ -3,127 +3,180 @@
 //! not start if such a zone has data below its top, so the whole network loses DNS
 //! (<https://github.com/opnsense/core/issues/8051>).
 //!
-//! This module prevents the second override of such a pair. A wildcard below another one is a zone
-//! of its own, and does no harm. As long as `*.lab.example.org` exists, `lab.example.org` is the
-//! top of that zone, and may have an override, too.
+//! This module prevents the second override of such a pair. Two kinds of names are in another zone,
+//! and do no harm:
+//!
+//! * those in the firewall's own domain, such as `lan.example.org`
+//! * an inner wildcard such as `*.lab.example.org`, and its top `lab.example.org` while it exists
 
-use crate::rest::api::opnsense::read_records;
+use crate::RecordRestriction::{BelowWildcard, Conflict, Required};
+use crate::rest::api::opnsense::overrides::{Override, read_own_domain};
 use crate::rest::prelude::*;
-use crate::{RecordRestriction, is_below_wildcard};
+use crate::{RestrictionRule, is_below_wildcard};
+use dynflare_core::plan::RrSetReplacement;
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 pub(super) fn restriction(
     query: &RecordQuery<'_>,
-    response: &ApiResponse,
-) -> Option<RecordRestriction> {
-    let name = &query.key.name;
-    let (wildcards, hosts): (Vec<_>, Vec<_>) =
-        enabled_names(response).into_iter().partition(DomainName::is_wildcard);
+    list: &ApiResponse,
+    local_data: Option<&ApiResponse>,
+) -> Option<RestrictionRule> {
+    let key = query.key.clone();
+    let overrides = Override::read_all(list);
+    let names = overrides.iter().map(|entry| &entry.name);
+    let zones = LocalZones {
+        wildcards: names.filter(|name| name.is_wildcard()).cloned().collect(),
+        own_domain: local_data.and_then(read_own_domain),
+    };
 
-    // A further address for an existing name creates no new pair.
-    if hosts.contains(name) {
-        None
-    } else if wildcards.contains(name) {
-        for_existing_wildcard(query, response, &wildcards, &hosts)
-    } else if name.is_wildcard() {
-        Some(for_new_wildcard(name, &wildcards, &hosts))
-    } else {
-        for_new_host(name, &wildcards, &hosts)
+    let exists = overrides.iter().any(|entry| entry.name == key.name);
+    match (key.name.is_wildcard(), exists) {
+        // A further address for an existing host creates no new pair.
+        (false, true) => None,
+        (false, false) => for_new_host(key.name, &zones),
+        (true, true) => for_existing_wildcard(key, &overrides, &zones),
+        (true, false) => Some(for_new_wildcard(key.name, &overrides, zones)),
     }
+}
+
+/// An inner wildcard must be created before its top and the outer wildcard, and deleted after them.
+/// It has more labels than both.
+pub(super) fn write_order(steps: &[RrSetReplacement]) -> Option<Vec<usize>> {
+    if !steps.iter().any(|step| step.expect.key.name.is_wildcard()) {
+        return None;
+    }
+
+    let labels = |position: &usize| steps[*position].expect.key.name.labels().count();
+    let (mut deletions, mut others): (Vec<_>, Vec<_>) =
+        (0..steps.len()).partition(|position| steps[*position].values.is_empty());
+    deletions.sort_by_key(labels);
+    others.sort_by_key(|position| Reverse(labels(position)));
+    Some([deletions, others].concat())
+}
+
+/// The zones in Unbound's configuration.
+struct LocalZones {
+    wildcards: BTreeSet<DomainName>,
+    /// `None` if OPNsense has not shown it.
+    own_domain: Option<DomainName>,
+}
+
+impl LocalZones {
+    /// Whether the two stop Unbound, unless the host is the top of an inner wildcard.
+    fn are_in_conflict(&self, host: &DomainName, wildcard: &DomainName) -> bool {
+        let is_between = |own| host.is_within(own) && is_below_wildcard(own, wildcard);
+        !host.is_wildcard()
+            && is_below_wildcard(host, wildcard)
+            && !self.own_domain.as_ref().is_some_and(is_between)
+    }
+
+    /// The hint for a conflict. It says so if the pair may be harmless after all.
+    fn hint(&self, advice: &str, host: &DomainName, wildcard: &DomainName) -> String {
+        if self.own_domain.is_some() || host.parent() == wildcard.parent() {
+            return advice.to_owned();
+        }
+        format!(
+            "{advice}; if {host} is in the firewall's own domain, check that Unbound is running, \
+             because Dynflare could not read that domain"
+        )
+    }
+}
+
+/// Whether `names` contains the wildcard directly below this host.
+fn is_top_in(host: &DomainName, names: &BTreeSet<DomainName>) -> bool {
+    parse_name(&format!("*.{host}")).is_some_and(|wildcard| names.contains(&wildcard))
+}
+
+fn for_new_host(host: DomainName, zones: &LocalZones) -> Option<RestrictionRule> {
+    if is_top_in(&host, &zones.wildcards) {
+        return None;
+    }
+    let above = zones.wildcards.iter().filter(|wildcard| zones.are_in_conflict(&host, wildcard));
+    let wildcard = above.max_by_key(|wildcard| wildcard.as_str().len())?;
+
+    let cause = format!(
+        "OPNsense has the wildcard {wildcard}, and an override below it would stop Unbound"
+    );
+    let advice = "leave this hostname out, because the wildcard already answers for it; if it \
+                  needs another address, replace the wildcard with single overrides";
+    let fault = Fault::invalid(cause).with_hint(zones.hint(advice, &host, wildcard));
+    let restriction = BelowWildcard(wildcard.clone(), fault);
+
+    Some(Arc::new(move |plan| (!is_top_in(&host, &plan.needed)).then(|| restriction.clone())))
+}
+
+fn for_new_wildcard(
+    wildcard: DomainName,
+    overrides: &[Override],
+    zones: LocalZones,
+) -> RestrictionRule {
+    if zones.own_domain.is_some() && zones.own_domain == wildcard.parent() {
+        let fault = Fault::invalid("a wildcard for the firewall's own domain would stop Unbound")
+            .with_hint("use single hostnames, or a wildcard for a subdomain");
+        return Conflict(fault).into_rule();
+    }
+
+    let names = overrides.iter().map(|entry| &entry.name);
+    let existing = names.filter(|name| is_below_wildcard(name, &wildcard)).cloned().collect_vec();
+
+    Arc::new(move |plan| {
+        let is_in_the_way = |host: &&DomainName| {
+            zones.are_in_conflict(host, &wildcard)
+                && !is_top_in(host, &zones.wildcards)
+                && !is_top_in(host, &plan.needed)
+        };
+
+        if let Some(host) = existing.iter().find(is_in_the_way) {
+            let cause = format!(
+                "OPNsense has an override for {host}, and a wildcard above it would stop Unbound"
+            );
+            let advice = "use single hostnames instead of the wildcard, or disable the overrides \
+                          below it in OPNsense";
+            return Some(Conflict(
+                Fault::invalid(cause).with_hint(zones.hint(advice, host, &wildcard)),
+            ));
+        }
+
+        // If both are new, the host is created, whichever address is detected first.
+        let host = plan.needed.iter().find(is_in_the_way)?;
+        let cause = format!("Unbound would stop working with both this wildcard and {host}");
+        let advice = "use either the wildcard or the hostnames below it";
+        Some(Conflict(Fault::invalid(cause).with_hint(zones.hint(advice, host, &wildcard))))
+    })
 }
 
 /// Without its last override, the zone of a wildcard disappears, and the host at the top of that
 /// zone would be below an outer wildcard.
 fn for_existing_wildcard(
-    query: &RecordQuery<'_>,
-    response: &ApiResponse,
-    wildcards: &[DomainName],
-    hosts: &[DomainName],
-) -> Option<RecordRestriction> {
-    let name = &query.key.name;
-    let top = name.parent().filter(|top| hosts.contains(top))?;
-    let outer = wildcards.iter().find(|wildcard| is_below_wildcard(&top, wildcard))?;
-
-    let records = read_records(query, response).ok()?;
-    let of_this_type = records.iter().filter(|one| one.state == RecordWritability::Active).count();
-    let of_all_types = wildcards.iter().filter(|wildcard| *wildcard == name).count();
-    if of_all_types > of_this_type {
-        return None;
-    }
-
-    let cause = format!("without {name}, the override for {top} below {outer} would stop Unbound");
-    let hint = format!("delete the override for {top} first");
-    Some(RecordRestriction::Required(Fault::invalid(cause).with_hint(hint)))
-}
-
-fn is_top_of_zone(host: &DomainName, wildcards: &[DomainName]) -> bool {
-    wildcards.iter().any(|wildcard| wildcard.parent().as_ref() == Some(host))
-}
-
-fn for_new_wildcard(
-    name: &DomainName,
-    wildcards: &[DomainName],
-    hosts: &[DomainName],
-) -> RecordRestriction {
-    let mut below = hosts.iter().filter(|host| is_below_wildcard(host, name));
-    let Some(host) = below.find(|host| !is_top_of_zone(host, wildcards)) else {
-        return RecordRestriction::ExcludesHostnames;
+    key: RrSetKey,
+    overrides: &[Override],
+    zones: &LocalZones,
+) -> Option<RestrictionRule> {
+    let top = key.name.parent()?;
+    let select = |is_wanted: &dyn Fn(&DomainName) -> bool| {
+        overrides.iter().filter(|entry| is_wanted(&entry.name)).cloned().collect_vec()
     };
-
-    let cause =
-        format!("OPNsense has an override for {host}, and a wildcard above it would stop Unbound");
-    let hint = "use single hostnames instead of the wildcard, or disable the overrides below it in \
-                OPNsense";
-    RecordRestriction::Conflict(Fault::invalid(cause).with_hint(hint))
-}
-
-fn for_new_host(
-    name: &DomainName,
-    wildcards: &[DomainName],
-    hosts: &[DomainName],
-) -> Option<RecordRestriction> {
-    if is_top_of_zone(name, wildcards) {
+    let of_wildcard = select(&|name| *name == key.name);
+    let of_top = select(&|name| *name == top);
+    let of_outer = select(&|name| zones.are_in_conflict(&top, name));
+    if of_top.is_empty() || of_outer.is_empty() {
         return None;
     }
 
-    let above = wildcards.iter().filter(|wildcard| is_below_wildcard(name, wildcard));
-    let wildcard = above.max_by_key(|wildcard| wildcard.as_str().len())?;
-
-    // The firewall's own domain, such as lan.example.org, is a separate zone, which may have hosts.
-    // The API does not show that domain, but Unbound would not run with hosts in any other.
-    let domain = name.parent();
-    let may_be_own_domain = domain != wildcard.parent();
-    let mut neighbours = hosts.iter().filter(|host| host.parent() == domain);
-    if may_be_own_domain && neighbours.any(|host| !is_top_of_zone(host, wildcards)) {
-        return None;
-    }
-
-    let cause = format!(
-        "OPNsense has the wildcard {wildcard}, and an override below it would stop Unbound"
-    );
-    let mut hint = String::from(
-        "leave this hostname out, because the wildcard already answers for it; if it needs another \
-         address, replace the wildcard with single overrides",
-    );
-    if may_be_own_domain {
-        hint.push_str("; in the firewall's own domain, you can create the first override by hand");
-    }
-    let fault = Fault::invalid(cause).with_hint(hint);
-    Some(RecordRestriction::BelowWildcard(wildcard.clone(), fault))
-}
-
-/// The names of the enabled overrides of all types, and of their enabled aliases.
-fn enabled_names(response: &ApiResponse) -> Vec<DomainName> {
-    let is_enabled = |row: &&Value| !row.has_text("/enabled", "0");
-
-    let mut names = Vec::new();
-    for row in response.items_or_empty("/rows").iter().filter(is_enabled) {
-        let aliases = row.items_or_empty("/_children").iter().filter(is_enabled);
-        for entry in std::iter::once(row).chain(aliases) {
-            // An alias inherits the parts that it leaves empty.
-            let part = |at| entry.non_empty_text(at).or(row.non_empty_text(at));
-            let name = ["/hostname", "/domain"].into_iter().filter_map(part).join(".");
-            names.extend(parse_name(&name));
+    Some(Arc::new(move |plan| {
+        let remains = |entry: &Override| entry.remains_without(&key, &plan.deleted);
+        if of_wildcard.iter().any(remains) || !of_top.iter().any(remains) {
+            return None;
         }
-    }
-    names
+        let outer = of_outer.iter().find(|entry| remains(entry))?;
+
+        let cause = format!(
+            "without {}, the override for {top} below {} would stop Unbound",
+            key.name, outer.name
+        );
+        let hint = format!("delete the override for {top} first");
+        Some(Required(Fault::invalid(cause).with_hint(hint)))
+    }))
 }
