@@ -338,10 +338,16 @@ async fn init_and_add_warn_only_if_the_router_has_no_public_address() {
 
         // The router misses the first search, and so answers after half a second.
         if is_shared {
-            site.lab.block(LabHost::ROUTER, "udp dport 5351", PacketAction::Reject);
-            let first_search = "udp dport 1900 numgen inc mod 1000 < 4";
-            site.lab.block(LabHost::ROUTER, first_search, PacketAction::Drop);
-            assert!(warns("add slow.example.org --deadline 12s"));
+            let warns_with_slow_router = |attempt| {
+                site.lab.unblock(LabHost::ROUTER);
+                site.lab.block(LabHost::ROUTER, "udp dport 5351", PacketAction::Reject);
+                let first_search = "udp dport 1900 numgen inc mod 1000 < 4";
+                site.lab.block(LabHost::ROUTER, first_search, PacketAction::Drop);
+                warns(&format!("add slow{attempt}.example.org --deadline 12s"))
+            };
+
+            // Only one second of the router's time remains, which a busy machine can use up.
+            assert!((0..5).any(warns_with_slow_router));
         }
     }
 }

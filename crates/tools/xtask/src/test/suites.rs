@@ -18,7 +18,7 @@ const TESTKIT_TARGETS: &[&str] = &["--package=dynflare-testkit", "--package=devt
 /// One call of `cargo test`.
 pub(super) struct TestSuite {
     pub(super) name: &'static str,
-    /// How many tests run at once.
+    /// How many tests run at once. With more, two cores miss the program's own time limits.
     pub(super) threads: usize,
     targets: &'static [&'static str],
     filters: Vec<&'static str>,
@@ -33,7 +33,7 @@ impl TestSuite {
 
     /// The command in the README.
     pub(super) fn plain() -> Self {
-        Self { threads: 4, needs_only_rust: true, ..Self::new("tests", &[]) }
+        Self { needs_only_rust: true, ..Self::new("tests", &[]) }
     }
 
     /// The tests of the project's tools and of the example.
@@ -49,7 +49,7 @@ impl TestSuite {
     /// The tests in `tests/system`. Those that are ignored need Cloudflare's API description.
     #[expect(clippy::disallowed_methods, reason = "this variable is a setting of the tests")]
     pub(super) fn system() -> Self {
-        let mut suite = Self { threads: 6, ..Self::new("system tests", &["--test=system"]) };
+        let mut suite = Self { threads: 5, ..Self::new("system tests", &["--test=system"]) };
         if std::env::var_os("DYNFLARE_SPECS").is_some() {
             suite.filters.push("--include-ignored");
         }
@@ -58,7 +58,8 @@ impl TestSuite {
 
     /// The system tests that stay next to the code that they share with other tests.
     pub(super) fn ignored() -> Self {
-        let mut suite = Self::new("ignored tests", &["--workspace", "--tests"]);
+        let mut suite =
+            Self { threads: 2, ..Self::new("ignored tests", &["--workspace", "--tests"]) };
         suite.filters.push("--ignored");
         if !is_long_run() {
             suite.filters.push("--skip=::long_run");
