@@ -10,10 +10,13 @@ use dynflare_testkit::folder::Folder;
 use proc_macro2::{Group, TokenStream, TokenTree};
 use regex_lite::Regex;
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 /// The pages of the manual, the issue forms, the definitions of providers, and each string of the
 /// program, with the path of their file.
-fn texts() -> Vec<(String, String)> {
+static TEXTS: LazyLock<Vec<(String, String)>> = LazyLock::new(read_texts);
+
+fn read_texts() -> Vec<(String, String)> {
     let mut texts = files("docs", "md");
     texts.extend(files(".github/ISSUE_TEMPLATE", "yml"));
     texts.extend(files("crates/client/provider", "toml"));
@@ -110,8 +113,8 @@ fn program() -> Command {
 fn every_command_and_option_that_is_named_exists() {
     let program = program();
     let (mut count, mut unknown) = (0, Vec::new());
-    for (path, text) in texts() {
-        for words in command_lines(&text) {
+    for (path, text) in TEXTS.iter() {
+        for words in command_lines(text) {
             count += 1;
             let word = find_unknown_word(&program, &words);
             unknown.extend(word.map(|word| format!("{path}: `{word}` in {words:?}")));
@@ -167,9 +170,9 @@ fn every_complete_command_in_a_message_parses_for_each_reader() {
     let values = Regex::new(r"\{\w*\}|\bNAME\b").expect("a pattern");
 
     let mut commands = BTreeSet::new();
-    for (path, text) in texts() {
+    for (path, text) in TEXTS.iter() {
         if path.contains("src/") && !path.contains(".toml") {
-            commands.extend(complete_commands(&text, &values));
+            commands.extend(complete_commands(text, &values));
         }
     }
     // The heading of an imported file names its origin.
@@ -199,7 +202,7 @@ fn every_variable_with_our_prefix_that_is_named_exists() {
     // Dynflare does not read these as settings: it sets them for the program of a notification, or
     // the shell sets them for completions.
     let mut others = BTreeSet::from(["DYNFLARE_COMPLETE".to_owned()]);
-    for (path, text) in texts() {
+    for (path, text) in TEXTS.iter() {
         let words = text.split(|c| !is_part(c));
         let ours = words.filter(|word| word.starts_with("DYNFLARE_") && !word.ends_with('_'));
         let set = if path.starts_with("crates/client/notify/") { &mut others } else { &mut names };

@@ -8,7 +8,10 @@ set -eu
 
 # Cargo calls this script again for each run of the compiler.
 if [ -n "${IS_COMPILER_WRAPPER:-}" ]; then
-    if [ "${CARGO_BIN_NAME:-}" = dynflare ]; then set -- "$@" -Ctarget-feature=+crt-static; fi
+    if [ "${CARGO_BIN_NAME:-}" = dynflare ]; then
+        # Without relocations and symbols, the tests start, copy and compress it faster.
+        set -- "$@" -Ctarget-feature=+crt-static -Crelocation-model=static -Cstrip=symbols
+    fi
     exec "$@"
 fi
 
