@@ -45,8 +45,9 @@ impl Daemon {
     }
 
     /// Returns the next line of standard output that contains `wanted`.
-    pub(crate) async fn says(&mut self, wanted: &str) -> String {
-        self.process.says(wanted).await
+    #[track_caller]
+    pub(crate) fn says(&mut self, wanted: &str) -> impl Future<Output = String> {
+        self.process.says(wanted)
     }
 
     /// Runs another command with the daemon's state directory.

@@ -125,7 +125,7 @@ fn report(list: &str) -> String {
     }
     let count = reasons.values().flatten().collect::<BTreeSet<_>>().len();
     if count == 0 {
-        return "no test was skipped\n".to_owned();
+        return "no test was skipped for lack of a program or permission\n".to_owned();
     }
     let mut text = format!("{count} tests were skipped:\n");
     for (reason, tests) in reasons {
@@ -148,6 +148,6 @@ mod tests {
 
     #[test]
     fn says_so_if_no_test_was_skipped() {
-        assert_eq!(report(""), "no test was skipped\n");
+        assert_eq!(report(""), "no test was skipped for lack of a program or permission\n");
     }
 }

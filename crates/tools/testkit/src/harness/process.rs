@@ -7,11 +7,13 @@ use crate::harness::wait::{PATIENCE, poll, poll_blocking};
 use crate::signal::{Signal, send_signal};
 use std::fmt;
 use std::io::Write as _;
+use std::panic::Location;
 use std::process::{Child, Command};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A running program. It is killed when the value is dropped.
+/// A running program. It is killed when the value is dropped, and a failed test then prints its
+/// command and output.
 ///
 /// The functions that wait for a line skip the lines before it, so a test expects lines in their
 /// order.
@@ -61,18 +63,21 @@ impl TestProcess {
     }
 
     /// Waits for a line of standard output that contains `wanted`, and returns it.
-    pub async fn says(&self, wanted: &str) -> String {
-        self.wait_for_line(&[Stdout], wanted).await
+    #[track_caller]
+    pub fn says(&self, wanted: &str) -> impl Future<Output = String> {
+        self.wait_for_line(&[Stdout], wanted, Location::caller())
     }
 
     /// The same for standard error.
-    pub async fn warns(&self, wanted: &str) -> String {
-        self.wait_for_line(&[Stderr], wanted).await
+    #[track_caller]
+    pub fn warns(&self, wanted: &str) -> impl Future<Output = String> {
+        self.wait_for_line(&[Stderr], wanted, Location::caller())
     }
 
     /// The same for both outputs.
-    pub async fn logs(&self, wanted: &str) -> String {
-        self.wait_for_line(&[Stdout, Stderr], wanted).await
+    #[track_caller]
+    pub fn logs(&self, wanted: &str) -> impl Future<Output = String> {
+        self.wait_for_line(&[Stdout, Stderr], wanted, Location::caller())
     }
 
     /// Waits for a line of either output that contains `wanted`, and returns it.
@@ -80,21 +85,26 @@ impl TestProcess {
     pub fn logs_blocking(&self, wanted: &str) -> String {
         let search = || self.next_line(&[Stdout, Stderr], wanted);
         let Some(line) = poll_blocking(self.patience, search, Option::is_some) else {
-            panic!("no line contains {wanted:?}\n{self:?}");
+            panic!("no line contains {wanted:?}");
         };
         line
     }
 
-    async fn wait_for_line(&self, streams: &[OutputStream], wanted: &str) -> String {
+    async fn wait_for_line(
+        &self,
+        streams: &[OutputStream],
+        wanted: &str,
+        caller: &Location<'_>,
+    ) -> String {
         let search = async || self.next_line(streams, wanted);
         let line = poll(self.patience, search, Option::is_some).await;
-        line.unwrap_or_else(|| panic!("no line contains {wanted:?}\n{self:?}"))
+        line.unwrap_or_else(|| panic!("timeout at {caller}: no line contains {wanted:?}"))
     }
 
     fn next_line(&self, streams: &[OutputStream], wanted: &str) -> Option<String> {
         let has_ended = self.pipes.are_closed();
         let line = self.pipes.next_line(streams, wanted);
-        assert!(line.is_some() || !has_ended, "the program has ended without {wanted:?}\n{self:?}");
+        assert!(line.is_some() || !has_ended, "the program has ended without {wanted:?}");
         line
     }
 
@@ -129,14 +139,14 @@ impl TestProcess {
     pub async fn finish(&mut self) -> TestOutput {
         self.child.stdin = None;
         let output = poll(self.patience, async || self.output(), Option::is_some).await;
-        output.unwrap_or_else(|| panic!("the program does not end\n{self:?}"))
+        output.unwrap_or_else(|| panic!("the program does not end"))
     }
 
     /// Closes standard input, and waits until the program ends.
     pub fn finish_blocking(&mut self) -> TestOutput {
         self.child.stdin = None;
         let output = poll_blocking(self.patience, || self.output(), Option::is_some);
-        output.unwrap_or_else(|| panic!("the program does not end\n{self:?}"))
+        output.unwrap_or_else(|| panic!("the program does not end"))
     }
 
     /// The result, if the program has ended and all of its output has arrived.
