@@ -59,7 +59,7 @@ mod nfsn;
 mod njalla;
 mod ns1;
 mod oci;
-mod opnsense;
+pub(crate) mod opnsense;
 pub(crate) mod ovh;
 pub(crate) mod pihole;
 mod plesk;

@@ -8,7 +8,15 @@ use crate::store::{FakeRecord, Store};
 use serde_json::{Value, json};
 use std::net::IpAddr;
 
-pub(crate) struct OpnSense;
+pub(crate) use Firewall::Usual as OpnSense;
+
+pub(crate) enum Firewall {
+    Usual,
+    /// Unbound also has this name, which is no override.
+    WithDhcpHost(&'static str),
+    /// Requests for the diagnostics get this status.
+    WithoutDiagnostics(u16),
+}
 
 fn shown(record: &FakeRecord) -> Value {
     let (host, domain) = record.name.split_once('.').expect("two labels");
@@ -44,7 +52,7 @@ fn can_unbound_start(store: &Store) -> bool {
 }
 
 /// The output of `unbound-control list_local_data`, as OPNsense converts it.
-fn local_data(store: &Store) -> Reply {
+fn local_data(store: &Store, dhcp_host: Option<&str>) -> Reply {
     let entry = |name: &str, rtype: &str, value: &str| {
         let name = format!("{}.", name.trim_start_matches("*."));
         json!({ "name": name, "ttl": "3600", "type": "IN", "rrtype": rtype, "value": value })
@@ -53,6 +61,7 @@ fn local_data(store: &Store) -> Reply {
     let enabled = store.records.iter().filter(|record| !record.is_disabled);
     let mut data: Vec<Value> =
         enabled.map(|one| entry(&one.name, &one.rtype, &one.value)).collect();
+    data.extend(dhcp_host.map(|name| entry(name, "A", "192.168.1.100")));
     for name in ["localhost", &format!("localhost.{SYSTEM_DOMAIN}")] {
         data.extend([entry(name, "A", "127.0.0.1"), entry(name, "AAAA", "::1")]);
     }
@@ -70,7 +79,7 @@ fn invalid() -> Reply {
     )
 }
 
-impl Fake for OpnSense {
+impl Fake for Firewall {
     fn id(&self) -> &'static str {
         "opnsense"
     }
@@ -148,7 +157,11 @@ impl Fake for OpnSense {
                 assert!(can_unbound_start(store), "the deletion stops Unbound");
                 with(200, &json!({ "result": result }))
             }
-            ("GET", ["diagnostics", "listlocaldata"]) => local_data(store),
+            ("GET", ["diagnostics", "listlocaldata"]) => match *self {
+                Self::Usual => local_data(store, None),
+                Self::WithDhcpHost(name) => local_data(store, Some(name)),
+                Self::WithoutDiagnostics(status) => with(status, &json!({ "status": status })),
+            },
             ("POST", ["service", "reconfigure"]) => with(200, &json!({ "status": "ok" })),
             _ => unknown(asked),
         }

@@ -1,6 +1,7 @@
 //! A wildcard and a hostname below it stop Unbound, in whichever way and order they are created.
 
 use super::{HOST, Lan, NEW, OLD, WILDCARD, existing};
+use crate::fakes::opnsense::Firewall;
 use crate::interrupted::find_fake;
 use crate::running_fake::key;
 use crate::store::FakeRecord;
@@ -253,7 +254,40 @@ async fn wildcards_in_the_firewalls_own_domain_follow_the_same_rules() {
 async fn an_override_named_localhost_is_not_taken_for_the_firewalls_own_domain() {
     let localhost = FakeRecord { value: "127.0.0.1".into(), ..existing("localhost.a.example.org") };
     let lan = firewall(&[localhost]).await;
-    lan.configure(&[WILDCARD]);
 
-    lan.assert_fails("update", STOPS_UNBOUND).await;
+    for name in [WILDCARD, "*.lan.example.org"] {
+        lan.configure(&[name]);
+        lan.assert_fails("update", STOPS_UNBOUND).await;
+    }
+}
+
+#[tokio::test]
+async fn a_host_from_dhcp_counts_like_an_override() {
+    let lan = Lan::new(&Firewall::WithDhcpHost("cam.iot.example.org"), &[]).await;
+    lan.configure(&["*.iot.example.org", "*.apps.example.org"]);
+
+    lan.assert_fails("update", "an entry for cam.iot.example.org").await;
+    assert_eq!(lan.names(), ["*.apps.example.org"]);
+}
+
+#[tokio::test]
+async fn only_new_records_wait_for_the_end_of_an_outage_of_the_diagnostics() {
+    let records = [WILDCARD, INNER_WILDCARD, HOST].map(existing);
+    let lan = Lan::new(&Firewall::WithoutDiagnostics(503), &records).await;
+    lan.configure(&["*.lan.example.org", INNER_WILDCARD]);
+
+    let (is_success, text) = lan.run("update").await;
+    assert!(!is_success && text.contains("503"), "{text}");
+    assert_eq!(lan.names().len(), 3);
+    assert_eq!(lan.world.values(INNER_WILDCARD, "A"), [NEW]);
+}
+
+#[tokio::test]
+async fn the_overrides_alone_decide_if_the_diagnostics_are_forbidden() {
+    let lan = Lan::new(&Firewall::WithoutDiagnostics(403), &[]).await;
+    lan.configure(&[WILDCARD]);
+    lan.assert_succeeds("update").await;
+
+    lan.configure(&["tv.lan.example.org"]);
+    lan.assert_fails("update", "may read its diagnostics").await;
 }

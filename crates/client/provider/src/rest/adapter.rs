@@ -4,6 +4,7 @@ use crate::blocking_aliases::BlockingAliases;
 use crate::rest::api_client::{ApiClient, RequestSubject};
 use crate::rest::current_records::{CurrentRecord, CurrentRecords};
 use crate::rest::lists::ZoneEntry;
+use crate::rest::paging::CompleteList;
 use crate::rest::record_lister::RecordLister;
 use crate::rest::record_writes::write_records;
 use crate::rest::records::{ApiRecord, NewRecord, NewRrSet, RecordQuery, RecordWritability};
@@ -82,7 +83,7 @@ impl RestAdapter {
         let query = RecordQuery { listing, ..self.query(zone, key) };
         let list = self.lister.fetch(&self.client, query, shared).await?;
         self.note_effect(zone, &list.last_response);
-        self.note_restriction(&query, &list.last_response, shared).await;
+        self.note_restriction(&query, &list, shared).await?;
 
         let mut records = Vec::new();
         let mut other_data = Vec::new();
@@ -156,24 +157,31 @@ impl RestAdapter {
     async fn note_restriction(
         &self,
         query: &RecordQuery<'_>,
-        list: &ApiResponse,
+        list: &CompleteList<ZoneEntry>,
         shared: Option<&SharedResponses>,
-    ) {
-        let client = &self.client;
-        let mut rule = (client.api.restriction)(query, list, None);
+    ) -> Result<(), Fault> {
+        let api = self.client.api;
+        let mut rule = (api.restriction)(query, &list.last_response, None);
 
-        // If the details cannot be read, the list alone decides.
         if rule.is_some()
-            && let Some(request) = client.api.extras.restriction_details_request()
-            && let Ok(details) = client.fetch_shared(&request, RequestSubject::Zone, shared).await
+            && let Some(request) = api.extras.restriction_details_request()
         {
-            rule = (client.api.restriction)(query, list, Some(&details));
+            match self.client.fetch_shared(&request, RequestSubject::Zone, shared).await {
+                Ok(details) => rule = (api.restriction)(query, &list.last_response, Some(&details)),
+                // A new record can wait for the end of an outage.
+                Err(fault) if fault.class == FaultClass::Unavailable && list.items.is_empty() => {
+                    return Err(fault);
+                }
+                // Otherwise, the list alone decides.
+                Err(_) => {}
+            }
         }
 
         match rule {
             Some(rule) => self.restrictions.lock().insert(query.key.clone(), rule),
             None => self.restrictions.lock().remove(query.key),
         };
+        Ok(())
     }
 
     /// The minimum TTL of a new RRset in this zone, if it differs between zones.

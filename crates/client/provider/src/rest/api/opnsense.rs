@@ -8,6 +8,7 @@
 //! privilege for host overrides alone is not enough: it does not cover the reconfiguration, and
 //! since version 25.7 only another spelling of the paths.
 
+mod local_data;
 mod overrides;
 mod wildcards;
 
@@ -25,8 +26,9 @@ const INFO: ProviderInfo = ProviderInfo {
         "Unbound does not start if a wildcard has a hostname below it, so Dynflare does not create \
          the second override of such a pair. If the firewall's own domain is lan.example.org, its \
          hostnames work next to `*.example.org`. Never use `*.lan.example.org` then: it stops \
-         Unbound, too, and Dynflare can only detect that while Unbound is running. In older \
-         versions of OPNsense, Dynflare cannot see the aliases of overrides",
+         Unbound, too. Dynflare only sees that domain and the hosts from DHCP while Unbound is \
+         running and its diagnostics can be read. In older versions of OPNsense, it may not see \
+         the aliases of overrides",
     ),
     docs: "https://docs.opnsense.org/development/api/core/unbound.html",
     fields: &[

@@ -1,4 +1,4 @@
-//! Reads what decides whether Unbound starts: the names of the overrides, and the firewall's domain.
+//! Reads the names that the host overrides add to Unbound's configuration.
 
 use crate::rest::prelude::*;
 use std::collections::BTreeSet;
@@ -43,16 +43,4 @@ impl Override {
 fn full_name(entry: &Value, row: &Value) -> Option<DomainName> {
     let part = |at| entry.non_empty_text(at).or(row.non_empty_text(at));
     parse_name(&["/hostname", "/domain"].into_iter().filter_map(part).join("."))
-}
-
-/// Finds the firewall's domain in the data of the running Unbound, where it always has the host
-/// `localhost`: <https://github.com/opnsense/core/blob/f95e8151/src/etc/inc/plugins.inc.d/unbound.inc#L506-L510>.
-///
-/// The list of local zones would mislead, because Unbound adds zones of its own for other overrides.
-pub(super) fn read_own_domain(local_data: &ApiResponse) -> Option<DomainName> {
-    let entries = local_data.items_or_empty("/data").iter();
-    let mut domains = entries
-        .filter(|entry| entry.has_text("/value", "127.0.0.1"))
-        .filter_map(|entry| parse_name(entry.optional_text("/name")?.strip_prefix("localhost.")?));
-    domains.all_equal_value().ok()
 }

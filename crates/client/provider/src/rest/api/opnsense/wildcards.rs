@@ -10,7 +10,8 @@
 //! * an inner wildcard such as `*.lab.example.org`, and its top `lab.example.org` while it exists
 
 use crate::RecordRestriction::{BelowWildcard, Conflict, Required};
-use crate::rest::api::opnsense::overrides::{Override, read_own_domain};
+use crate::rest::api::opnsense::local_data::LocalData;
+use crate::rest::api::opnsense::overrides::Override;
 use crate::rest::prelude::*;
 use crate::{RestrictionRule, is_below_wildcard};
 use dynflare_core::plan::RrSetReplacement;
@@ -25,10 +26,12 @@ pub(super) fn restriction(
 ) -> Option<RestrictionRule> {
     let key = query.key.clone();
     let overrides = Override::read_all(list);
+    let local_data = local_data.and_then(|response| LocalData::read(response, &overrides));
+
     let names = overrides.iter().map(|entry| &entry.name);
     let zones = LocalZones {
         wildcards: names.filter(|name| name.is_wildcard()).cloned().collect(),
-        own_domain: local_data.and_then(read_own_domain),
+        own_domain: local_data.as_ref().map(|data| data.own_domain.clone()),
     };
 
     let exists = overrides.iter().any(|entry| entry.name == key.name);
@@ -37,7 +40,11 @@ pub(super) fn restriction(
         (false, true) => None,
         (false, false) => for_new_host(key.name, &zones),
         (true, true) => for_existing_wildcard(key, &overrides, &zones),
-        (true, false) => Some(for_new_wildcard(key.name, &overrides, zones)),
+        (true, false) => {
+            let mut existing = overrides.into_iter().map(|entry| entry.name).collect_vec();
+            existing.extend(local_data.into_iter().flat_map(|data| data.hosts));
+            Some(for_new_wildcard(key.name, existing, zones))
+        }
     }
 }
 
@@ -78,8 +85,8 @@ impl LocalZones {
             return advice.to_owned();
         }
         format!(
-            "{advice}; if {host} is in the firewall's own domain, check that Unbound is running, \
-             because Dynflare could not read that domain"
+            "if {host} is in the firewall's own domain, check that Unbound is running and that the \
+             API key may read its diagnostics; otherwise, {advice}"
         )
     }
 }
@@ -109,7 +116,7 @@ fn for_new_host(host: DomainName, zones: &LocalZones) -> Option<RestrictionRule>
 
 fn for_new_wildcard(
     wildcard: DomainName,
-    overrides: &[Override],
+    mut existing: Vec<DomainName>,
     zones: LocalZones,
 ) -> RestrictionRule {
     if zones.own_domain.is_some() && zones.own_domain == wildcard.parent() {
@@ -118,9 +125,7 @@ fn for_new_wildcard(
         return Conflict(fault).into_rule();
     }
 
-    let names = overrides.iter().map(|entry| &entry.name);
-    let existing = names.filter(|name| is_below_wildcard(name, &wildcard)).cloned().collect_vec();
-
+    existing.retain(|name| is_below_wildcard(name, &wildcard));
     Arc::new(move |plan| {
         let is_in_the_way = |host: &&DomainName| {
             zones.are_in_conflict(host, &wildcard)
@@ -130,10 +135,10 @@ fn for_new_wildcard(
 
         if let Some(host) = existing.iter().find(is_in_the_way) {
             let cause = format!(
-                "OPNsense has an override for {host}, and a wildcard above it would stop Unbound"
+                "OPNsense has an entry for {host}, and a wildcard above it would stop Unbound"
             );
-            let advice = "use single hostnames instead of the wildcard, or disable the overrides \
-                          below it in OPNsense";
+            let advice = "use single hostnames instead of the wildcard, or remove the overrides \
+                          and DHCP hosts below it in OPNsense, and apply the change";
             return Some(Conflict(
                 Fault::invalid(cause).with_hint(zones.hint(advice, host, &wildcard)),
             ));
