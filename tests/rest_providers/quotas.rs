@@ -87,7 +87,10 @@ async fn a_few_hostnames_in_a_large_zone_are_requested_one_by_one_after_the_firs
             let set = world.adapter.get_shared(&zone, key, &responses).await.expect("a listing");
             assert_eq!(set.values, ["192.0.2.1"].repeat(count), "{} {key}", fake.id());
         }
-        assert_eq!((requests(&world), world.adapter.unforeseen_reads()), (4, 3), "{}", fake.id());
+
+        let for_min_ttl = usize::from(fake.id() == "desec");
+        assert_eq!(requests(&world), 1 + keys.len() + for_min_ttl, "{}", fake.id());
+        assert_eq!(world.adapter.unforeseen_reads(), keys.len(), "{}", fake.id());
     }
 }
 
