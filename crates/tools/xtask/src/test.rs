@@ -177,7 +177,7 @@ impl Report {
     fn build(&mut self) {
         let mut cargo = build_command("cargo");
         cargo.args(BUILD);
-        cargo.env("RUSTC_WRAPPER", root().join("crates/tools/xtask/src/test/fixed-address.sh"));
+        cargo.env("RUSTC_WRAPPER", root().join("crates/tools/xtask/src/test/compiler-options.sh"));
 
         println!("== build: cargo {}", BUILD.join(" "));
         self.check("build", &mut cargo);

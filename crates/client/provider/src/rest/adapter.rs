@@ -203,7 +203,7 @@ impl RestAdapter {
         Some(min_ttl)
     }
 
-    /// Writes the steps at these positions one after another. The results have the order of `steps`.
+    /// Writes the steps in this order. The results have the order of `steps`.
     async fn replace_in_order(
         &self,
         zone: &ProviderZone,

@@ -57,7 +57,7 @@ impl SharedResponses {
     /// Starts a listing of these RRsets, which are in one zone.
     pub fn new(keys: &[RrSetKey]) -> Self {
         // The size of a zone is only known after its last page. With this limit, a huge zone costs
-        // half as much again as requesting each name from the start.
+        // 50% more than requesting each name from the start.
         let max_zone_pages = (count_names(keys) / 2).max(1);
 
         Self { scope: ListingScope::of(keys), max_zone_pages, results: Mutex::default() }

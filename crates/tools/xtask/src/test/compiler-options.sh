@@ -1,0 +1,16 @@
+#!/bin/bash
+# Wraps the compiler, and adds options that a profile cannot set for a single package.
+# Debian's sh would drop cargo's variables with a hyphen in their names.
+
+# The tests start the program thousands of times, and moving it to a random address takes a fifth of a short run.
+# They also copy it often, so it gets no symbols.
+if [ "${CARGO_BIN_NAME:-}" = dynflare ] && [ "$(uname)" = Linux ]; then
+	set -- "$@" -Crelocation-model=static -Cstrip=symbols
+fi
+
+# A second optimization pass takes longer than the tests gain from it.
+if [ "${CARGO_PKG_NAME:-}" = dynflare-core ]; then
+	set -- "$@" -Clto=off
+fi
+
+exec "$@"
