@@ -42,7 +42,12 @@ impl CommandOutcome {
 
 impl User {
     pub(crate) async fn new(fake: &'static dyn Fake) -> Self {
-        Self { world: RunningFake::new(fake).await, fake, folder: Folder::new() }
+        Self::at(fake, RunningFake::new(fake).await)
+    }
+
+    /// A user of a fake that is already running.
+    pub(crate) fn at(fake: &'static dyn Fake, world: RunningFake) -> Self {
+        Self { world, fake, folder: Folder::new() }
     }
 
     /// Writes a configuration with these records and further settings.

@@ -1,7 +1,7 @@
 //! Dynflare stays within the requests that a provider allows in a day or a month, or says so
 //! beforehand.
 
-use crate::commands::User;
+use crate::commands::{ADDRESS, User};
 use crate::fake::Fake;
 use crate::fakes::godaddy::ClassicGoDaddy;
 use crate::interrupted::find_fake;
@@ -28,6 +28,12 @@ fn add_addresses(store: &mut Store, names: &[String]) {
 
 fn requests(world: &RunningFake) -> usize {
     world.state.lock().expect("the mutex is not poisoned").asked.len()
+}
+
+async fn requests_of_update(user: &User) -> usize {
+    let before = requests(&user.world);
+    user.run("update").await.assert_success();
+    requests(&user.world) - before
 }
 
 #[tokio::test(start_paused = true)]
@@ -90,8 +96,40 @@ async fn a_few_hostnames_in_a_large_zone_are_requested_one_by_one_after_the_firs
 
         let for_min_ttl = usize::from(fake.id() == "desec");
         assert_eq!(requests(&world), 1 + keys.len() + for_min_ttl, "{}", fake.id());
-        assert_eq!(world.adapter.unforeseen_reads(), keys.len(), "{}", fake.id());
+        assert_eq!(world.adapter.unforeseen_reads(), keys.len() - 1, "{}", fake.id());
     }
+}
+
+#[tokio::test]
+async fn only_the_first_run_finds_out_that_a_zone_is_too_large_to_list() {
+    let names = hostnames(2_600);
+    let (own, others) = names.split_at(6);
+
+    for (fake, _) in listing_fakes() {
+        let world = RunningFake::filled(fake, |store| {
+            add_addresses(store, others);
+            for name in own {
+                store.add(name, "A", ADDRESS, 3600);
+            }
+        });
+        let user = User::at(fake, world.await);
+        let entry = |name| format!("{}:example.org:A:{name}", fake.id());
+        let entries: Vec<String> = own.iter().map(entry).collect();
+        user.configure(&entries, "confirm = false");
+
+        assert_eq!(requests_of_update(&user).await, 3 + entries.len(), "{}", fake.id());
+        assert_eq!(requests_of_update(&user).await, entries.len(), "{}", fake.id());
+        assert_eq!(user.world.writes(), 0, "{}", fake.id());
+    }
+}
+
+#[tokio::test]
+async fn a_run_without_ipv6_does_not_ask_desec_for_the_minimum_ttl_again() {
+    let user = User::new(find_fake("desec")).await;
+    user.configure(&["desec:auto:A+AAAA:home.example.org"], "confirm = false");
+
+    requests_of_update(&user).await;
+    assert_eq!(requests_of_update(&user).await, 2);
 }
 
 #[tokio::test]

@@ -10,7 +10,7 @@ use crate::detour::RouteHistory;
 use crate::dns_finding::DnsFinding;
 use crate::dns_state::DnsState;
 use crate::incident::Incidents;
-use crate::known_zones::KnownZones;
+use crate::known_zones::{KnownZones, ZoneQuery};
 use crate::left_name::LeftName;
 use crate::map_changes::apply_changes;
 use crate::name::DomainName;
@@ -39,6 +39,7 @@ mod release;
 #[cfg(test)]
 mod tests;
 mod unfinished;
+mod zone_facts;
 
 use apps::Adoption;
 use details::UnmanagedValues;
@@ -50,6 +51,9 @@ pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRe
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
 #[doc(hidden)]
 pub use release::ReleaseScope;
+use zone_facts::SavedZoneFacts;
+#[doc(hidden)]
+pub use zone_facts::ZoneFacts;
 
 /// The name of the file in which the program keeps it.
 #[doc(hidden)]
@@ -235,6 +239,11 @@ pub struct SavedState {
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
     left_alone: BTreeMap<AccountRrSetKey, LeftName>,
+    #[cfg_attr(
+        feature = "serde",
+        serde(with = "rows", default, skip_serializing_if = "is_default")
+    )]
+    zone_facts: BTreeMap<ZoneQuery, SavedZoneFacts>,
 }
 
 impl SavedState {

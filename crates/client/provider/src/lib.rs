@@ -50,6 +50,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{DEFAULT_TTL, RecordChange, RrSetReplacement};
 use dynflare_core::record::{Record, RrSet, RrSetKey};
+use dynflare_core::saved_state::ZoneFacts;
 use dynflare_net::BoxFuture;
 use std::sync::Arc;
 
@@ -281,8 +282,16 @@ pub trait RrSetAdapter: Send + Sync {
         None
     }
 
-    /// By how many requests a read of all records has exceeded [`rest::RequestEstimate::reads`],
-    /// because their zones have several pages.
+    /// What the reads so far have shown about a zone. The caller keeps it for later processes.
+    fn zone_facts(&self, _zone: &ProviderZone) -> ZoneFacts {
+        ZoneFacts::default()
+    }
+
+    /// Replaces what the adapter knows about a zone. It finds out again whatever is missing.
+    fn set_zone_facts(&self, _zone: &ProviderZone, _facts: ZoneFacts) {}
+
+    /// By how many requests each read of all records exceeds [`rest::RequestEstimate::reads`],
+    /// because their zones have turned out to have several pages.
     fn unforeseen_reads(&self) -> usize {
         0
     }

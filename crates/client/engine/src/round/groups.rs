@@ -28,7 +28,7 @@ struct RecordGroup {
 
 /// Starts a task for each group. It returns the events by the index of their record.
 pub(super) fn spawn_groups(context: &Arc<RoundContext>) -> JoinSet<BTreeMap<usize, RecordEvent>> {
-    context.note(|state| state.zones.prune(context.round.now));
+    context.note(|state| state.prune_zones(context.round.now));
 
     let mut groups: BTreeMap<RecordGroup, Vec<RoundRecord>> = BTreeMap::new();
     for record in RoundRecord::all(context) {

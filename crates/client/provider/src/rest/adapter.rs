@@ -19,6 +19,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
+use dynflare_core::saved_state::ZoneFacts;
 use dynflare_net::BoxFuture;
 use futures_util::future::join_all;
 use serde_json::Value;
@@ -34,8 +35,8 @@ pub(super) struct RestAdapter {
     pub(super) client: ApiClient,
     pub(super) zones: RestZoneCache,
     lister: RecordLister,
-    /// The minimum TTL of each zone that was asked for it.
-    min_ttls: tokio::sync::Mutex<BTreeMap<ProviderZone, u32>>,
+    /// Locked while a zone is asked for its minimum TTL, so that its records share the request.
+    min_ttl_lock: tokio::sync::Mutex<()>,
     /// The records that had routing lines when they were last read.
     routed_records: parking_lot::Mutex<BTreeSet<RrSetKey>>,
     aliases: BlockingAliases,
@@ -58,7 +59,7 @@ impl RestAdapter {
             client,
             zones: RestZoneCache::default(),
             lister: RecordLister::default(),
-            min_ttls: tokio::sync::Mutex::default(),
+            min_ttl_lock: tokio::sync::Mutex::default(),
             routed_records: parking_lot::Mutex::default(),
             aliases: BlockingAliases::default(),
             ineffective_zones: parking_lot::Mutex::default(),
@@ -81,7 +82,7 @@ impl RestAdapter {
         let row = self.client.row;
         let listing = shared.map(|shared| shared.scope.in_run(self.zones.is_complete()));
         let query = RecordQuery { listing, ..self.query(zone, key) };
-        let list = self.lister.fetch(&self.client, query, shared).await?;
+        let list = self.lister.fetch(&self.client, &self.zones, query, shared).await?;
         self.note_effect(zone, &list.last_response);
         self.note_restriction(&query, &list, shared).await?;
 
@@ -191,15 +192,15 @@ impl RestAdapter {
         }
         let (request, pointer) = self.client.api.extras.min_ttl_request(zone)?;
 
-        let mut known = self.min_ttls.lock().await;
-        if let Some(min_ttl) = known.get(zone) {
-            return Some(*min_ttl);
+        let _guard = self.min_ttl_lock.lock().await;
+        if let Some(min_ttl) = self.zones.facts(zone).min_ttl {
+            return Some(min_ttl);
         }
 
         // Without a response, the provider's general minimum applies.
         let response = self.client.read(request).await.ok()?;
         let min_ttl = response.ttl(pointer)?;
-        known.insert(zone.clone(), min_ttl);
+        self.zones.note_facts(zone, |facts| facts.min_ttl = Some(min_ttl));
         Some(min_ttl)
     }
 
@@ -356,6 +357,14 @@ impl RrSetAdapter for RestAdapter {
 
     fn restriction(&self, key: &RrSetKey) -> Option<RestrictionRule> {
         self.restrictions.lock().get(key).cloned()
+    }
+
+    fn zone_facts(&self, zone: &ProviderZone) -> ZoneFacts {
+        self.zones.facts(zone)
+    }
+
+    fn set_zone_facts(&self, zone: &ProviderZone, facts: ZoneFacts) {
+        self.zones.note_facts(zone, |known| *known = facts);
     }
 
     fn unforeseen_reads(&self) -> usize {

@@ -2,7 +2,8 @@
 //!
 //! An API with a quota lists the whole zone for several hostnames, which usually takes one request.
 //! For three hostnames among thousands of records, that would waste the quota. If a zone turns out
-//! to have too many pages, each hostname is therefore requested on its own.
+//! to have too many pages, each hostname is therefore requested on its own. Later listings do that
+//! from the start, also in other processes.
 
 use crate::ProviderZone;
 use crate::rest::api_client::{ApiClient, RequestSubject};
@@ -11,6 +12,7 @@ use crate::rest::paging::CompleteList;
 use crate::rest::records::RecordQuery;
 use crate::rest::response::ApiResponse;
 use crate::rest::shared_responses::{ListingScope, SharedResponses};
+use crate::rest::zones::RestZoneCache;
 use dynflare_core::fault::Fault;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -18,7 +20,7 @@ use std::collections::BTreeMap;
 /// Lists the records of one account, and counts what its large zones cost.
 #[derive(Default)]
 pub(super) struct RecordLister {
-    /// The most requests that one listing of a whole zone has needed after its first page.
+    /// The most requests that one listing of a zone has needed after its first one.
     further_requests: Mutex<BTreeMap<ProviderZone, usize>>,
 }
 
@@ -26,6 +28,7 @@ impl RecordLister {
     pub(super) async fn fetch<'a>(
         &self,
         client: &'a ApiClient,
+        zones: &RestZoneCache,
         query: RecordQuery<'a>,
         shared: Option<&SharedResponses>,
     ) -> Result<CompleteList<ZoneEntry>, Fault> {
@@ -49,8 +52,17 @@ impl RecordLister {
         };
 
         let max_pages = listing.max_zone_pages;
-        let whole_zone =
-            client.fetch_pages(max_pages, subject, shared, request(query), read(query)).await?;
+        let mut whole_zone = None;
+        if zones.facts(query.zone).exceeded_pages < max_pages {
+            whole_zone =
+                client.fetch_pages(max_pages, subject, shared, request(query), read(query)).await?;
+
+            if whole_zone.is_none() {
+                zones.note_facts(query.zone, |facts| facts.exceeded_pages = max_pages);
+                listing.note_abandoned_zone();
+            }
+        }
+
         let list = match whole_zone {
             Some(list) => list,
             None => {
@@ -65,7 +77,7 @@ impl RecordLister {
     fn note_requests(&self, zone: &ProviderZone, listing: &SharedResponses) {
         let mut by_zone = self.further_requests.lock();
         let most = by_zone.entry(zone.clone()).or_default();
-        *most = (*most).max(listing.request_count() - 1);
+        *most = (*most).max(listing.useful_requests() - 1);
     }
 
     /// See [`RrSetAdapter::unforeseen_reads`](crate::RrSetAdapter::unforeseen_reads).

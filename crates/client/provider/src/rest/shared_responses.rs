@@ -8,6 +8,7 @@ use dynflare_core::record::RrSetKey;
 use itertools::Itertools;
 use parking_lot::Mutex;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::sync::OnceCell;
 
 /// The result of a request, as soon as it has one.
@@ -50,22 +51,34 @@ pub struct SharedResponses {
     pub(super) scope: ListingScope,
     /// How many pages of the whole zone are read before each name is requested instead.
     pub(super) max_zone_pages: usize,
+    /// How many of them were read in vain.
+    abandoned_pages: AtomicUsize,
     results: Mutex<Vec<(ApiRequest, SharedResult)>>,
 }
 
 impl SharedResponses {
     /// Starts a listing of these RRsets, which are in one zone.
     pub fn new(keys: &[RrSetKey]) -> Self {
-        // The size of a zone is only known after its last page. With this limit, a huge zone costs
-        // 50% more than requesting each name from the start.
+        // The size of a zone is only known after its last page. With this limit, the first listing
+        // of a huge zone costs 50% more than requesting each name from the start.
         let max_zone_pages = (count_names(keys) / 2).max(1);
 
-        Self { scope: ListingScope::of(keys), max_zone_pages, results: Mutex::default() }
+        Self {
+            scope: ListingScope::of(keys),
+            max_zone_pages,
+            abandoned_pages: AtomicUsize::new(0),
+            results: Mutex::default(),
+        }
     }
 
-    /// The number of different requests so far.
-    pub(super) fn request_count(&self) -> usize {
-        self.results.lock().len()
+    /// Notes that the zone has more than [`Self::max_zone_pages`].
+    pub(super) fn note_abandoned_zone(&self) {
+        self.abandoned_pages.store(self.max_zone_pages, Ordering::Relaxed);
+    }
+
+    /// The number of different requests so far that a later listing needs, too.
+    pub(super) fn useful_requests(&self) -> usize {
+        self.results.lock().len() - self.abandoned_pages.load(Ordering::Relaxed)
     }
 
     /// The result of an equal request, or else that of `send`. A fault is shared, too.

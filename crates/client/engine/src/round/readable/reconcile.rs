@@ -48,6 +48,8 @@ impl<'a> ListedZone<'a> {
         let permit = context.zone_permits[&first.adapter_key()].acquire().await.ok();
 
         let zone = ReadableZone { context, adapter, account: first.account.clone(), identity };
+        zone.restore_facts();
+
         let listing = list(&zone, records).await;
         read_back::note_listed(&listing, records);
         Self { zone, listing, _permit: permit }
@@ -72,6 +74,7 @@ impl<'a> ListedZone<'a> {
 
         proxied_names::note_proxied_names(&self.listing, &mut events);
         proxied_wildcards::note_proxied_wildcards(&self.zone, &self.listing, &mut events).await;
+        self.zone.note_facts();
         events
     }
 

@@ -4,6 +4,7 @@ use crate::round::context::RoundContext;
 use crate::round::isolation::{isolate, read_all};
 use crate::round::readable::existing_records::ExistingRecords;
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::plan::ObservedRecords;
 use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
 use dynflare_provider::registry::AttributeKind;
@@ -39,6 +40,25 @@ impl<'a> ReadableZone<'a> {
     pub(super) fn has_attribute(&self, attribute: AttributeKind) -> bool {
         let ReadableAdapter::Records(adapter) = self.adapter else { return false };
         adapter.info().supports(attribute)
+    }
+
+    /// Gives the adapter what earlier rounds have learned about the zone, which saves requests.
+    pub(super) fn restore_facts(&self) {
+        let Some(adapter) = self.rrset_adapter() else { return };
+        let facts = self.context.state().zone_facts(&self.query(), self.context.round.now);
+        adapter.set_zone_facts(&self.identity, facts);
+    }
+
+    /// Keeps what the adapter has learned about the zone for later rounds.
+    pub(super) fn note_facts(&self) {
+        let Some(adapter) = self.rrset_adapter() else { return };
+        let facts = adapter.zone_facts(&self.identity);
+        let now = self.context.round.now;
+        self.context.note(|state| state.note_zone_facts(self.query(), facts, now));
+    }
+
+    fn query(&self) -> ZoneQuery {
+        ZoneQuery::new(&self.account, &self.identity.name)
     }
 
     /// Reads the records with these names and types.
