@@ -15,7 +15,7 @@ use dynflare_provider::{
 };
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use std::sync::{Arc, Mutex};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 
 /// The zone that every fake has.
 pub(crate) const ZONE: &str = "example.org";
@@ -37,6 +37,8 @@ pub(crate) enum Trouble {
     Garbage,
     /// There is no response.
     Silence,
+    /// The response only comes after another request has tried to change something.
+    SilenceUntilWrite,
 }
 
 /// Which requests fail.
@@ -44,6 +46,18 @@ pub(crate) enum Trouble {
 pub(crate) enum With {
     Everything,
     Writes,
+    /// Those whose path contains this text.
+    Path(&'static str),
+}
+
+impl With {
+    fn includes(self, asked: &Asked, writes: bool) -> bool {
+        match self {
+            Self::Everything => true,
+            Self::Writes => writes,
+            Self::Path(part) => asked.path.contains(part),
+        }
+    }
 }
 
 /// The state of the fake server.
@@ -97,7 +111,9 @@ impl RunningFake {
         let state = Arc::new(Mutex::new(state));
         let silent = Arc::new(Notify::new());
         let (shared, told) = (Arc::clone(&state), Arc::clone(&silent));
+        let written = watch::Sender::new(false);
         let server = TestHttpServer::http(handler(move |request| {
+            let written = written.clone();
             let (state, told) = (Arc::clone(&shared), Arc::clone(&told));
             async move {
                 let asked = Asked::new(&request);
@@ -105,11 +121,15 @@ impl RunningFake {
                     let mut state = state.lock().expect("the mutex is not poisoned");
                     let writes = fake.writes(&asked);
                     state.asked.push((asked.clone(), writes));
-                    state
-                        .trouble
-                        .filter(|(with, _)| *with == With::Everything || writes)
-                        .map(|row| row.1)
+                    if writes {
+                        written.send_replace(true);
+                    }
+                    state.trouble.filter(|(with, _)| with.includes(&asked, writes)).map(|row| row.1)
                 };
+                if trouble == Some(Trouble::SilenceUntilWrite) {
+                    written.subscribe().wait_for(|is_written| *is_written).await.expect("a sender");
+                }
+
                 match trouble {
                     Some(Trouble::ShutOut) => fake.shut_out(),
                     Some(Trouble::Status(status)) => reply(status, ""),
@@ -122,7 +142,7 @@ impl RunningFake {
                         std::future::pending().await
                     }
                     None if !fake.lets_in(&asked) => fake.shut_out(),
-                    None => {
+                    None | Some(Trouble::SilenceUntilWrite) => {
                         let mut state = state.lock().expect("the mutex is not poisoned");
                         let answer = fake.answer(&mut state.store, &asked);
                         let values = state.store.values(NAME, "A");

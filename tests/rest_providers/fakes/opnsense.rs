@@ -14,8 +14,6 @@ pub(crate) enum Firewall {
     Usual,
     /// Unbound also has this name, which is no override.
     WithDhcpHost(&'static str),
-    /// Requests for the diagnostics get this status.
-    WithoutDiagnostics(u16),
 }
 
 fn shown(record: &FakeRecord) -> Value {
@@ -160,7 +158,6 @@ impl Fake for Firewall {
             ("GET", ["diagnostics", "listlocaldata"]) => match *self {
                 Self::Usual => local_data(store, None),
                 Self::WithDhcpHost(name) => local_data(store, Some(name)),
-                Self::WithoutDiagnostics(status) => with(status, &json!({ "status": status })),
             },
             ("POST", ["service", "reconfigure"]) => with(200, &json!({ "status": "ok" })),
             _ => unknown(asked),

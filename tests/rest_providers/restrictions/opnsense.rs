@@ -3,14 +3,16 @@
 use super::{HOST, Lan, NEW, OLD, WILDCARD, existing};
 use crate::fakes::opnsense::Firewall;
 use crate::interrupted::find_fake;
-use crate::running_fake::key;
+use crate::running_fake::{Trouble, With, key};
 use crate::store::FakeRecord;
 use dynflare_core::record::RecordType::{A, Aaaa};
+use dynflare_testkit::folder::write_program;
 use serde_json::json;
 
 const ORDERS: [[&str; 2]; 2] = [[WILDCARD, HOST], [HOST, WILDCARD]];
 const INNER_WILDCARD: &str = "*.nas.example.org";
 const STOPS_UNBOUND: &str = "would stop Unbound";
+const DIAGNOSTICS: With = With::Path("/diagnostics/");
 const BOTH_ARE_NEW: &str = "both this wildcard and nas.example.org";
 
 async fn firewall(records: &[FakeRecord]) -> Lan {
@@ -266,25 +268,91 @@ async fn a_host_from_dhcp_counts_like_an_override() {
     let lan = Lan::new(&Firewall::WithDhcpHost("cam.iot.example.org"), &[]).await;
     lan.configure(&["*.iot.example.org", "*.apps.example.org"]);
 
-    lan.assert_fails("update", "an entry for cam.iot.example.org").await;
+    // An override whose deletion is not applied looks the same, so the error covers both cases.
+    for text in ["Unbound answers for cam.iot.example.org", "its override, press Apply"] {
+        lan.assert_fails("update", text).await;
+    }
     assert_eq!(lan.names(), ["*.apps.example.org"]);
 }
 
 #[tokio::test]
 async fn only_new_records_wait_for_the_end_of_an_outage_of_the_diagnostics() {
     let records = [WILDCARD, INNER_WILDCARD, HOST].map(existing);
-    let lan = Lan::new(&Firewall::WithoutDiagnostics(503), &records).await;
+    let lan = firewall(&records).await;
+    lan.world.trouble(DIAGNOSTICS, Trouble::Broken);
     lan.configure(&["*.lan.example.org", INNER_WILDCARD]);
 
-    let (is_success, text) = lan.run("update").await;
-    assert!(!is_success && text.contains("503"), "{text}");
+    lan.assert_fails("update", "cannot check whether this change is safe").await;
     assert_eq!(lan.names().len(), 3);
     assert_eq!(lan.world.values(INNER_WILDCARD, "A"), [NEW]);
 }
 
 #[tokio::test]
+async fn an_existing_record_follows_the_address_while_the_diagnostics_hang() {
+    let lan = firewall(&[existing(HOST)]).await;
+    lan.world.trouble(DIAGNOSTICS, Trouble::SilenceUntilWrite);
+    lan.configure(&["*.apps.example.org", HOST]);
+
+    lan.assert_succeeds("update").await;
+    assert_eq!(lan.names(), [HOST, "*.apps.example.org"]);
+}
+
+#[tokio::test]
+async fn new_apps_without_a_wildcard_and_existing_wildcards_need_no_diagnostics() {
+    let nested = [WILDCARD, INNER_WILDCARD, HOST];
+    for names in [&[][..], &nested] {
+        let lan = firewall(&names.iter().copied().map(existing).collect::<Vec<_>>()).await;
+        if names.is_empty() {
+            configure_with_app(&lan, names);
+        } else {
+            lan.configure(names);
+        }
+
+        lan.assert_succeeds("update").await;
+        assert_eq!(lan.world.values(HOST, "A"), [NEW]);
+
+        let state = lan.world.state.lock().expect("the mutex is not poisoned");
+        let mut paths = state.asked.iter().map(|(asked, _)| &asked.path);
+        assert_eq!(paths.find(|path| path.contains("/diagnostics/")), None);
+    }
+}
+
+#[tokio::test]
+async fn an_app_in_the_firewalls_own_domain_gets_an_override_next_to_an_outer_wildcard() {
+    let lan = firewall(&[existing(WILDCARD)]).await;
+    std::fs::create_dir(lan.folder.path().join("nginx")).expect("a new folder");
+    lan.folder.file("nginx/tv.conf", "server { server_name tv.lan.example.org; }");
+    lan.write_config(&format!(
+        "discovery = {{ nginx = 'nginx', domains = ['opnsense:lan.example.org?source={NEW}'] }}"
+    ));
+
+    lan.assert_succeeds("update").await;
+    assert_eq!(lan.names(), [WILDCARD, "tv.lan.example.org"]);
+}
+
+#[tokio::test]
+async fn one_run_is_enough_if_the_inner_wildcard_has_a_slower_source() {
+    for [first, second] in ORDERS {
+        let lan = firewall(&[existing(first)]).await;
+        let program = lan.folder.path().join("slow");
+        write_program(&program, format!("#!/bin/sh\nsleep 1\necho {NEW}\n"));
+
+        let inner = format!("opnsense:example.org:A:{INNER_WILDCARD}?source=slow");
+        lan.write_config(&format!(
+            "records = {:?}\nsources.slow.spec = 'command:{}'",
+            [lan.entry(second), inner],
+            program.display()
+        ));
+
+        lan.assert_succeeds("update").await;
+        assert_eq!(lan.names(), [first, INNER_WILDCARD, second]);
+    }
+}
+
+#[tokio::test]
 async fn the_overrides_alone_decide_if_the_diagnostics_are_forbidden() {
-    let lan = Lan::new(&Firewall::WithoutDiagnostics(403), &[]).await;
+    let lan = firewall(&[]).await;
+    lan.world.trouble(DIAGNOSTICS, Trouble::Status(403));
     lan.configure(&[WILDCARD]);
     lan.assert_succeeds("update").await;
 

@@ -42,7 +42,10 @@ pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;
 pub use quota::RequestQuota;
 pub use rest::SharedResponses;
-pub use restriction::{AccountPlan, RecordRestriction, RestrictionRule, is_below_wildcard};
+pub use restriction::{
+    AccountPlan, RecordRestriction, RestrictionRule, ServedNames, find_restriction,
+    is_below_wildcard,
+};
 
 use crate::info::ProviderInfo;
 use async_trait::async_trait;
@@ -279,6 +282,12 @@ pub trait RrSetAdapter: Send + Sync {
     /// What can prevent changes of this record, if its last read has shown that.
     /// [`RrSetAdapter::replace`] checks it again.
     fn restriction(&self, _key: &RrSetKey) -> Option<RestrictionRule> {
+        None
+    }
+
+    /// Asks for the names that a [`RestrictionRule`] needs before its record is created or deleted.
+    /// This only fails during an outage. `None` if the provider's rules do not use them.
+    fn served_names(&self) -> Option<BoxFuture<'_, Result<ServedNames, Fault>>> {
         None
     }
 

@@ -1,6 +1,7 @@
 //! Some providers accept a record that has no effect, or that even stops their name server. Their
 //! adapters recognize that in the listing, so that such a record is reported instead of written.
 
+use crate::RrSetAdapter;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
@@ -10,7 +11,12 @@ use std::sync::Arc;
 
 /// Finds the restriction of a record, which can depend on what happens to other records. Right
 /// before a write, it gets an empty plan, so that only the provider's real records count.
-pub type RestrictionRule = Arc<dyn Fn(&AccountPlan) -> Option<RecordRestriction> + Send + Sync>;
+pub type RestrictionRule =
+    Arc<dyn Fn(&AccountPlan, &ServedNames) -> Option<RecordRestriction> + Send + Sync>;
+
+/// The names for which the provider's name server answers now, including those that its listing
+/// lacks, such as hosts from DHCP. Empty if they are unknown.
+pub type ServedNames = BTreeSet<DomainName>;
 
 /// What a run or a task intends to do at one account.
 #[derive(Default)]
@@ -35,7 +41,7 @@ pub enum RecordRestriction {
 impl RecordRestriction {
     /// The rule for a restriction that no other change can lift.
     pub(crate) fn into_rule(self) -> RestrictionRule {
-        Arc::new(move |_| Some(self.clone()))
+        Arc::new(move |_, _| Some(self.clone()))
     }
 
     /// Why the record cannot get values now. `None` if it can.
@@ -55,6 +61,21 @@ impl RecordRestriction {
             _ => None,
         }
     }
+}
+
+/// The restriction of a record that has just been read, and is about to be created or deleted. This
+/// can need a request, and fails if the provider has an outage.
+pub async fn find_restriction(
+    adapter: &dyn RrSetAdapter,
+    key: &RrSetKey,
+    plan: &AccountPlan,
+) -> Result<Option<RecordRestriction>, Fault> {
+    let Some(rule) = adapter.restriction(key) else { return Ok(None) };
+    let served = match adapter.served_names() {
+        Some(request) => request.await?,
+        None => ServedNames::new(),
+    };
+    Ok(rule(plan, &served))
 }
 
 /// Whether `wildcard` is a wildcard, and `name` is another name at any depth below its domain.

@@ -8,11 +8,11 @@ use crate::lookup::{self, FoundRecords, RecordPlace};
 use dynflare_config::Settings;
 use dynflare_core::desired::Ownership;
 use dynflare_core::fault::Fault;
-use dynflare_core::record::{AccountRrSetKey, Record};
+use dynflare_core::record::{AccountRrSetKey, Record, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
-use dynflare_provider::{AccountPlan, Adapter, RecordRestriction};
+use dynflare_provider::{AccountPlan, Adapter, RecordRestriction, RrSetAdapter, find_restriction};
 use dynflare_report::block::Block;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
@@ -71,12 +71,12 @@ impl DeletionRequest {
             }
         }
 
-        self.check_restrictions(&deletions)?;
+        self.check_restrictions(&deletions).await?;
         Ok(deletions)
     }
 
     /// Fails before anything is deleted if a record that stays depends on one of these.
-    fn check_restrictions(&self, deletions: &[RecordDeletion]) -> Result<(), EditError> {
+    async fn check_restrictions(&self, deletions: &[RecordDeletion]) -> Result<(), EditError> {
         let complete =
             deletions.iter().filter(|one| one.kept.is_empty() && !one.deleted.is_empty());
 
@@ -86,8 +86,7 @@ impl DeletionRequest {
 
             for RecordDeletion { place, found, .. } in of_account {
                 if let Adapter::RrSets(adapter) = &found.adapter
-                    && let Some(rule) = adapter.restriction(&found.key)
-                    && let Some(RecordRestriction::Required(fault)) = rule(&plan)
+                    && let Some(fault) = deletion_fault(&**adapter, &found.key, &plan).await
                 {
                     return Err(self.error(&place.key, &fault));
                 }
@@ -183,5 +182,17 @@ impl DeletionRequest {
             lines.push("no DNS record needs to be deleted".to_owned());
         }
         lines.into_iter().map(Block::Text).collect()
+    }
+}
+
+/// Why a record cannot be deleted, if its last read has shown that others depend on it.
+async fn deletion_fault(
+    adapter: &dyn RrSetAdapter,
+    key: &RrSetKey,
+    plan: &AccountPlan,
+) -> Option<Fault> {
+    match find_restriction(adapter, key, plan).await {
+        Ok(Some(RecordRestriction::Required(fault))) | Err(fault) => Some(fault),
+        Ok(_) => None,
     }
 }

@@ -4,7 +4,6 @@ use crate::blocking_aliases::BlockingAliases;
 use crate::rest::api_client::{ApiClient, RequestSubject};
 use crate::rest::current_records::{CurrentRecord, CurrentRecords};
 use crate::rest::lists::ZoneEntry;
-use crate::rest::paging::CompleteList;
 use crate::rest::record_lister::RecordLister;
 use crate::rest::record_writes::write_records;
 use crate::rest::records::{ApiRecord, NewRecord, NewRrSet, RecordQuery, RecordWritability};
@@ -13,7 +12,10 @@ use crate::rest::row::{ApiWrites, BulkRequest};
 use crate::rest::rrset_writes::{new_sets, write_rrsets};
 use crate::rest::shared_responses::SharedResponses;
 use crate::rest::zones::RestZoneCache;
-use crate::{AccountPlan, ListedRecord, ProviderZone, RestrictionRule, RrSetAdapter, unchanged};
+use crate::{
+    AccountPlan, ListedRecord, ProviderZone, RestrictionRule, RrSetAdapter, ServedNames,
+    find_restriction, unchanged,
+};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -84,7 +86,7 @@ impl RestAdapter {
         let query = RecordQuery { listing, ..self.query(zone, key) };
         let list = self.lister.fetch(&self.client, &self.zones, query, shared).await?;
         self.note_effect(zone, &list.last_response);
-        self.note_restriction(&query, &list, shared).await?;
+        self.note_restriction(&query, &list.last_response);
 
         let mut records = Vec::new();
         let mut other_data = Vec::new();
@@ -155,34 +157,25 @@ impl RestAdapter {
         };
     }
 
-    async fn note_restriction(
-        &self,
-        query: &RecordQuery<'_>,
-        list: &CompleteList<ZoneEntry>,
-        shared: Option<&SharedResponses>,
-    ) -> Result<(), Fault> {
-        let api = self.client.api;
-        let mut rule = (api.restriction)(query, &list.last_response, None);
-
-        if rule.is_some()
-            && let Some(request) = api.extras.restriction_details_request()
-        {
-            match self.client.fetch_shared(&request, RequestSubject::Zone, shared).await {
-                Ok(details) => rule = (api.restriction)(query, &list.last_response, Some(&details)),
-                // A new record can wait for the end of an outage.
-                Err(fault) if fault.class == FaultClass::Unavailable && list.items.is_empty() => {
-                    return Err(fault);
-                }
-                // Otherwise, the list alone decides.
-                Err(_) => {}
-            }
-        }
-
-        match rule {
+    fn note_restriction(&self, query: &RecordQuery<'_>, list: &ApiResponse) {
+        match (self.client.api.restriction)(query, list) {
             Some(rule) => self.restrictions.lock().insert(query.key.clone(), rule),
             None => self.restrictions.lock().remove(query.key),
         };
-        Ok(())
+    }
+
+    /// Fails if the last read of the record has shown that this write must not be sent.
+    async fn check_restriction(&self, step: &RrSetReplacement) -> Result<(), Fault> {
+        let key = &step.expect.key;
+        let plan = AccountPlan::default();
+
+        let creates_or_deletes = step.expect.values.is_empty() || step.values.is_empty();
+        let restriction = if creates_or_deletes {
+            find_restriction(self, key, &plan).await?
+        } else {
+            self.restriction(key).and_then(|rule| rule(&plan, &ServedNames::new()))
+        };
+        restriction.and_then(|restriction| restriction.into_fault_for(step)).map_or(Ok(()), Err)
     }
 
     /// The minimum TTL of a new RRset in this zone, if it differs between zones.
@@ -266,6 +259,10 @@ impl RestAdapter {
         }
         Ok(())
     }
+}
+
+fn is_outage(fault: &Fault) -> bool {
+    matches!(fault.class, FaultClass::Unavailable | FaultClass::RateLimited)
 }
 
 /// A list that shifts between two pages contains a record twice. An update would change it, and
@@ -359,6 +356,21 @@ impl RrSetAdapter for RestAdapter {
         self.restrictions.lock().get(key).cloned()
     }
 
+    fn served_names(&self) -> Option<BoxFuture<'_, Result<ServedNames, Fault>>> {
+        let (request, read) = self.client.api.extras.served_names_request()?;
+        Some(Box::pin(async move {
+            match self.client.read(request).await {
+                Ok(response) => Ok(read(&response)),
+                Err(fault) if is_outage(&fault) => {
+                    let what = format!("cannot check whether this change is safe: {}", fault.what);
+                    Err(Fault { what, ..fault })
+                }
+                // Waiting would not help, so the listing alone decides.
+                Err(_) => Ok(ServedNames::new()),
+            }
+        }))
+    }
+
     fn zone_facts(&self, zone: &ProviderZone) -> ZoneFacts {
         self.zones.facts(zone)
     }
@@ -393,12 +405,7 @@ impl RrSetAdapter for RestAdapter {
         if let Some(obstacle) = client.api.extras.zone_obstacle(&other_data) {
             return Err(obstacle);
         }
-        if let Some(rule) = self.restriction(query.key)
-            && let Some(restriction) = rule(&AccountPlan::default())
-            && let Some(fault) = restriction.into_fault_for(step)
-        {
-            return Err(fault);
-        }
+        self.check_restriction(step).await?;
 
         let mut done = 0;
         let written = match client.row.writes {

@@ -6,6 +6,8 @@ use dynflare_net::http::HttpResponse;
 use dynflare_net::secret::Secret;
 use dynflare_net::xml::{Element, MissingXmlNode};
 use serde_json::Value;
+use std::any::Any;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 /// A shorter session token is no secret, but the number of an account.
@@ -19,6 +21,7 @@ pub(super) struct ApiResponse {
     pub(super) http: HttpResponse,
     /// The session token that the request contained. An error message may repeat it.
     pub(super) session_token: Option<Secret>,
+    parsed: OnceLock<Arc<dyn Any + Send + Sync>>,
 }
 
 /// What is missing or invalid in a response.
@@ -40,7 +43,13 @@ impl From<MissingXmlNode> for InvalidResponse {
 impl ApiResponse {
     pub(super) fn new(http: HttpResponse) -> Self {
         let json = serde_json::from_slice(&http.body).unwrap_or(Value::Null);
-        Self { status: http.status, json, http, session_token: None }
+        Self { status: http.status, json, http, session_token: None, parsed: OnceLock::new() }
+    }
+
+    /// The result of `parse`, which only runs once for all records that share this response.
+    pub(super) fn parsed_once<T: Any + Send + Sync>(&self, parse: fn(&Self) -> T) -> Arc<T> {
+        let parsed = self.parsed.get_or_init(|| Arc::new(parse(self)));
+        Arc::clone(parsed).downcast().expect("invariant: a row parses a response into one type")
     }
 
     /// The body as text.

@@ -20,7 +20,7 @@ use crate::rest::records::{ApiRecord, NewRecord, NewRrSet, RecordQuery};
 use crate::rest::refusal::ApiRefusal;
 use crate::rest::request::ApiRequest;
 use crate::rest::response::{ApiResponse, InvalidResponse};
-use crate::{ProviderAccount, ProviderZone, RestrictionRule};
+use crate::{ProviderAccount, ProviderZone, RestrictionRule, ServedNames};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
@@ -78,10 +78,8 @@ pub(super) struct RestApi {
     /// Why these values are not possible. Nothing is sent in this case.
     pub(super) value_error: fn(&ProviderAccount, &[String]) -> Option<String>,
     /// What can prevent changes of the requested record, if the response with its list shows that.
-    /// The list must have only one page. The other response is that to
-    /// [`ApiExtras::restriction_details_request`].
-    pub(super) restriction:
-        fn(&RecordQuery<'_>, &ApiResponse, Option<&ApiResponse>) -> Option<RestrictionRule>,
+    /// The list must have only one page.
+    pub(super) restriction: fn(&RecordQuery<'_>, &ApiResponse) -> Option<RestrictionRule>,
     /// The requests that take the place of `replace` in [`ApiWrites::RrSets`], if the write depends
     /// on a response.
     pub(super) prepare: fn(&NewRrSet<'_>) -> Option<PreparedWrite>,
@@ -112,7 +110,7 @@ impl RestApi {
         has_aliases: true,
         nearest_ttl: |ttl| ttl,
         value_error: |_, _| None,
-        restriction: |_, _, _| None,
+        restriction: |_, _| None,
         prepare: |_| None,
         bulk: None,
         progress: |_, _, _| None,
@@ -227,8 +225,9 @@ pub(super) trait ApiExtras: Sync {
         None
     }
 
-    /// A request for further facts about a restriction. It is only sent if the list shows one.
-    fn restriction_details_request(&self) -> Option<ApiRequest> {
+    /// The request for [`RrSetAdapter::served_names`](crate::RrSetAdapter::served_names), and the
+    /// function that reads its response.
+    fn served_names_request(&self) -> Option<(ApiRequest, fn(&ApiResponse) -> ServedNames)> {
         None
     }
 

@@ -17,7 +17,7 @@ use dynflare_core::safety::SafetyLimits;
 use dynflare_edit::lookup;
 use dynflare_engine::round::{AddressInput, ManagedRecord, Round, RoundMode, UnsavedFailures};
 use dynflare_engine::state::StateHandle;
-use dynflare_provider::{AccountPlan, Adapter, RecordRestriction};
+use dynflare_provider::{AccountPlan, Adapter, RecordRestriction, find_restriction};
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use dynflare_round_setup::RoundSetup;
 use dynflare_round_setup::open_adapters::WRITE_TEST_LABEL;
@@ -117,11 +117,13 @@ impl<'a> ScratchRecord<'a> {
     }
 
     /// Whether [`Self::prepare`] has found a wildcard that allows no record with this name.
-    pub(super) fn is_excluded_by_wildcard(&self) -> bool {
+    pub(super) async fn is_excluded_by_wildcard(&self) -> bool {
         let Some(Adapter::RrSets(adapter)) = self.setup.adapter(&self.record) else { return false };
-        let rule = adapter.restriction(self.record.template.key());
-        let restriction = rule.and_then(|rule| rule(&AccountPlan::default()));
-        matches!(restriction, Some(RecordRestriction::BelowWildcard(..)))
+        let key = self.record.template.key();
+
+        // After an outage, the creation reports the error.
+        let restriction = find_restriction(&**adapter, key, &AccountPlan::default()).await;
+        matches!(restriction, Ok(Some(RecordRestriction::BelowWildcard(..))))
     }
 
     /// Deletes the record. Tries again after a temporary failure.

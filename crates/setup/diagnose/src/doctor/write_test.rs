@@ -206,7 +206,7 @@ impl<'a> WriteTests<'a> {
             &format!("cannot check whether {name} is free"),
             record.prepare().await,
         )?;
-        if record.is_excluded_by_wildcard() {
+        if record.is_excluded_by_wildcard().await {
             let reason = "a wildcard at the provider allows no test record below it";
             let hint = "run `dynflare update`, which shows whether your own records work";
             results.note_untested(ProblemLevel::Warning, reason, hint);

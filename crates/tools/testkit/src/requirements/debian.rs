@@ -71,6 +71,7 @@ pub const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/bin/setsid", "util-linux"),
     ("/usr/bin/sh", "dash"),
     ("/usr/bin/sha256sum", "coreutils"),
+    ("/usr/bin/sleep", "coreutils"),
     ("/usr/bin/sqlite3", "sqlite3"),
     ("/usr/bin/ssh", "openssh-client"),
     ("/usr/bin/ssh-keygen", "openssh-client"),

@@ -112,7 +112,8 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
         new_names::reconsider(self.zone, &mut decisions).await;
 
         for (pending, decision) in records.into_iter().zip(decisions) {
-            let check = |decision| restrictions::check(self.zone, &pending.target, decision);
+            let check =
+                |decision| restrictions::check(self.zone, self.listing, &pending.target, decision);
             match decision.and_then(check) {
                 Ok(UpdateDecision::Change(change)) if self.may_write() => {
                     self.to_write.push(ChangingRecord::new(pending, change));

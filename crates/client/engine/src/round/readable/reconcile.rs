@@ -13,6 +13,7 @@ use crate::round::readable::apps::{AdmittedRecords, ZoneApps};
 use crate::round::readable::attempt::{PendingRecord, UpdateAttempt};
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
+use crate::round::readable::restrictions::{self, RestrictionFacts};
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
 use crate::round::readable::{
     non_addresses, proxied_names, proxied_wildcards, read_back, saved_results,
@@ -47,7 +48,13 @@ impl<'a> ListedZone<'a> {
         let context = first.context;
         let permit = context.zone_permits[&first.adapter_key()].acquire().await.ok();
 
-        let zone = ReadableZone { context, adapter, account: first.account.clone(), identity };
+        let zone = ReadableZone {
+            context,
+            adapter,
+            account: first.account.clone(),
+            identity,
+            restriction_facts: RestrictionFacts::default(),
+        };
         zone.restore_facts();
 
         let listing = list(&zone, records).await;
@@ -55,8 +62,31 @@ impl<'a> ListedZone<'a> {
         Self { zone, listing, _permit: permit }
     }
 
-    /// Updates each record as soon as its addresses are known.
+    /// Updates the records. Those whose restriction is in doubt do not delay the others.
     pub(super) async fn update(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
+        let Self { zone, listing, .. } = self;
+        let (in_doubt, others): (Vec<RoundRecord>, Vec<RoundRecord>) =
+            records.iter().partition(|record| restrictions::is_in_doubt(zone, listing, **record));
+
+        let (mut events, later) =
+            tokio::join!(self.update_as_detected(&others), self.update_in_doubt(&in_doubt));
+        events.extend(later);
+
+        zone.note_facts();
+        events
+    }
+
+    async fn update_in_doubt(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
+        if records.is_empty() {
+            return RecordEvents::new();
+        }
+
+        restrictions::prepare(&self.zone, records).await;
+        Box::pin(self.update_as_detected(records)).await
+    }
+
+    /// Updates each record as soon as its addresses are known.
+    async fn update_as_detected(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
         let listed_values =
             |record: &ManagedRecord| Some(self.listing.values(&record.template)?.values);
 
@@ -74,7 +104,6 @@ impl<'a> ListedZone<'a> {
 
         proxied_names::note_proxied_names(&self.listing, &mut events);
         proxied_wildcards::note_proxied_wildcards(&self.zone, &self.listing, &mut events).await;
-        self.zone.note_facts();
         events
     }
 

@@ -3,6 +3,7 @@
 use crate::round::context::RoundContext;
 use crate::round::isolation::{isolate, read_all};
 use crate::round::readable::existing_records::ExistingRecords;
+use crate::round::readable::restrictions::RestrictionFacts;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::plan::ObservedRecords;
@@ -28,6 +29,7 @@ pub(super) struct ReadableZone<'a> {
     pub(super) account: String,
     /// The name of the zone, and the provider's identifier for it.
     pub(super) identity: ProviderZone,
+    pub(super) restriction_facts: RestrictionFacts,
 }
 
 impl<'a> ReadableZone<'a> {

@@ -38,7 +38,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         texts: TextFormat::Unused,
         base_url: |account| server_url(account, "/control"),
         auth: ApiAuth::Basic("username", "password"),
-        restriction: |query, list, _| restriction(query, list).map(RecordRestriction::into_rule),
+        restriction: |query, list| restriction(query, list).map(RecordRestriction::into_rule),
         ..RestApi::DEFAULT
     },
     zones: None,

@@ -12,6 +12,7 @@ mod local_data;
 mod overrides;
 mod wildcards;
 
+use crate::ServedNames;
 use crate::rest::prelude::*;
 use dynflare_core::plan::RrSetReplacement;
 
@@ -87,8 +88,8 @@ pub(super) const ROW: RestProvider = RestProvider {
 struct Extras;
 
 impl ApiExtras for Extras {
-    fn restriction_details_request(&self) -> Option<ApiRequest> {
-        Some(ApiRequest::get("/diagnostics/listlocaldata"))
+    fn served_names_request(&self) -> Option<(ApiRequest, fn(&ApiResponse) -> ServedNames)> {
+        Some((ApiRequest::get("/diagnostics/listlocaldata"), local_data::read_served_names))
     }
 
     fn write_order(&self, steps: &[RrSetReplacement]) -> Option<Vec<usize>> {

@@ -37,7 +37,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         base_url: |account| server_url(account, "/api"),
         auth: ApiAuth::Parameters(&[("token", "token")]),
         refusal_in_body,
-        restriction: |query, list, _| restriction(query, list).map(RecordRestriction::into_rule),
+        restriction: |query, list| restriction(query, list).map(RecordRestriction::into_rule),
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {

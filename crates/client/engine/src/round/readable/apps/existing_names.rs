@@ -7,6 +7,7 @@ use crate::round::readable::apps::admission::rules;
 use crate::round::readable::apps::planned_records::PlannedRecords;
 use crate::round::readable::apps::updated_names::is_updated;
 use crate::round::readable::existing_records::ExistingRecords;
+use crate::round::readable::restrictions;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::Family;
@@ -17,7 +18,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordType, RrSetKey};
 use dynflare_provider::registry::AttributeKind;
-use dynflare_provider::{AccountPlan, RecordRestriction, RrSetAdapter};
+use dynflare_provider::{RecordRestriction, RrSetAdapter};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The records that decide about the apps of a zone.
@@ -180,9 +181,7 @@ fn closest_wildcard(
 
 /// The wildcard because of which the provider cannot have this hostname, as at OPNsense.
 fn exclusive_wildcard(zone: &ReadableZone, name: &DomainName) -> Option<DomainName> {
-    let adapter = zone.rrset_adapter()?;
-    let mut rules = address_keys(name).into_iter().filter_map(|key| adapter.restriction(&key));
-    rules.find_map(|rule| match rule(&AccountPlan::default())? {
+    address_keys(name).iter().find_map(|key| match restrictions::current(zone, key)? {
         RecordRestriction::BelowWildcard(wildcard, _) => Some(wildcard),
         RecordRestriction::Conflict(_) | RecordRestriction::Required(_) => None,
     })

@@ -9,42 +9,48 @@
 //! * those in the firewall's own domain, such as `lan.example.org`
 //! * an inner wildcard such as `*.lab.example.org`, and its top `lab.example.org` while it exists
 
-use crate::RecordRestriction::{BelowWildcard, Conflict, Required};
-use crate::rest::api::opnsense::local_data::LocalData;
-use crate::rest::api::opnsense::overrides::Override;
+use crate::RecordRestriction::{self, BelowWildcard, Conflict, Required};
+use crate::rest::api::opnsense::local_data;
+use crate::rest::api::opnsense::overrides::{Overrides, wildcard_of};
 use crate::rest::prelude::*;
-use crate::{RestrictionRule, is_below_wildcard};
+use crate::{AccountPlan, RestrictionRule, ServedNames, is_below_wildcard};
 use dynflare_core::plan::RrSetReplacement;
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-pub(super) fn restriction(
-    query: &RecordQuery<'_>,
-    list: &ApiResponse,
-    local_data: Option<&ApiResponse>,
-) -> Option<RestrictionRule> {
+pub(super) fn restriction(query: &RecordQuery<'_>, list: &ApiResponse) -> Option<RestrictionRule> {
     let key = query.key.clone();
-    let overrides = Override::read_all(list);
-    let local_data = local_data.and_then(|response| LocalData::read(response, &overrides));
+    let overrides = list.parsed_once(Overrides::read);
+    if !may_form_pair(&key.name, &overrides) {
+        return None;
+    }
 
-    let names = overrides.iter().map(|entry| &entry.name);
-    let zones = LocalZones {
-        wildcards: names.filter(|name| name.is_wildcard()).cloned().collect(),
-        own_domain: local_data.as_ref().map(|data| data.own_domain.clone()),
-    };
+    Some(Arc::new(move |plan, served| {
+        let own_domain = local_data::own_domain(served, &overrides);
+        let zones = LocalZones { overrides: &overrides, served, own_domain, plan };
 
-    let exists = overrides.iter().any(|entry| entry.name == key.name);
-    match (key.name.is_wildcard(), exists) {
-        // A further address for an existing host creates no new pair.
-        (false, true) => None,
-        (false, false) => for_new_host(key.name, &zones),
-        (true, true) => for_existing_wildcard(key, &overrides, &zones),
-        (true, false) => {
-            let mut existing = overrides.into_iter().map(|entry| entry.name).collect_vec();
-            existing.extend(local_data.into_iter().flat_map(|data| data.hosts));
-            Some(for_new_wildcard(key.name, existing, zones))
+        if !key.name.is_wildcard() {
+            zones.for_new_host(&key.name)
+        } else if overrides.contains(&key.name) {
+            zones.for_existing_wildcard(&key)
+        } else {
+            zones.for_new_wildcard(&key.name)
         }
+    }))
+}
+
+/// Whether creating or deleting an override with this name needs a closer look.
+fn may_form_pair(name: &DomainName, overrides: &Overrides) -> bool {
+    let has_wildcard_above = |host: &DomainName| overrides.wildcards_above(host).next().is_some();
+
+    match (name.is_wildcard(), overrides.contains(name)) {
+        // A further address for an existing host creates no new pair.
+        (false, true) => false,
+        (false, false) => has_wildcard_above(name),
+        (true, true) => {
+            name.parent().is_some_and(|top| overrides.contains(&top) && has_wildcard_above(&top))
+        }
+        (true, false) => true,
     }
 }
 
@@ -63,20 +69,110 @@ pub(super) fn write_order(steps: &[RrSetReplacement]) -> Option<Vec<usize>> {
     Some([deletions, others].concat())
 }
 
-/// The zones in Unbound's configuration.
-struct LocalZones {
-    wildcards: BTreeSet<DomainName>,
+/// The zones in Unbound's configuration, and what is about to change in them.
+struct LocalZones<'a> {
+    overrides: &'a Overrides,
+    served: &'a ServedNames,
     /// `None` if OPNsense has not shown it.
     own_domain: Option<DomainName>,
+    plan: &'a AccountPlan,
 }
 
-impl LocalZones {
+impl LocalZones<'_> {
+    fn for_new_host(&self, host: &DomainName) -> Option<RecordRestriction> {
+        if self.is_top_of_wildcard(host) {
+            return None;
+        }
+        let wildcard = self.wildcards_in_conflict(host).next()?;
+
+        let cause = format!(
+            "OPNsense has the wildcard {wildcard}, and an override below it would stop Unbound"
+        );
+        let advice = "leave this hostname out, because the wildcard already answers for it; if it \
+                      needs another address, replace the wildcard with single overrides";
+        let fault = Fault::invalid(cause).with_hint(self.hint(advice, host, &wildcard));
+        Some(BelowWildcard(wildcard, fault))
+    }
+
+    fn for_new_wildcard(&self, wildcard: &DomainName) -> Option<RecordRestriction> {
+        if self.own_domain.is_some() && self.own_domain == wildcard.parent() {
+            let fault =
+                Fault::invalid("a wildcard for the firewall's own domain would stop Unbound")
+                    .with_hint("use single hostnames, or a wildcard for a subdomain");
+            return Some(Conflict(fault));
+        }
+
+        let is_in_the_way = |host: &&DomainName| {
+            self.are_in_conflict(host, wildcard) && !self.is_top_of_wildcard(host)
+        };
+        let conflict = |host, cause: String, advice| {
+            Some(Conflict(Fault::invalid(cause).with_hint(self.hint(advice, host, wildcard))))
+        };
+
+        if let Some(host) = self.overrides.names().find(is_in_the_way) {
+            let cause = format!(
+                "OPNsense has an override for {host}, and a wildcard above it would stop Unbound"
+            );
+            let advice = "use single hostnames instead of the wildcard, or delete the overrides \
+                          below it in OPNsense, and press Apply";
+            return conflict(host, cause, advice);
+        }
+
+        // A host from DHCP looks the same as an override whose deletion is not applied yet.
+        if self.own_domain.is_some()
+            && let Some(host) = self.served.iter().find(is_in_the_way)
+        {
+            let cause = format!(
+                "Unbound answers for {host}, which has no enabled override; if that host comes \
+                 from DHCP, a wildcard above it would stop Unbound"
+            );
+            let advice = "if you have just deleted or disabled its override, press Apply in \
+                          OPNsense; otherwise, use single hostnames instead of the wildcard";
+            return conflict(host, cause, advice);
+        }
+
+        // If both are new, the host is created, whichever address is detected first.
+        let host = self.plan.needed.iter().find(is_in_the_way)?;
+        let cause = format!("Unbound would stop working with both this wildcard and {host}");
+        conflict(host, cause, "use either the wildcard or the hostnames below it")
+    }
+
+    /// Without its last override, the zone of a wildcard disappears, and the host at the top of
+    /// that zone would be below an outer wildcard.
+    fn for_existing_wildcard(&self, key: &RrSetKey) -> Option<RecordRestriction> {
+        let top = key.name.parent()?;
+        let remains =
+            |name: &DomainName| self.overrides.remains_without(name, key, &self.plan.deleted);
+        if remains(&key.name) || !remains(&top) {
+            return None;
+        }
+        let outer = self.wildcards_in_conflict(&top).find(remains)?;
+
+        let cause = format!(
+            "without {}, the override for {top} below {outer} would stop Unbound",
+            key.name
+        );
+        let hint = format!("delete the override for {top} first");
+        Some(Required(Fault::invalid(cause).with_hint(hint)))
+    }
+
     /// Whether the two stop Unbound, unless the host is the top of an inner wildcard.
     fn are_in_conflict(&self, host: &DomainName, wildcard: &DomainName) -> bool {
         let is_between = |own| host.is_within(own) && is_below_wildcard(own, wildcard);
         !host.is_wildcard()
             && is_below_wildcard(host, wildcard)
             && !self.own_domain.as_ref().is_some_and(is_between)
+    }
+
+    fn wildcards_in_conflict(&self, host: &DomainName) -> impl Iterator<Item = DomainName> {
+        self.overrides.wildcards_above(host).filter(|wildcard| self.are_in_conflict(host, wildcard))
+    }
+
+    /// Whether the wildcard directly below this host exists or is planned.
+    fn is_top_of_wildcard(&self, host: &DomainName) -> bool {
+        wildcard_of(host).is_some_and(|wildcard| {
+            self.overrides.contains(&wildcard) || self.plan.needed.contains(&wildcard)
+        })
     }
 
     /// The hint for a conflict. It says so if the pair may be harmless after all.
@@ -89,99 +185,4 @@ impl LocalZones {
              API key may read its diagnostics; otherwise, {advice}"
         )
     }
-}
-
-/// Whether `names` contains the wildcard directly below this host.
-fn is_top_in(host: &DomainName, names: &BTreeSet<DomainName>) -> bool {
-    parse_name(&format!("*.{host}")).is_some_and(|wildcard| names.contains(&wildcard))
-}
-
-fn for_new_host(host: DomainName, zones: &LocalZones) -> Option<RestrictionRule> {
-    if is_top_in(&host, &zones.wildcards) {
-        return None;
-    }
-    let above = zones.wildcards.iter().filter(|wildcard| zones.are_in_conflict(&host, wildcard));
-    let wildcard = above.max_by_key(|wildcard| wildcard.as_str().len())?;
-
-    let cause = format!(
-        "OPNsense has the wildcard {wildcard}, and an override below it would stop Unbound"
-    );
-    let advice = "leave this hostname out, because the wildcard already answers for it; if it \
-                  needs another address, replace the wildcard with single overrides";
-    let fault = Fault::invalid(cause).with_hint(zones.hint(advice, &host, wildcard));
-    let restriction = BelowWildcard(wildcard.clone(), fault);
-
-    Some(Arc::new(move |plan| (!is_top_in(&host, &plan.needed)).then(|| restriction.clone())))
-}
-
-fn for_new_wildcard(
-    wildcard: DomainName,
-    mut existing: Vec<DomainName>,
-    zones: LocalZones,
-) -> RestrictionRule {
-    if zones.own_domain.is_some() && zones.own_domain == wildcard.parent() {
-        let fault = Fault::invalid("a wildcard for the firewall's own domain would stop Unbound")
-            .with_hint("use single hostnames, or a wildcard for a subdomain");
-        return Conflict(fault).into_rule();
-    }
-
-    existing.retain(|name| is_below_wildcard(name, &wildcard));
-    Arc::new(move |plan| {
-        let is_in_the_way = |host: &&DomainName| {
-            zones.are_in_conflict(host, &wildcard)
-                && !is_top_in(host, &zones.wildcards)
-                && !is_top_in(host, &plan.needed)
-        };
-
-        if let Some(host) = existing.iter().find(is_in_the_way) {
-            let cause = format!(
-                "OPNsense has an entry for {host}, and a wildcard above it would stop Unbound"
-            );
-            let advice = "use single hostnames instead of the wildcard, or remove the overrides \
-                          and DHCP hosts below it in OPNsense, and apply the change";
-            return Some(Conflict(
-                Fault::invalid(cause).with_hint(zones.hint(advice, host, &wildcard)),
-            ));
-        }
-
-        // If both are new, the host is created, whichever address is detected first.
-        let host = plan.needed.iter().find(is_in_the_way)?;
-        let cause = format!("Unbound would stop working with both this wildcard and {host}");
-        let advice = "use either the wildcard or the hostnames below it";
-        Some(Conflict(Fault::invalid(cause).with_hint(zones.hint(advice, host, &wildcard))))
-    })
-}
-
-/// Without its last override, the zone of a wildcard disappears, and the host at the top of that
-/// zone would be below an outer wildcard.
-fn for_existing_wildcard(
-    key: RrSetKey,
-    overrides: &[Override],
-    zones: &LocalZones,
-) -> Option<RestrictionRule> {
-    let top = key.name.parent()?;
-    let select = |is_wanted: &dyn Fn(&DomainName) -> bool| {
-        overrides.iter().filter(|entry| is_wanted(&entry.name)).cloned().collect_vec()
-    };
-    let of_wildcard = select(&|name| *name == key.name);
-    let of_top = select(&|name| *name == top);
-    let of_outer = select(&|name| zones.are_in_conflict(&top, name));
-    if of_top.is_empty() || of_outer.is_empty() {
-        return None;
-    }
-
-    Some(Arc::new(move |plan| {
-        let remains = |entry: &Override| entry.remains_without(&key, &plan.deleted);
-        if of_wildcard.iter().any(remains) || !of_top.iter().any(remains) {
-            return None;
-        }
-        let outer = of_outer.iter().find(|entry| remains(entry))?;
-
-        let cause = format!(
-            "without {}, the override for {top} below {} would stop Unbound",
-            key.name, outer.name
-        );
-        let hint = format!("delete the override for {top} first");
-        Some(Required(Fault::invalid(cause).with_hint(hint)))
-    }))
 }
