@@ -238,6 +238,25 @@ async fn remove_foresees_that_an_inner_wildcard_with_both_families_must_stay() {
 }
 
 #[tokio::test]
+async fn a_write_that_depends_on_a_failed_one_reports_the_servers_error() {
+    let lan = firewall(&[existing(WILDCARD)]).await;
+    lan.configure(&[INNER_WILDCARD, HOST]);
+    let assert_reports_outage = async |command: &str| {
+        let (is_success, text) = lan.run(command).await;
+        assert!(!is_success && text.contains("500") && !text.contains(STOPS_UNBOUND), "{text}");
+        lan.world.at_peace();
+    };
+
+    lan.world.trouble(With::Path("/addHostOverride"), Trouble::Status(500));
+    assert_reports_outage("update").await;
+    lan.assert_succeeds("update").await;
+
+    lan.world.trouble(With::Path("/delHostOverride"), Trouble::Status(500));
+    assert_reports_outage(&format!("remove {INNER_WILDCARD} {HOST} --delete-records --yes")).await;
+    assert_eq!(lan.names(), [WILDCARD, INNER_WILDCARD, HOST]);
+}
+
+#[tokio::test]
 async fn wildcards_in_the_firewalls_own_domain_follow_the_same_rules() {
     for (records, name) in [
         (vec![], "*.lan.example.org"),

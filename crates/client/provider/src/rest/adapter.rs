@@ -197,6 +197,55 @@ impl RestAdapter {
         Some(min_ttl)
     }
 
+    /// Replaces one RRset. `earlier` is the fault of a write that had to come first. If this one is
+    /// refused as a consequence, it reports that fault, which is the real cause.
+    async fn replace_after(
+        &self,
+        zone: &ProviderZone,
+        step: &RrSetReplacement,
+        earlier: Option<&Fault>,
+    ) -> Result<(), Fault> {
+        let client = &self.client;
+        let query = self.query(zone, &step.expect.key);
+
+        let _guard = client.write_lock.lock().await;
+        let ReadOutcome { current, other_data } = self.read(zone, query.key, None).await?;
+        let edits = current.edits(step, |ttl| client.valid_ttl(ttl))?;
+
+        if let Some(reason) = (client.api.value_error)(query.account, &step.values) {
+            return Err(Fault::invalid(reason));
+        }
+        if let Some(obstacle) = client.api.extras.zone_obstacle(&other_data) {
+            return Err(obstacle);
+        }
+        self.check_restriction(step).await.map_err(|fault| earlier.cloned().unwrap_or(fault))?;
+
+        let mut done = 0;
+        let written = match client.row.writes {
+            ApiWrites::Records(writes) => {
+                write_records(client, writes, &query, &edits, &mut done).await
+            }
+            ApiWrites::RrSets { replace, delete } => {
+                let request = |set: &NewRrSet<'_>| {
+                    if set.records.is_empty() { delete(set) } else { replace(set) }
+                };
+                write_rrsets(client, request, &query, &edits, &mut done).await
+            }
+            ApiWrites::Changes(write) => {
+                write_rrsets(client, |set| write(from_ref(set)), &query, &edits, &mut done).await
+            }
+            ApiWrites::WholeZone(write) => {
+                write_rrsets(client, |set| write(set, &other_data), &query, &edits, &mut done).await
+            }
+        };
+
+        match written.inspect_err(|fault| self.zones.forget_after(fault)) {
+            // The caller reads the records again, because a part of them has changed.
+            Err(fault) if done > 0 => Err(Fault { class: FaultClass::Unconfirmed, ..fault }),
+            written => written,
+        }
+    }
+
     /// Writes the steps in this order. The results have the order of `steps`.
     async fn replace_in_order(
         &self,
@@ -205,8 +254,11 @@ impl RestAdapter {
         order: Vec<usize>,
     ) -> Vec<Result<(), Fault>> {
         let mut results = BTreeMap::new();
+        let mut first_fault = None;
         for position in order {
-            results.insert(position, self.replace(zone, &steps[position]).await);
+            let result = self.replace_after(zone, &steps[position], first_fault.as_ref()).await;
+            first_fault = first_fault.or_else(|| result.clone().err());
+            results.insert(position, result);
         }
         results.into_values().collect()
     }
@@ -392,45 +444,7 @@ impl RrSetAdapter for RestAdapter {
     }
 
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
-        let client = &self.client;
-        let query = self.query(zone, &step.expect.key);
-
-        let _guard = client.write_lock.lock().await;
-        let ReadOutcome { current, other_data } = self.read(zone, query.key, None).await?;
-        let edits = current.edits(step, |ttl| client.valid_ttl(ttl))?;
-
-        if let Some(reason) = (client.api.value_error)(query.account, &step.values) {
-            return Err(Fault::invalid(reason));
-        }
-        if let Some(obstacle) = client.api.extras.zone_obstacle(&other_data) {
-            return Err(obstacle);
-        }
-        self.check_restriction(step).await?;
-
-        let mut done = 0;
-        let written = match client.row.writes {
-            ApiWrites::Records(writes) => {
-                write_records(client, writes, &query, &edits, &mut done).await
-            }
-            ApiWrites::RrSets { replace, delete } => {
-                let request = |set: &NewRrSet<'_>| {
-                    if set.records.is_empty() { delete(set) } else { replace(set) }
-                };
-                write_rrsets(client, request, &query, &edits, &mut done).await
-            }
-            ApiWrites::Changes(write) => {
-                write_rrsets(client, |set| write(from_ref(set)), &query, &edits, &mut done).await
-            }
-            ApiWrites::WholeZone(write) => {
-                write_rrsets(client, |set| write(set, &other_data), &query, &edits, &mut done).await
-            }
-        };
-
-        match written.inspect_err(|fault| self.zones.forget_after(fault)) {
-            // The caller reads the records again, because a part of them has changed.
-            Err(fault) if done > 0 => Err(Fault { class: FaultClass::Unconfirmed, ..fault }),
-            written => written,
-        }
+        self.replace_after(zone, step, None).await
     }
 
     async fn rewrite(&self, zone: &ProviderZone, set: &RrSet) -> Result<bool, Fault> {
