@@ -1,21 +1,18 @@
-//! Provides RRsets for every row: reads the current records, plans the edits, and has them written.
+//! Provides RRsets for every row. It reads the current records, and [`replacement`] changes them.
+
+mod replacement;
 
 use crate::blocking_aliases::BlockingAliases;
 use crate::rest::api_client::{ApiClient, RequestSubject};
 use crate::rest::current_records::{CurrentRecord, CurrentRecords};
 use crate::rest::lists::ZoneEntry;
 use crate::rest::record_lister::RecordLister;
-use crate::rest::record_writes::write_records;
-use crate::rest::records::{ApiRecord, NewRecord, NewRrSet, RecordQuery, RecordWritability};
+use crate::rest::records::{ApiRecord, NewRecord, RecordQuery, RecordWritability};
 use crate::rest::response::{ApiResponse, JsonExt};
-use crate::rest::row::{ApiWrites, BulkRequest};
-use crate::rest::rrset_writes::{new_sets, write_rrsets};
+use crate::rest::row::ApiWrites;
 use crate::rest::shared_responses::SharedResponses;
 use crate::rest::zones::RestZoneCache;
-use crate::{
-    AccountPlan, ListedRecord, ProviderZone, RestrictionRule, RrSetAdapter, ServedNames,
-    find_restriction, unchanged,
-};
+use crate::{ListedRecord, ProviderZone, RestrictionRule, RrSetAdapter, ServedNames, unchanged};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -23,10 +20,8 @@ use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_core::saved_state::ZoneFacts;
 use dynflare_net::BoxFuture;
-use futures_util::future::join_all;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::slice::from_ref;
 
 /// The maximum number of names and types in one request. All of them are read first, which must not
 /// take long.
@@ -164,20 +159,6 @@ impl RestAdapter {
         };
     }
 
-    /// Fails if the last read of the record has shown that this write must not be sent.
-    async fn check_restriction(&self, step: &RrSetReplacement) -> Result<(), Fault> {
-        let key = &step.expect.key;
-        let plan = AccountPlan::default();
-
-        let creates_or_deletes = step.expect.values.is_empty() || step.values.is_empty();
-        let restriction = if creates_or_deletes {
-            find_restriction(self, key, &plan).await?
-        } else {
-            self.restriction(key).and_then(|rule| rule(&plan, &ServedNames::new()))
-        };
-        restriction.and_then(|restriction| restriction.into_fault_for(step)).map_or(Ok(()), Err)
-    }
-
     /// The minimum TTL of a new RRset in this zone, if it differs between zones.
     async fn min_ttl(&self, zone: &ProviderZone, set: &RrSet) -> Option<u32> {
         if !set.values.is_empty() {
@@ -195,121 +176,6 @@ impl RestAdapter {
         let min_ttl = response.ttl(pointer)?;
         self.zones.note_facts(zone, |facts| facts.min_ttl = Some(min_ttl));
         Some(min_ttl)
-    }
-
-    /// Replaces one RRset. `earlier` is the fault of a write that had to come first. If this one is
-    /// refused as a consequence, it reports that fault, which is the real cause.
-    async fn replace_after(
-        &self,
-        zone: &ProviderZone,
-        step: &RrSetReplacement,
-        earlier: Option<&Fault>,
-    ) -> Result<(), Fault> {
-        let client = &self.client;
-        let query = self.query(zone, &step.expect.key);
-
-        let _guard = client.write_lock.lock().await;
-        let ReadOutcome { current, other_data } = self.read(zone, query.key, None).await?;
-        let edits = current.edits(step, |ttl| client.valid_ttl(ttl))?;
-
-        if let Some(reason) = (client.api.value_error)(query.account, &step.values) {
-            return Err(Fault::invalid(reason));
-        }
-        if let Some(obstacle) = client.api.extras.zone_obstacle(&other_data) {
-            return Err(obstacle);
-        }
-        self.check_restriction(step).await.map_err(|fault| earlier.cloned().unwrap_or(fault))?;
-
-        let mut done = 0;
-        let written = match client.row.writes {
-            ApiWrites::Records(writes) => {
-                write_records(client, writes, &query, &edits, &mut done).await
-            }
-            ApiWrites::RrSets { replace, delete } => {
-                let request = |set: &NewRrSet<'_>| {
-                    if set.records.is_empty() { delete(set) } else { replace(set) }
-                };
-                write_rrsets(client, request, &query, &edits, &mut done).await
-            }
-            ApiWrites::Changes(write) => {
-                write_rrsets(client, |set| write(from_ref(set)), &query, &edits, &mut done).await
-            }
-            ApiWrites::WholeZone(write) => {
-                write_rrsets(client, |set| write(set, &other_data), &query, &edits, &mut done).await
-            }
-        };
-
-        match written.inspect_err(|fault| self.zones.forget_after(fault)) {
-            // The caller reads the records again, because a part of them has changed.
-            Err(fault) if done > 0 => Err(Fault { class: FaultClass::Unconfirmed, ..fault }),
-            written => written,
-        }
-    }
-
-    /// Writes the steps in this order. The results have the order of `steps`.
-    async fn replace_in_order(
-        &self,
-        zone: &ProviderZone,
-        steps: &[RrSetReplacement],
-        order: Vec<usize>,
-    ) -> Vec<Result<(), Fault>> {
-        let mut results = BTreeMap::new();
-        let mut first_fault = None;
-        for position in order {
-            let result = self.replace_after(zone, &steps[position], first_fault.as_ref()).await;
-            first_fault = first_fault.or_else(|| result.clone().err());
-            results.insert(position, result);
-        }
-        results.into_values().collect()
-    }
-
-    /// Replaces RRsets with one request. If it is rejected, they are replaced one by one, so that
-    /// only the cause fails.
-    async fn replace_in_bulk(
-        &self,
-        request: BulkRequest,
-        zone: &ProviderZone,
-        steps: &[RrSetReplacement],
-    ) -> Vec<Result<(), Fault>> {
-        let written = self.send_bulk(request, zone, steps).await;
-        match written.inspect_err(|fault| self.zones.forget_after(fault)) {
-            Err(fault) if matches!(fault.class, FaultClass::Invalid | FaultClass::Denied) => {
-                join_all(steps.iter().map(|step| self.replace(zone, step))).await
-            }
-            result => vec![result; steps.len()],
-        }
-    }
-
-    async fn send_bulk(
-        &self,
-        request: BulkRequest,
-        zone: &ProviderZone,
-        steps: &[RrSetReplacement],
-    ) -> Result<(), Fault> {
-        let _guard = self.client.write_lock.lock().await;
-        let keys: Vec<RrSetKey> = steps.iter().map(|step| step.expect.key.clone()).collect();
-        let fresh = SharedResponses::new(&keys);
-        let reads = keys.iter().map(|key| self.read(zone, key, Some(&fresh)));
-        let outcomes = join_all(reads).await;
-
-        let mut all_edits = Vec::new();
-        for (step, outcome) in steps.iter().zip(&outcomes) {
-            let current = &outcome.as_ref().map_err(Fault::clone)?.current;
-            let edits = current.edits(step, |ttl| self.client.valid_ttl(ttl))?;
-            if let Some(obstacle) = edits.obstacle {
-                return Err(obstacle);
-            }
-            all_edits.push((self.query(zone, &step.expect.key), edits));
-        }
-
-        let sets: Vec<NewRrSet<'_>> = all_edits
-            .iter()
-            .flat_map(|(query, edits)| new_sets(self.client.row, query, edits))
-            .collect();
-        if !sets.is_empty() {
-            self.client.write(request(&sets), RequestSubject::Zone).await?;
-        }
-        Ok(())
     }
 }
 
