@@ -94,8 +94,7 @@ async fn a_few_hostnames_in_a_large_zone_are_requested_one_by_one_after_the_firs
             assert_eq!(set.values, ["192.0.2.1"].repeat(count), "{} {key}", fake.id());
         }
 
-        let for_min_ttl = usize::from(fake.id() == "desec");
-        assert_eq!(requests(&world), 1 + keys.len() + for_min_ttl, "{}", fake.id());
+        assert_eq!(requests(&world), 1 + keys.len(), "{}", fake.id());
         assert_eq!(world.adapter.unforeseen_reads(), keys.len() - 1, "{}", fake.id());
     }
 }
@@ -124,11 +123,12 @@ async fn only_the_first_run_finds_out_that_a_zone_is_too_large_to_list() {
 }
 
 #[tokio::test]
-async fn a_run_without_ipv6_does_not_ask_desec_for_the_minimum_ttl_again() {
-    let user = User::new(find_fake("desec")).await;
-    user.configure(&["desec:auto:A+AAAA:home.example.org"], "confirm = false");
+async fn a_record_without_an_address_costs_no_request_for_desecs_minimum_ttl() {
+    let fake = find_fake("desec");
+    let world = RunningFake::filled(fake, |store| drop(store.add(NAME, "A", ADDRESS, 3600)));
+    let user = User::at(fake, world.await);
+    user.configure(&[format!("desec:auto:A+AAAA:{NAME}")], "confirm = false");
 
-    requests_of_update(&user).await;
     assert_eq!(requests_of_update(&user).await, 2);
 }
 

@@ -31,6 +31,7 @@ use alloc::vec::Vec;
 mod apps;
 mod details;
 mod dns;
+mod large_zones;
 mod other_addresses;
 mod outdated;
 mod push;
@@ -39,11 +40,11 @@ mod release;
 #[cfg(test)]
 mod tests;
 mod unfinished;
-mod zone_facts;
 
 use apps::Adoption;
 use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
+use large_zones::LargeZone;
 #[doc(hidden)]
 pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use outdated::OutdatedWarning;
@@ -51,9 +52,6 @@ pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRe
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
 #[doc(hidden)]
 pub use release::ReleaseScope;
-use zone_facts::SavedZoneFacts;
-#[doc(hidden)]
-pub use zone_facts::ZoneFacts;
 
 /// The name of the file in which the program keeps it.
 #[doc(hidden)]
@@ -243,7 +241,7 @@ pub struct SavedState {
         feature = "serde",
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
-    zone_facts: BTreeMap<ZoneQuery, SavedZoneFacts>,
+    large_zones: BTreeMap<ZoneQuery, LargeZone>,
 }
 
 impl SavedState {

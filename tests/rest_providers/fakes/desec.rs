@@ -1,10 +1,11 @@
 //! deSEC, based on <https://desec.readthedocs.io/en/latest/dns/rrsets.html> and
 //! `recorded/desec.toml`.
 
+use crate::commands::User;
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::host_names::HostNames;
-use crate::running_fake::{RunningFake, key, name};
+use crate::running_fake::{NAME, RunningFake, key, name};
 use crate::store::{Store, absolute, page, relative};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType;
@@ -196,12 +197,21 @@ impl Fake for Desec {
 async fn accepts_shorter_ttls_below_dedyn_io() {
     const DYNAMIC: &str = "example.dedyn.io";
     let world = RunningFake::filled(&Desec, |store| store.add_zone(DYNAMIC)).await;
+    let user = User::at(&Desec, world);
+    let entries = [DYNAMIC, &format!("slow.{DYNAMIC}?ttl=3600"), NAME];
+    user.configure(&entries.map(|entry| format!("desec:auto:A:{entry}")), "confirm = false");
+    user.run("update").await.assert_success();
+
+    // A new RRset has Dynflare's default TTL, which deSEC would refuse in other domains.
+    let world = user.world;
+    let ttls =
+        [DYNAMIC, &format!("slow.{DYNAMIC}"), NAME].map(|name| world.records(name, "A")[0].ttl);
+    assert_eq!(ttls, [60, 3600, 3600]);
+
     let (zone, at) = (name(DYNAMIC), key(DYNAMIC, RecordType::A));
     let zone = world.adapter.find_zone(Some(&zone), &at.name).await.expect("the zone is found");
-    // A new RRset has Dynflare's default TTL, which deSEC would refuse in other domains.
-    for (previous, ttl) in [(60, 300), (300, 60)] {
+    for ttl in [300, 60] {
         let expect = world.adapter.get(&zone, &at).await.expect("the RRset can be read");
-        assert_eq!(expect.ttl, Some(previous));
         let step = RrSetReplacement { expect, values: vec!["192.0.2.1".to_owned()], ttl };
         world.adapter.replace(&zone, &step).await.expect("the TTL is accepted");
         assert_eq!(
@@ -209,5 +219,4 @@ async fn accepts_shorter_ttls_below_dedyn_io() {
             Some(ttl)
         );
     }
-    assert_eq!(world.get(&key("home.example.org", RecordType::A)).await.ttl, Some(3600));
 }

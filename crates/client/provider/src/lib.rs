@@ -53,7 +53,6 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{DEFAULT_TTL, RecordChange, RrSetReplacement};
 use dynflare_core::record::{Record, RrSet, RrSetKey};
-use dynflare_core::saved_state::ZoneFacts;
 use dynflare_net::BoxFuture;
 use std::sync::Arc;
 
@@ -244,6 +243,12 @@ pub trait RrSetAdapter: Send + Sync {
         self.find_alias(zone, name).await
     }
 
+    /// The TTL for new records in this zone, if it differs between zones. That needs a request, so
+    /// [`RrSetAdapter::get`] only returns the provider's usual TTL for a missing record.
+    async fn new_record_ttl(&self, _zone: &ProviderZone) -> Option<u32> {
+        None
+    }
+
     /// Whether a name without addresses can have an alias that only a read of its CNAME shows.
     fn lists_aliases_separately(&self) -> bool {
         false
@@ -291,13 +296,14 @@ pub trait RrSetAdapter: Send + Sync {
         None
     }
 
-    /// What the reads so far have shown about a zone. The caller keeps it for later processes.
-    fn zone_facts(&self, _zone: &ProviderZone) -> ZoneFacts {
-        ZoneFacts::default()
+    /// The number of pages that the listing of a zone is known to exceed, or 0. The caller keeps it
+    /// for later processes.
+    fn exceeded_pages(&self, _zone: &ProviderZone) -> usize {
+        0
     }
 
-    /// Replaces what the adapter knows about a zone. It finds out again whatever is missing.
-    fn set_zone_facts(&self, _zone: &ProviderZone, _facts: ZoneFacts) {}
+    /// Replaces that number. A listing that may need no more pages asks for each name instead.
+    fn set_exceeded_pages(&self, _zone: &ProviderZone, _pages: usize) {}
 
     /// By how many requests each read of all records exceeds [`rest::RequestEstimate::reads`],
     /// because their zones have turned out to have several pages.

@@ -151,7 +151,7 @@ impl SavedState {
         apply_changes(&mut self.kept, &before.kept, &after.kept);
         apply_changes(&mut self.dropped, &before.dropped, &after.dropped);
         apply_changes(&mut self.jobs, &before.jobs, &after.jobs);
-        apply_changes(&mut self.zone_facts, &before.zone_facts, &after.zone_facts);
+        apply_changes(&mut self.large_zones, &before.large_zones, &after.large_zones);
         self.merge_dns(before, after);
 
         for key in before.unmanaged.keys().chain(after.unmanaged.keys()) {

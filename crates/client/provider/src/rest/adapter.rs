@@ -12,13 +12,15 @@ use crate::rest::response::{ApiResponse, JsonExt};
 use crate::rest::row::ApiWrites;
 use crate::rest::shared_responses::SharedResponses;
 use crate::rest::zones::RestZoneCache;
-use crate::{ListedRecord, ProviderZone, RestrictionRule, RrSetAdapter, ServedNames, unchanged};
+use crate::{
+    ListedRecord, NEW_RECORD_TTL, ProviderZone, RestrictionRule, RrSetAdapter, ServedNames,
+    unchanged,
+};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
-use dynflare_core::saved_state::ZoneFacts;
 use dynflare_net::BoxFuture;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,8 +34,8 @@ pub(super) struct RestAdapter {
     pub(super) client: ApiClient,
     pub(super) zones: RestZoneCache,
     lister: RecordLister,
-    /// Locked while a zone is asked for its minimum TTL, so that its records share the request.
-    min_ttl_lock: tokio::sync::Mutex<()>,
+    /// The minimum TTL of each zone that was asked for it.
+    min_ttls: tokio::sync::Mutex<BTreeMap<ProviderZone, u32>>,
     /// The records that had routing lines when they were last read.
     routed_records: parking_lot::Mutex<BTreeSet<RrSetKey>>,
     aliases: BlockingAliases,
@@ -56,7 +58,7 @@ impl RestAdapter {
             client,
             zones: RestZoneCache::default(),
             lister: RecordLister::default(),
-            min_ttl_lock: tokio::sync::Mutex::default(),
+            min_ttls: tokio::sync::Mutex::default(),
             routed_records: parking_lot::Mutex::default(),
             aliases: BlockingAliases::default(),
             ineffective_zones: parking_lot::Mutex::default(),
@@ -79,7 +81,7 @@ impl RestAdapter {
         let row = self.client.row;
         let listing = shared.map(|shared| shared.scope.in_run(self.zones.is_complete()));
         let query = RecordQuery { listing, ..self.query(zone, key) };
-        let list = self.lister.fetch(&self.client, &self.zones, query, shared).await?;
+        let list = self.lister.fetch(&self.client, query, shared).await?;
         self.note_effect(zone, &list.last_response);
         self.note_restriction(&query, &list.last_response);
 
@@ -113,12 +115,7 @@ impl RestAdapter {
 
         let outcome = self.read(zone, key, shared).await;
         let current = outcome.inspect_err(|fault| self.zones.forget_after(fault))?.current;
-
-        let set = current.rrset(info.min_ttl)?;
-        match self.min_ttl(zone, &set).await {
-            Some(min_ttl) => current.rrset(min_ttl),
-            None => Ok(set),
-        }
+        current.rrset(info.min_ttl)
     }
 
     async fn read_alias(
@@ -159,22 +156,19 @@ impl RestAdapter {
         };
     }
 
-    /// The minimum TTL of a new RRset in this zone, if it differs between zones.
-    async fn min_ttl(&self, zone: &ProviderZone, set: &RrSet) -> Option<u32> {
-        if !set.values.is_empty() {
-            return None;
-        }
+    /// The minimum TTL of this zone, if it differs between zones.
+    async fn min_ttl(&self, zone: &ProviderZone) -> Option<u32> {
         let (request, pointer) = self.client.api.extras.min_ttl_request(zone)?;
 
-        let _guard = self.min_ttl_lock.lock().await;
-        if let Some(min_ttl) = self.zones.facts(zone).min_ttl {
-            return Some(min_ttl);
+        let mut known = self.min_ttls.lock().await;
+        if let Some(min_ttl) = known.get(zone) {
+            return Some(*min_ttl);
         }
 
         // Without a response, the provider's general minimum applies.
         let response = self.client.read(request).await.ok()?;
         let min_ttl = response.ttl(pointer)?;
-        self.zones.note_facts(zone, |facts| facts.min_ttl = Some(min_ttl));
+        known.insert(zone.clone(), min_ttl);
         Some(min_ttl)
     }
 }
@@ -250,6 +244,11 @@ impl RrSetAdapter for RestAdapter {
         self.read_alias(zone, name, Some(responses)).await
     }
 
+    async fn new_record_ttl(&self, zone: &ProviderZone) -> Option<u32> {
+        let min_ttl = self.min_ttl(zone).await?;
+        Some((self.client.api.nearest_ttl)(NEW_RECORD_TTL.max(min_ttl)))
+    }
+
     fn lists_aliases_separately(&self) -> bool {
         self.client.api.has_aliases
     }
@@ -289,12 +288,12 @@ impl RrSetAdapter for RestAdapter {
         }))
     }
 
-    fn zone_facts(&self, zone: &ProviderZone) -> ZoneFacts {
-        self.zones.facts(zone)
+    fn exceeded_pages(&self, zone: &ProviderZone) -> usize {
+        self.lister.exceeded_pages(zone)
     }
 
-    fn set_zone_facts(&self, zone: &ProviderZone, facts: ZoneFacts) {
-        self.zones.note_facts(zone, |known| *known = facts);
+    fn set_exceeded_pages(&self, zone: &ProviderZone, pages: usize) {
+        self.lister.set_exceeded_pages(zone, pages);
     }
 
     fn unforeseen_reads(&self) -> usize {

@@ -12,7 +12,6 @@ use crate::rest::paging::CompleteList;
 use crate::rest::records::RecordQuery;
 use crate::rest::response::ApiResponse;
 use crate::rest::shared_responses::{ListingScope, SharedResponses};
-use crate::rest::zones::RestZoneCache;
 use dynflare_core::fault::Fault;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -20,6 +19,8 @@ use std::collections::BTreeMap;
 /// Lists the records of one account, and counts what its large zones cost.
 #[derive(Default)]
 pub(super) struct RecordLister {
+    /// The number of pages that each zone is known to exceed.
+    exceeded_pages: Mutex<BTreeMap<ProviderZone, usize>>,
     /// The most requests that one listing of a zone has needed after its first one.
     further_requests: Mutex<BTreeMap<ProviderZone, usize>>,
 }
@@ -28,7 +29,6 @@ impl RecordLister {
     pub(super) async fn fetch<'a>(
         &self,
         client: &'a ApiClient,
-        zones: &RestZoneCache,
         query: RecordQuery<'a>,
         shared: Option<&SharedResponses>,
     ) -> Result<CompleteList<ZoneEntry>, Fault> {
@@ -53,12 +53,12 @@ impl RecordLister {
 
         let max_pages = listing.max_zone_pages;
         let mut whole_zone = None;
-        if zones.facts(query.zone).exceeded_pages < max_pages {
+        if self.exceeded_pages(query.zone) < max_pages {
             whole_zone =
                 client.fetch_pages(max_pages, subject, shared, request(query), read(query)).await?;
 
             if whole_zone.is_none() {
-                zones.note_facts(query.zone, |facts| facts.exceeded_pages = max_pages);
+                self.set_exceeded_pages(query.zone, max_pages);
                 listing.note_abandoned_zone();
             }
         }
@@ -72,6 +72,14 @@ impl RecordLister {
 
         self.note_requests(query.zone, listing);
         Ok(list)
+    }
+
+    pub(super) fn exceeded_pages(&self, zone: &ProviderZone) -> usize {
+        self.exceeded_pages.lock().get(zone).copied().unwrap_or_default()
+    }
+
+    pub(super) fn set_exceeded_pages(&self, zone: &ProviderZone, pages: usize) {
+        self.exceeded_pages.lock().insert(zone.clone(), pages);
     }
 
     fn note_requests(&self, zone: &ProviderZone, listing: &SharedResponses) {

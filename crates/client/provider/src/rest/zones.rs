@@ -8,10 +8,8 @@ use crate::rest::response::ApiResponse;
 use crate::{ProviderZone, RrSetAdapter};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::saved_state::ZoneFacts;
 use itertools::Itertools;
 use parking_lot::Mutex;
-use std::collections::BTreeMap;
 
 /// The maximum number of zones in a message.
 const MAX_NAMED_ZONES: usize = 5;
@@ -21,7 +19,6 @@ const MAX_NAMED_ZONES: usize = 5;
 pub(super) struct RestZoneCache {
     known: Mutex<KnownZones>,
     listing: tokio::sync::Mutex<()>,
-    facts: Mutex<BTreeMap<ProviderZone, ZoneFacts>>,
 }
 
 /// The cached zones.
@@ -44,14 +41,6 @@ impl RestZoneCache {
     /// Whether all zones of the account have been listed.
     pub(super) fn is_complete(&self) -> bool {
         self.known.lock().is_complete
-    }
-
-    pub(super) fn facts(&self, zone: &ProviderZone) -> ZoneFacts {
-        self.facts.lock().get(zone).copied().unwrap_or_default()
-    }
-
-    pub(super) fn note_facts(&self, zone: &ProviderZone, change: impl FnOnce(&mut ZoneFacts)) {
-        change(self.facts.lock().entry(zone.clone()).or_default());
     }
 
     fn note_zones(&self, listed: &[ProviderZone]) {

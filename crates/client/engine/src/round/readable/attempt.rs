@@ -111,7 +111,11 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
         let mut decisions: Vec<_> = records.iter().map(decide).collect();
         new_names::reconsider(self.zone, &mut decisions).await;
 
-        for (pending, decision) in records.into_iter().zip(decisions) {
+        for (pending, mut decision) in records.into_iter().zip(decisions) {
+            if let Ok(decision) = &mut decision {
+                new_names::apply_zone_ttl(self.zone, &pending.target, decision).await;
+            }
+
             let check =
                 |decision| restrictions::check(self.zone, self.listing, &pending.target, decision);
             match decision.and_then(check) {

@@ -5,6 +5,7 @@
 //! They are only asked for a short time, and those that this machine reaches may not be the public
 //! ones, so this is just a note.
 
+use crate::round::desired::target::RecordTarget;
 use crate::round::dns::look::{answers, run_lookups};
 use crate::round::isolation::run_all;
 use crate::round::readable::zone::ReadableZone;
@@ -12,7 +13,7 @@ use crate::round::record::RoundRecord;
 use dynflare_core::decision::UpdateDecision;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
-use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RrSetReplacement};
+use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RrSetReplacement, Steps};
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::SharedResponses;
 use std::collections::{BTreeMap, BTreeSet};
@@ -88,6 +89,26 @@ pub(super) async fn reconsider(
         {
             change.notes.push(PlanNote::Delegated(delegated.clone()));
         }
+    }
+}
+
+/// Gives a new record the TTL that its zone needs, unless the user has chosen one. Asking for it
+/// while reading would cost a request in every run of a machine that lacks IPv6.
+pub(super) async fn apply_zone_ttl(
+    zone: &ReadableZone<'_>,
+    target: &RecordTarget<'_>,
+    decision: &mut UpdateDecision,
+) {
+    let UpdateDecision::Change(change) = decision else { return };
+    let Steps::RrSet(step) = &mut change.steps else { return };
+
+    if step.expect.values.is_empty()
+        && target.desired.attributes.ttl.is_none()
+        && let Some(adapter) = zone.rrset_adapter()
+        && let Some(ttl) = adapter.new_record_ttl(&zone.identity).await
+    {
+        step.expect.ttl = Some(ttl);
+        step.ttl = ttl;
     }
 }
 

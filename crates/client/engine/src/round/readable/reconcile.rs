@@ -55,7 +55,7 @@ impl<'a> ListedZone<'a> {
             identity,
             restriction_facts: RestrictionFacts::default(),
         };
-        zone.restore_facts();
+        zone.restore_size();
 
         let listing = list(&zone, records).await;
         read_back::note_listed(&listing, records);
@@ -72,7 +72,7 @@ impl<'a> ListedZone<'a> {
             tokio::join!(self.update_as_detected(&others), self.update_in_doubt(&in_doubt));
         events.extend(later);
 
-        zone.note_facts();
+        zone.note_size();
         events
     }
 

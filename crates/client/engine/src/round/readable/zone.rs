@@ -44,19 +44,19 @@ impl<'a> ReadableZone<'a> {
         adapter.info().supports(attribute)
     }
 
-    /// Gives the adapter what earlier rounds have learned about the zone, which saves requests.
-    pub(super) fn restore_facts(&self) {
+    /// Tells the adapter how large the zone was in earlier rounds, which saves requests.
+    pub(super) fn restore_size(&self) {
         let Some(adapter) = self.rrset_adapter() else { return };
-        let facts = self.context.state().zone_facts(&self.query(), self.context.round.now);
-        adapter.set_zone_facts(&self.identity, facts);
+        let pages = self.context.state().exceeded_pages(&self.query(), self.context.round.now);
+        adapter.set_exceeded_pages(&self.identity, pages);
     }
 
-    /// Keeps what the adapter has learned about the zone for later rounds.
-    pub(super) fn note_facts(&self) {
+    /// Keeps what the adapter has learned about the zone's size for later rounds.
+    pub(super) fn note_size(&self) {
         let Some(adapter) = self.rrset_adapter() else { return };
-        let facts = adapter.zone_facts(&self.identity);
+        let pages = adapter.exceeded_pages(&self.identity);
         let now = self.context.round.now;
-        self.context.note(|state| state.note_zone_facts(self.query(), facts, now));
+        self.context.note(|state| state.note_exceeded_pages(self.query(), pages, now));
     }
 
     fn query(&self) -> ZoneQuery {
