@@ -21,14 +21,21 @@ async fn firewall(records: &[FakeRecord]) -> Lan {
 
 /// Configures these names, and an app with the hostname [`HOST`].
 fn configure_with_app(lan: &Lan, names: &[&str]) {
-    std::fs::create_dir_all(lan.folder.path().join("nginx")).expect("a new folder");
-    lan.folder.file("nginx/nas.conf", &format!("server {{ server_name {HOST}; }}"));
+    set_app(lan, HOST);
 
     let entries: Vec<String> = names.iter().map(|name| lan.entry(name)).collect();
     lan.write_config(&format!(
         "records = {entries:?}\n\
-         discovery = {{ nginx = 'nginx', domains = ['opnsense:example.org?source={NEW}'] }}"
+         [discovery]\n\
+         nginx = 'nginx'\n\
+         domains = ['opnsense:example.org?source={NEW}']\n\
+         grace = '0s'"
     ));
+}
+
+fn set_app(lan: &Lan, hostname: &str) {
+    std::fs::create_dir_all(lan.folder.path().join("nginx")).expect("a new folder");
+    lan.folder.file("nginx/app.conf", &format!("server {{ server_name {hostname}; }}"));
 }
 
 #[tokio::test]
@@ -93,7 +100,7 @@ async fn a_new_or_existing_app_wins_over_a_new_wildcard() {
     let lan = firewall(&[]).await;
     configure_with_app(&lan, &[WILDCARD]);
 
-    for cause in [BOTH_ARE_NEW, STOPS_UNBOUND] {
+    for cause in [BOTH_ARE_NEW, STOPS_UNBOUND, "for an app, use `exclude`"] {
         lan.assert_fails("update", cause).await;
         assert_eq!(lan.names(), [HOST]);
     }
@@ -338,15 +345,37 @@ async fn new_apps_without_a_wildcard_and_existing_wildcards_need_no_diagnostics(
 
 #[tokio::test]
 async fn an_app_in_the_firewalls_own_domain_gets_an_override_next_to_an_outer_wildcard() {
-    let lan = firewall(&[existing(WILDCARD)]).await;
-    std::fs::create_dir(lan.folder.path().join("nginx")).expect("a new folder");
-    lan.folder.file("nginx/tv.conf", "server { server_name tv.lan.example.org; }");
-    lan.write_config(&format!(
-        "discovery = {{ nginx = 'nginx', domains = ['opnsense:lan.example.org?source={NEW}'] }}"
-    ));
+    let lan = firewall(&[FakeRecord { value: NEW.to_owned(), ..existing(WILDCARD) }]).await;
+    configure_with_app(&lan, &[]);
+    set_app(&lan, "tv.lan.example.org");
 
+    // The wildcard does not answer for this hostname, so it must not be left alone.
+    for (status, cause) in [(403, "may read its diagnostics"), (500, "cannot check whether")] {
+        lan.world.trouble(DIAGNOSTICS, Trouble::Status(status));
+        lan.assert_fails("update", cause).await;
+    }
+
+    lan.world.at_peace();
     lan.assert_succeeds("update").await;
     assert_eq!(lan.names(), [WILDCARD, "tv.lan.example.org"]);
+}
+
+#[tokio::test]
+async fn an_app_replaces_its_wildcard_with_a_hostname_or_the_reverse_in_one_run() {
+    let names = ["*.apps.example.org", "tv.apps.example.org"];
+    for [first, second] in [names, [names[1], names[0]]] {
+        let lan = firewall(&[]).await;
+        configure_with_app(&lan, &[]);
+        set_app(&lan, first);
+        lan.assert_succeeds("update").await;
+
+        set_app(&lan, second);
+        let (_, plan) = lan.run("plan").await;
+        assert!(!plan.contains("error") && !plan.contains("left alone"), "{plan}");
+
+        lan.assert_succeeds("update").await;
+        assert_eq!(lan.names(), [second]);
+    }
 }
 
 #[tokio::test]

@@ -116,8 +116,7 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
                 new_names::apply_zone_ttl(self.zone, &pending.target, decision).await;
             }
 
-            let check =
-                |decision| restrictions::check(self.zone, self.listing, &pending.target, decision);
+            let check = |decision| restrictions::check(self.zone, &pending.target, decision);
             match decision.and_then(check) {
                 Ok(UpdateDecision::Change(change)) if self.may_write() => {
                     self.to_write.push(ChangingRecord::new(pending, change));

@@ -62,27 +62,22 @@ impl<'a> ListedZone<'a> {
         Self { zone, listing, _permit: permit }
     }
 
-    /// Updates the records. Those whose restriction is in doubt do not delay the others.
-    pub(super) async fn update(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
-        let Self { zone, listing, .. } = self;
+    /// Updates the records. Those whose restriction is in doubt come last.
+    pub(super) async fn update(mut self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
+        let is_in_doubt =
+            |record: &&RoundRecord| restrictions::is_in_doubt(&self.zone, &self.listing, **record);
         let (in_doubt, others): (Vec<RoundRecord>, Vec<RoundRecord>) =
-            records.iter().partition(|record| restrictions::is_in_doubt(zone, listing, **record));
+            records.iter().partition(is_in_doubt);
 
-        let (mut events, later) =
-            tokio::join!(self.update_as_detected(&others), self.update_in_doubt(&in_doubt));
-        events.extend(later);
-
-        zone.note_size();
-        events
-    }
-
-    async fn update_in_doubt(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
-        if records.is_empty() {
-            return RecordEvents::new();
+        let mut events = self.update_as_detected(&others).await;
+        if !in_doubt.is_empty() {
+            self.zone.restriction_facts =
+                restrictions::find_facts(&self.zone, &in_doubt, &events).await;
+            events.extend(self.update_as_detected(&in_doubt).await);
         }
 
-        restrictions::prepare(&self.zone, records).await;
-        Box::pin(self.update_as_detected(records)).await
+        self.zone.note_size();
+        events
     }
 
     /// Updates each record as soon as its addresses are known.

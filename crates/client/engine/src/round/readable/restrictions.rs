@@ -2,30 +2,37 @@
 //! seen that in the listing, the record fails, also in a plan and if it already has its values.
 //!
 //! At OPNsense, the listing does not settle that for some new records, such as a wildcard. These
-//! are *in doubt* until a further request has shown the served names. Other records never wait for
-//! that request, so they follow the address even if it hangs.
+//! are *in doubt* until a further request has shown the served names. They come last, so the other
+//! records follow the address even if that request hangs, and their deletions can make room.
 
+use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::desired::target::RecordTarget;
 use crate::round::desired::waiting_records::WaitingRecords;
-use crate::round::managed_record::AddressInput;
+use crate::round::managed_record::{AddressInput, ManagedRecord};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
-use crate::round::record::RoundRecord;
+use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::decision::UpdateDecision;
+use dynflare_core::desired::DesiredRrSetOutcome;
 use dynflare_core::fault::Fault;
+use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_provider::{AccountPlan, RecordRestriction, ServedNames};
 use itertools::Itertools;
-use std::sync::OnceLock;
+use std::collections::BTreeSet;
 
-/// What the restrictions in a zone depend on, apart from its listing. Most zones need neither.
+/// What the restrictions of the records in doubt depend on, apart from the listing.
 #[derive(Default)]
 pub(super) struct RestrictionFacts {
-    plan: OnceLock<AccountPlan>,
-    served_names: OnceLock<Result<ServedNames, Fault>>,
+    plan: AccountPlan,
+    /// The same without the names that are only needed, and may never be created.
+    deletions: AccountPlan,
+    served_names: ServedNames,
+    /// Why the served names are unknown for now.
+    outage: Option<Fault>,
 }
 
-/// Whether a record needs [`prepare`] before it is decided.
+/// Whether a record needs [`find_facts`] before it is decided.
 pub(super) fn is_in_doubt(
     zone: &ReadableZone<'_>,
     listing: &ExistingRecords,
@@ -37,8 +44,13 @@ pub(super) fn is_in_doubt(
         && listing.values(&record.template).is_some_and(|existing| existing.values.is_empty())
 }
 
-/// Waits for everything that the decisions about the records in doubt need.
-pub(super) async fn prepare(zone: &ReadableZone<'_>, in_doubt: &[RoundRecord<'_>]) {
+/// Waits for everything that the decisions about the records in doubt need. `others` are the
+/// results of the zone's remaining records.
+pub(super) async fn find_facts(
+    zone: &ReadableZone<'_>,
+    in_doubt: &[RoundRecord<'_>],
+    others: &RecordEvents<'_>,
+) -> RestrictionFacts {
     // One hostname may only be allowed once another one exists. The adapter writes them in the
     // right order, but only if it gets them together.
     if !in_doubt.iter().map(|record| record.name()).all_equal() {
@@ -46,22 +58,32 @@ pub(super) async fn prepare(zone: &ReadableZone<'_>, in_doubt: &[RoundRecord<'_>
         while waiting.next().await.is_some() {}
     }
 
+    let deleted = deleted_records(others);
+    let mut facts = RestrictionFacts {
+        plan: AccountPlan { needed: needed_names(zone), deleted: deleted.clone() },
+        deletions: AccountPlan { deleted, ..AccountPlan::default() },
+        ..RestrictionFacts::default()
+    };
+
     if let Some(request) = zone.rrset_adapter().and_then(|adapter| adapter.served_names()) {
-        let served_names = request.await;
-        zone.restriction_facts.served_names.get_or_init(|| served_names);
+        match request.await {
+            Ok(names) => facts.served_names = names,
+            Err(fault) => facts.outage = Some(fault),
+        }
     }
+    facts
 }
 
-/// The restriction of a record as long as no other record changes.
+/// The restriction of a record as long as no other record is created.
 pub(super) fn current(zone: &ReadableZone<'_>, key: &RrSetKey) -> Option<RecordRestriction> {
+    let RestrictionFacts { deletions, served_names, .. } = &zone.restriction_facts;
     let rule = zone.rrset_adapter()?.restriction(key)?;
-    rule(&AccountPlan::default(), served_names(zone))
+    rule(deletions, served_names)
 }
 
 /// Returns the decision, unless it gives or leaves the record values that it cannot have.
 pub(super) fn check(
     zone: &ReadableZone<'_>,
-    listing: &ExistingRecords,
     target: &RecordTarget<'_>,
     decision: UpdateDecision,
 ) -> Result<UpdateDecision, Fault> {
@@ -70,35 +92,41 @@ pub(super) fn check(
         return Ok(decision);
     }
 
-    let facts = &zone.restriction_facts;
-    if let Some(Err(outage)) = facts.served_names.get()
-        && is_in_doubt(zone, listing, target.record)
-    {
-        return Err(outage.clone());
+    let RestrictionFacts { plan, served_names, outage, .. } = &zone.restriction_facts;
+    if let Some(fault) = outage {
+        return Err(fault.clone());
     }
 
     let rule = zone.rrset_adapter().and_then(|adapter| adapter.restriction(target.record.key()));
-    let Some(rule) = rule else { return Ok(decision) };
-
-    let plan = facts.plan.get_or_init(|| account_plan(zone));
-    let restriction = rule(plan, served_names(zone));
+    let restriction = rule.and_then(|rule| rule(plan, served_names));
     restriction.and_then(RecordRestriction::into_fault).map_or(Ok(decision), Err)
 }
 
-fn served_names<'z>(zone: &'z ReadableZone<'_>) -> &'z ServedNames {
-    const UNKNOWN: &ServedNames = &ServedNames::new();
+/// The names that the round needs at the account of this zone.
+fn needed_names(zone: &ReadableZone<'_>) -> BTreeSet<DomainName> {
+    let records = zone.context.round.records.iter();
+    let records = records.filter(|record| record.account == zone.account && may_get_values(record));
+    records.map(|record| record.template.key().name.clone()).collect()
+}
 
-    match zone.restriction_facts.served_names.get() {
-        Some(Ok(names)) => names,
-        Some(Err(_)) | None => UNKNOWN,
+fn may_get_values(record: &ManagedRecord) -> bool {
+    match &record.addresses {
+        AddressInput::Pool | AddressInput::Source(_) => true,
+        // The record of an app that has ended is given no addresses.
+        AddressInput::Given(addresses) => {
+            !matches!(record.template.derive(addresses), DesiredRrSetOutcome::Absent(_))
+        }
+        AddressInput::Withdrawn => false,
     }
 }
 
-/// The names that the round needs at the account of this zone.
-fn account_plan(zone: &ReadableZone<'_>) -> AccountPlan {
-    let records = zone.context.round.records.iter().filter(|record| {
-        record.account == zone.account && !matches!(record.addresses, AddressInput::Withdrawn)
-    });
-    let needed = records.map(|record| record.template.key().name.clone()).collect();
-    AccountPlan { needed, ..AccountPlan::default() }
+/// The records that have lost all their values, or would lose them if this were not a plan.
+fn deleted_records(events: &RecordEvents<'_>) -> BTreeSet<RrSetKey> {
+    let is_deleted = |event: &&RecordEvent| match &event.outcome {
+        RecordOutcome::Changed(steps, _) | RecordOutcome::Pending(steps, _) => {
+            steps.replace().is_some_and(|step| step.values.is_empty())
+        }
+        _ => false,
+    };
+    events.values().filter(is_deleted).map(|event| event.key.clone()).collect()
 }

@@ -1,7 +1,7 @@
 //! Reads the names that the host overrides add to Unbound's configuration.
 
 use crate::rest::prelude::*;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::iter::successors;
 
 /// The enabled overrides of all types, and their enabled aliases.
@@ -45,17 +45,14 @@ impl Overrides {
         domains.filter_map(|domain| wildcard_of(&domain)).filter(|name| self.contains(name))
     }
 
-    /// Whether `name` still has an entry after `key` and the `others` are deleted.
-    pub(super) fn remains_without(
+    /// Whether `name` still has an entry after some records are deleted.
+    pub(super) fn remains(
         &self,
         name: &DomainName,
-        key: &RrSetKey,
-        others: &BTreeSet<RrSetKey>,
+        is_deleted: impl Fn(&RrSetKey) -> bool,
     ) -> bool {
         let remains = |address_type: &Option<RecordType>| {
-            let Some(rtype) = *address_type else { return true };
-            let own_key = RrSetKey { name: name.clone(), rtype };
-            own_key != *key && !others.contains(&own_key)
+            address_type.is_none_or(|rtype| !is_deleted(&RrSetKey { name: name.clone(), rtype }))
         };
         self.types.get(name).is_some_and(|types| types.iter().any(remains))
     }

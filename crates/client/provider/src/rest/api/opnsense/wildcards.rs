@@ -91,7 +91,13 @@ impl LocalZones<'_> {
         let advice = "leave this hostname out, because the wildcard already answers for it; if it \
                       needs another address, replace the wildcard with single overrides";
         let fault = Fault::invalid(cause).with_hint(self.hint(advice, host, &wildcard));
-        Some(BelowWildcard(wildcard, fault))
+
+        // An app is silently left to its wildcard, so that must be known to answer for it.
+        if self.is_certain(host, &wildcard) {
+            Some(BelowWildcard(wildcard, fault))
+        } else {
+            Some(Conflict(fault))
+        }
     }
 
     fn for_new_wildcard(&self, wildcard: &DomainName) -> Option<RecordRestriction> {
@@ -109,40 +115,44 @@ impl LocalZones<'_> {
             Some(Conflict(Fault::invalid(cause).with_hint(self.hint(advice, host, wildcard))))
         };
 
-        if let Some(host) = self.overrides.names().find(is_in_the_way) {
+        let mut remaining = self.overrides.names().filter(|name| self.remains(name));
+        if let Some(host) = remaining.find(is_in_the_way) {
             let cause = format!(
                 "OPNsense has an override for {host}, and a wildcard above it would stop Unbound"
             );
-            let advice = "use single hostnames instead of the wildcard, or delete the overrides \
-                          below it in OPNsense, and press Apply";
-            return conflict(host, cause, advice);
-        }
-
-        // A host from DHCP looks the same as an override whose deletion is not applied yet.
-        if self.own_domain.is_some()
-            && let Some(host) = self.served.iter().find(is_in_the_way)
-        {
-            let cause = format!(
-                "Unbound answers for {host}, which has no enabled override; if that host comes \
-                 from DHCP, a wildcard above it would stop Unbound"
-            );
-            let advice = "if you have just deleted or disabled its override, press Apply in \
-                          OPNsense; otherwise, use single hostnames instead of the wildcard";
+            let advice = if self.plan.needed.contains(host) {
+                "use single hostnames instead of the wildcard, or remove those below it from \
+                 Dynflare together with their records; for an app, use `exclude` in `[discovery]`"
+            } else {
+                "use single hostnames instead of the wildcard, or delete the overrides below it \
+                 in OPNsense, and press Apply"
+            };
             return conflict(host, cause, advice);
         }
 
         // If both are new, the host is created, whichever address is detected first.
-        let host = self.plan.needed.iter().find(is_in_the_way)?;
-        let cause = format!("Unbound would stop working with both this wildcard and {host}");
-        conflict(host, cause, "use either the wildcard or the hostnames below it")
+        if let Some(host) = self.plan.needed.iter().find(is_in_the_way) {
+            let cause = format!("Unbound would stop working with both this wildcard and {host}");
+            return conflict(host, cause, "use either the wildcard or the hostnames below it");
+        }
+
+        // A host from DHCP looks the same as an override whose deletion is not applied yet.
+        let host = self.hosts_without_override().find(is_in_the_way)?;
+        let cause = format!(
+            "Unbound answers for {host}, which has no enabled override; if that host comes from \
+             DHCP, a wildcard above it would stop Unbound"
+        );
+        let advice = "if you have just deleted or disabled its override, press Apply in OPNsense; \
+                      otherwise, use single hostnames instead of the wildcard";
+        conflict(host, cause, advice)
     }
 
     /// Without its last override, the zone of a wildcard disappears, and the host at the top of
     /// that zone would be below an outer wildcard.
     fn for_existing_wildcard(&self, key: &RrSetKey) -> Option<RecordRestriction> {
         let top = key.name.parent()?;
-        let remains =
-            |name: &DomainName| self.overrides.remains_without(name, key, &self.plan.deleted);
+        let is_deleted = |other: &RrSetKey| other == key || self.plan.deleted.contains(other);
+        let remains = |name: &DomainName| self.overrides.remains(name, is_deleted);
         if remains(&key.name) || !remains(&top) {
             return None;
         }
@@ -165,19 +175,39 @@ impl LocalZones<'_> {
     }
 
     fn wildcards_in_conflict(&self, host: &DomainName) -> impl Iterator<Item = DomainName> {
-        self.overrides.wildcards_above(host).filter(|wildcard| self.are_in_conflict(host, wildcard))
+        let above = self.overrides.wildcards_above(host);
+        above.filter(|wildcard| self.remains(wildcard) && self.are_in_conflict(host, wildcard))
     }
 
-    /// Whether the wildcard directly below this host exists or is planned.
+    /// Whether the wildcard directly below this host stays or is planned.
     fn is_top_of_wildcard(&self, host: &DomainName) -> bool {
-        wildcard_of(host).is_some_and(|wildcard| {
-            self.overrides.contains(&wildcard) || self.plan.needed.contains(&wildcard)
-        })
+        wildcard_of(host)
+            .is_some_and(|wildcard| self.remains(&wildcard) || self.plan.needed.contains(&wildcard))
+    }
+
+    /// Whether a name has an override that the plan does not delete.
+    fn remains(&self, name: &DomainName) -> bool {
+        self.overrides.remains(name, |key| self.plan.deleted.contains(key))
+    }
+
+    /// The served names that are not explained by an override. Without the firewall's domain, there
+    /// are none, because its own hosts would seem to be in the way.
+    fn hosts_without_override(&self) -> impl Iterator<Item = &DomainName> {
+        let has_override = |host: &DomainName| {
+            self.overrides.contains(host)
+                || wildcard_of(host).is_some_and(|wildcard| self.overrides.contains(&wildcard))
+        };
+        self.served.iter().filter(move |host| self.own_domain.is_some() && !has_override(host))
+    }
+
+    /// Whether the firewall's own domain is known not to lie between the two.
+    fn is_certain(&self, host: &DomainName, wildcard: &DomainName) -> bool {
+        self.own_domain.is_some() || host.parent() == wildcard.parent()
     }
 
     /// The hint for a conflict. It says so if the pair may be harmless after all.
     fn hint(&self, advice: &str, host: &DomainName, wildcard: &DomainName) -> String {
-        if self.own_domain.is_some() || host.parent() == wildcard.parent() {
+        if self.is_certain(host, wildcard) {
             return advice.to_owned();
         }
         format!(
