@@ -122,6 +122,9 @@ impl RestApi {
 /// Creates a request from at least one RRset. Those without records are deleted.
 pub(super) type BulkRequest = fn(&[NewRrSet<'_>]) -> ApiRequest;
 
+/// Reads the response to [`ApiExtras::served_names_request`].
+pub(super) type ServedNamesReader = fn(&ApiResponse) -> ServedNames;
+
 /// The requests that change records, by what one request writes.
 #[derive(Clone, Copy)]
 pub(super) enum ApiWrites {
@@ -227,7 +230,7 @@ pub(super) trait ApiExtras: Sync {
 
     /// The request for [`RrSetAdapter::served_names`](crate::RrSetAdapter::served_names), and the
     /// function that reads its response.
-    fn served_names_request(&self) -> Option<(ApiRequest, fn(&ApiResponse) -> ServedNames)> {
+    fn served_names_request(&self) -> Option<(ApiRequest, ServedNamesReader)> {
         None
     }
 

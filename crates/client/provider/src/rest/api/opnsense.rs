@@ -12,8 +12,8 @@ mod local_data;
 mod overrides;
 mod wildcards;
 
-use crate::ServedNames;
 use crate::rest::prelude::*;
+use crate::rest::row::ServedNamesReader;
 use dynflare_core::plan::RrSetReplacement;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -88,7 +88,7 @@ pub(super) const ROW: RestProvider = RestProvider {
 struct Extras;
 
 impl ApiExtras for Extras {
-    fn served_names_request(&self) -> Option<(ApiRequest, fn(&ApiResponse) -> ServedNames)> {
+    fn served_names_request(&self) -> Option<(ApiRequest, ServedNamesReader)> {
         Some((ApiRequest::get("/diagnostics/listlocaldata"), local_data::read_served_names))
     }
 
