@@ -487,7 +487,8 @@ impl SavedState {
     }
 
     /// Forgets the services that have ended, if their names have no managed records. This is the
-    /// case after they were deleted, and if they were never created.
+    /// case after they were deleted, and if they were never created. A deletion must be reported
+    /// first, because the round that has made it may still be running.
     pub fn forget_ended_services(&mut self, grace: u64) {
         let mut ended = self.services.requests(grace);
         ended.retain(|_, request| request.need == ServiceNeed::Ended);
@@ -495,7 +496,7 @@ impl SavedState {
             return;
         }
         for (key, entry) in &self.places {
-            if !entry.published.is_empty() || !entry.intended.is_empty() {
+            if !entry.published.is_empty() || !entry.intended.is_empty() || entry.unreported > 0 {
                 ended.remove(&key.key.name);
             }
         }

@@ -142,6 +142,7 @@ mod tests {
     use super::*;
     use crate::discovery::{Service, ServiceGroup, ServiceListing};
     use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
+    use dynflare_core::plan::PlanEffect;
     use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
     use dynflare_core::service_names::ServiceNeed;
     use std::path::Path;
@@ -202,6 +203,27 @@ mod tests {
         let requests = state.services.requests(600).into_values();
         let found: Vec<_> = requests.map(|request| (request.need, request.options.len())).collect();
         assert_eq!(found, [(ServiceNeed::Running, 1), (ServiceNeed::Ended, 0)]);
+    }
+
+    #[test]
+    fn an_ended_app_is_only_forgotten_after_its_deletion_was_reported() {
+        let saved = r#"{ "places": [], "services": [
+            { "name": "web.example.org", "group": "docker http://192.0.2.1", "service": "web",
+              "absence": { "seen": 900, "lasted": 600 } }
+        ] }"#;
+        let mut state: SavedState = serde_json::from_str(saved).expect("a state");
+        let record = address_record("web.example.org");
+        let removed = vec!["203.0.113.7".to_owned()];
+        let effect = PlanEffect { key: record.key.clone(), added: vec![], removed, deletions: 1 };
+        state.note_change(&record, &effect, 900);
+
+        // A platform answers while the round is still busy with other records.
+        state.forget_ended_services(600);
+        assert_eq!(state.services.requests(600).len(), 1);
+
+        assert_eq!(state.take_unreported_changes(&record).len(), 1);
+        state.forget_ended_services(600);
+        assert_eq!(state.services.requests(600).len(), 0);
     }
 
     fn address_record(name: &str) -> AccountRrSetKey {
