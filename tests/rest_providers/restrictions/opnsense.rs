@@ -245,6 +245,30 @@ async fn remove_foresees_that_an_inner_wildcard_with_both_families_must_stay() {
 }
 
 #[tokio::test]
+async fn an_inner_wildcard_can_change_from_ipv4_to_ipv6() {
+    let lan = firewall(&[WILDCARD, INNER_WILDCARD, HOST].map(existing)).await;
+    lan.write_config(&format!(
+        "records = ['opnsense:example.org:A:{INNER_WILDCARD}?source=both']\n\
+         sources.both.spec = 'static:{NEW},fd00::2'"
+    ));
+    lan.assert_succeeds("update").await;
+
+    lan.assert_succeeds(&format!("set {INNER_WILDCARD} type=AAAA --yes")).await;
+    assert_eq!(lan.world.values(INNER_WILDCARD, "AAAA"), ["fd00::2"]);
+    assert_eq!(lan.world.values(INNER_WILDCARD, "A"), [""; 0]);
+}
+
+#[tokio::test]
+async fn an_app_that_is_left_to_an_outer_wildcard_does_not_prevent_an_inner_one() {
+    let lan = firewall(&[existing(WILDCARD)]).await;
+    configure_with_app(&lan, &["*.apps.example.org"]);
+    set_app(&lan, "tv.apps.example.org");
+
+    lan.assert_succeeds("update").await;
+    assert_eq!(lan.names(), [WILDCARD, "*.apps.example.org"]);
+}
+
+#[tokio::test]
 async fn a_write_that_depends_on_a_failed_one_reports_the_servers_error() {
     let lan = firewall(&[existing(WILDCARD)]).await;
     lan.configure(&[INNER_WILDCARD, HOST]);

@@ -10,6 +10,7 @@ use dynflare_core::desired::Ownership;
 use dynflare_core::fault::Fault;
 use dynflare_core::record::{AccountRrSetKey, Record, RrSetKey};
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
 use dynflare_provider::{AccountPlan, Adapter, RecordRestriction, RrSetAdapter, find_restriction};
@@ -44,9 +45,11 @@ impl DeletionRequest {
         Self { settings, places: Vec::new(), chosen_values: BTreeMap::new() }
     }
 
-    /// Reads the records, and finds the values that Dynflare manages or would take over.
+    /// Reads the records, and finds the values that Dynflare manages or would take over. `planned`
+    /// are the results of the task's round, which comes before the deletion.
     pub(super) async fn read(
         &self,
+        planned: &[RecordEvent],
         state: &SavedState,
         adapters: &OpenAdapters,
     ) -> Result<Vec<RecordDeletion>, EditError> {
@@ -71,18 +74,26 @@ impl DeletionRequest {
             }
         }
 
-        self.check_restrictions(&deletions).await?;
+        self.check_restrictions(&deletions, planned).await?;
         Ok(deletions)
     }
 
     /// Fails before anything is deleted if a record that stays depends on one of these.
-    async fn check_restrictions(&self, deletions: &[RecordDeletion]) -> Result<(), EditError> {
+    async fn check_restrictions(
+        &self,
+        deletions: &[RecordDeletion],
+        planned: &[RecordEvent],
+    ) -> Result<(), EditError> {
         let complete =
             deletions.iter().filter(|one| one.kept.is_empty() && !one.deleted.is_empty());
 
-        for of_account in complete.into_group_map_by(|one| &one.found.account).into_values() {
+        for (account, of_account) in complete.into_group_map_by(|one| &one.found.account) {
+            let with_values = planned
+                .iter()
+                .filter(|event| event.account == *account && !event.desired_values().is_empty());
+            let needed = with_values.map(|event| event.key.name.clone()).collect();
             let deleted = of_account.iter().map(|one| one.found.key.clone()).collect();
-            let plan = AccountPlan { deleted, ..AccountPlan::default() };
+            let plan = AccountPlan { needed, deleted };
 
             for RecordDeletion { place, found, .. } in of_account {
                 if let Adapter::RrSets(adapter) = &found.adapter

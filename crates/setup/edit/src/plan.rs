@@ -105,7 +105,7 @@ impl PreparedEdit {
         let mut deletions = Vec::new();
         if let Some(request) = &self.deletion {
             cleaner = request.settings.cleaner();
-            deletions = request.read(&state, &self.draft.adapters).await?;
+            deletions = request.read(&effect.events, &state, &self.draft.adapters).await?;
             if !effect.has_changes() {
                 // The summary of the round would say that nothing changes.
                 effect.lines.retain(|line| matches!(line, Block::Problem(_)));

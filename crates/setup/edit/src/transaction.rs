@@ -214,7 +214,9 @@ impl<'t> Transaction<'t> {
         self.check_daemon_uses_file().await?;
 
         let deletions = match &self.edit.deletion {
-            Some(request) => request.read(&self.state_before, &draft.adapters).await?,
+            Some(request) => {
+                request.read(&planned.events, &self.state_before, &draft.adapters).await?
+            }
             None => Vec::new(),
         };
         self.update_records(planned).await?;

@@ -125,13 +125,15 @@ impl LocalZones<'_> {
                  Dynflare together with their records; for an app, use `exclude` in `[discovery]`"
             } else {
                 "use single hostnames instead of the wildcard, or delete the overrides below it \
-                 in OPNsense, and press Apply"
+                 in OPNsense and press Apply; if Dynflare has created them for stopped or excluded \
+                 apps, just wait until it deletes them"
             };
             return conflict(host, cause, advice);
         }
 
         // If both are new, the host is created, whichever address is detected first.
-        if let Some(host) = self.plan.needed.iter().find(is_in_the_way) {
+        let can_be_created = |host: &&DomainName| self.wildcards_in_conflict(host).next().is_none();
+        if let Some(host) = self.plan.needed.iter().filter(is_in_the_way).find(can_be_created) {
             let cause = format!("Unbound would stop working with both this wildcard and {host}");
             return conflict(host, cause, "use either the wildcard or the hostnames below it");
         }
@@ -153,7 +155,7 @@ impl LocalZones<'_> {
         let top = key.name.parent()?;
         let is_deleted = |other: &RrSetKey| other == key || self.plan.deleted.contains(other);
         let remains = |name: &DomainName| self.overrides.remains(name, is_deleted);
-        if remains(&key.name) || !remains(&top) {
+        if remains(&key.name) || self.plan.needed.contains(&key.name) || !remains(&top) {
             return None;
         }
         let outer = self.wildcards_in_conflict(&top).find(remains)?;
