@@ -163,7 +163,9 @@ async fn play(id: &str, fields: &BTreeMap<String, String>, case: &Case) {
         if let Some(values) = &case.write {
             let mut values = values.clone();
             values.sort();
-            let ttl = set.ttl.filter(|_| !set.values.is_empty()).unwrap_or(3600);
+            let ttl =
+                if set.values.is_empty() { adapter.new_record_ttl(&zone).await } else { set.ttl };
+            let ttl = ttl.unwrap_or(3600);
             adapter.replace(&zone, &RrSetReplacement { expect: set, values, ttl }).await?;
             adapter.publish(&zone).await?;
         }
