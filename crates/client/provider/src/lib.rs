@@ -302,7 +302,8 @@ pub trait RrSetAdapter: Send + Sync {
         0
     }
 
-    /// Replaces that number. A listing that may need no more pages asks for each name instead.
+    /// Replaces that number. If it shows that the zone is too large for a listing, the adapter asks
+    /// for each name from the start.
     fn set_exceeded_pages(&self, _zone: &ProviderZone, _pages: usize) {}
 
     /// By how many requests each read of all records exceeds [`rest::RequestEstimate::reads`],
