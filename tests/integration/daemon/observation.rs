@@ -7,6 +7,7 @@ use dynflare_testkit::cloudflare::{FakeZone, RequestFilter, ScriptedFailure};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::EchoAnswer;
 use dynflare_testkit::harness::wait_for;
+use dynflare_testkit::port;
 use std::fs;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -162,8 +163,8 @@ async fn log_lines_start_with_the_time_and_an_open_listener_is_noted() {
 
 #[tokio::test]
 async fn retries_a_listen_address_that_is_in_use() {
-    let taken = TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
-    let at = taken.local_addr().expect("a bound listener has an address").to_string();
+    let at = format!("127.0.0.1:{}", port::free().expect("loopback has free ports"));
+    let taken = TcpListener::bind(&at).await.expect("the port is free");
     let mut daemon = Daemon::start(&["--json", "--listen", &at]).await;
     let note = daemon.says("cannot listen on").await;
     assert!(note.contains("; Dynflare keeps trying"), "{note}");

@@ -9,6 +9,7 @@ use dynflare_net::{
     ConnectionRoute, NetError, Network, NetworkSettings, RequestEffect, RequestPhase,
 };
 use dynflare_testkit::http_server::{Handler, TestHttpServer, handler, loopback, reply};
+use dynflare_testkit::port;
 use dynflare_testkit::tls::CertificateAuthority;
 use std::sync::Arc;
 use std::time::Duration;
@@ -349,9 +350,7 @@ async fn does_not_repeat_a_write_if_its_persistent_connection_closes() {
 
 #[tokio::test]
 async fn reports_a_refused_connection() {
-    let gone = loopback().await;
-    let address = gone.local_addr().expect("a bound listener has an address");
-    drop(gone);
+    let address = port::refusing_tcp();
     let error = client(&plain_network(), &format!("http://{address}")).send(get("/")).await;
     let error = error.expect_err("no server listens");
     assert_eq!(error.to_string(), format!("{address} refused the connection"));

@@ -10,6 +10,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_net::NetError;
 use dynflare_targets::settings::{ChannelFieldValue as Field, NotificationSettings};
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
+use dynflare_testkit::port;
 use hyper::header::{HeaderName, HeaderValue};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
@@ -628,8 +629,7 @@ async fn does_not_repeat_a_message_if_the_connection_closes() {
 
 #[tokio::test]
 async fn errors_contain_no_secrets() {
-    let mut closed = loopback().await.local_addr().expect("bound").to_string();
-    closed.insert_str(0, "http://");
+    let closed = format!("http://{}", port::refusing_tcp());
     for settings in [
         of("slack")
             .with_value("webhook_url", secret(format!("{closed}/s3cret/s3cret?s3cret=s3cret"))),

@@ -188,14 +188,18 @@ async fn a_lock_on_the_directory_by_another_user_does_not_prevent_the_start() {
     assert_eq!(lock & 0o777, 0o600, "other users cannot open the lock file");
 }
 
+/// Leaves a socket file that refuses connections, as a killed daemon does. The socket never
+/// listens, because a program that another test is starting could keep it open.
+fn leave_stale_socket(folder: &Folder) {
+    let address = socket2::SockAddr::unix(socket_path(folder)).expect("the path is short enough");
+    let socket = socket2::Socket::new(socket2::Domain::UNIX, socket2::Type::STREAM, None);
+    socket.expect("a socket").bind(&address).expect("the path is unused");
+}
+
 #[tokio::test]
 async fn replaces_the_socket_of_a_killed_daemon() {
     let folder = Folder::new();
-    // The socket is closed but not removed, as after a killed process.
-    drop(
-        std::os::unix::net::UnixListener::bind(socket_path(&folder))
-            .expect("the socket can be created"),
-    );
+    leave_stale_socket(&folder);
     assert!(socket_path(&folder).exists());
     let _daemon = daemon(folder.path()).expect("the name is free");
     assert!(ask(folder.path(), ControlRequest::Status).await.is_ok());
@@ -205,11 +209,7 @@ async fn replaces_the_socket_of_a_killed_daemon() {
 async fn only_one_of_several_daemons_that_start_at_the_same_time_runs() {
     for _ in 0..20 {
         let folder = Folder::new();
-        // All of them find the socket of a killed daemon.
-        drop(
-            std::os::unix::net::UnixListener::bind(socket_path(&folder))
-                .expect("the socket can be created"),
-        );
+        leave_stale_socket(&folder);
         let barrier = Arc::new(std::sync::Barrier::new(4));
         let start = || {
             let (place, barrier) = (folder.path().to_owned(), Arc::clone(&barrier));

@@ -200,7 +200,7 @@ fn an_unavailable_listen_address_leaves_the_old_configuration_in_use() {
         assert_eq!(asked(&socket, (number, "example.org")), (0, 1), "the old zone");
         assert_eq!(asked(&socket, (number + 1, "example.com")).0, 5, "the new zone is not served");
         assert!(get(&web, "/", "").contains("127.0.0.1"), "the old listener is open");
-        assert!(TcpListener::bind(&more).is_ok(), "the new listener is closed");
+        assert!(std::net::TcpStream::connect(&more).is_err(), "the new listener is closed");
     }
     drop(taken);
     write_config(&folder, &config(&[web.clone(), more.clone()], &[dns], &["example.com"], ""));

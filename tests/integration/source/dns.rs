@@ -10,6 +10,7 @@ use dynflare_source::interception::{
 };
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
+use dynflare_testkit::port;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::net::SocketAddr;
 use std::sync::Mutex;
@@ -109,8 +110,8 @@ async fn repeats_a_lost_query_and_gives_up_after_the_timeout() {
 
 #[tokio::test]
 async fn repeats_a_truncated_query_over_tcp() {
-    let tcp = loopback().await;
-    let address = tcp.local_addr().expect("a bound listener has an address");
+    let address = &format!("127.0.0.1:{}", port::free().expect("loopback has free ports"));
+    let tcp = tokio::net::TcpListener::bind(address).await.expect("the port is free for TCP");
     let udp = UdpSocket::bind(address).await.expect("the port is free for UDP");
     tokio::spawn(async move {
         let mut buffer = [0; 512];

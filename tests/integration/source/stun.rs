@@ -4,6 +4,7 @@ use crate::source::dns::datagrams;
 use crate::support::detection::TRUE;
 use crate::support::dns_source::ask;
 use dynflare_testkit::http_server::{TestHttpServer, loopback};
+use dynflare_testkit::port;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// A successful response to a request with this address.
@@ -120,8 +121,6 @@ async fn rejects_an_incomplete_or_invalid_tcp_response() {
 
 #[tokio::test]
 async fn reports_a_refused_connection_immediately() {
-    let gone = tokio::net::UdpSocket::bind("127.0.0.1:0").await.expect("loopback has free ports");
-    let address = gone.local_addr().expect("a bound socket has an address");
-    drop(gone);
+    let address = port::refusing_udp();
     assert_eq!(ask(&format!("stun:{address}")).await, format!("{address} refused the connection"));
 }

@@ -11,6 +11,7 @@ use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::http_server::{
     TestHttpServer, handler, loopback, loopback6, reply, serve_http,
 };
+use dynflare_testkit::port;
 use dynflare_testkit::tls::CertificateAuthority;
 use hyper::header::HeaderValue;
 use std::sync::Arc;
@@ -367,7 +368,7 @@ async fn a_proxy_in_the_environment_is_not_used() {
 
 #[tokio::test]
 async fn a_refused_connection_does_not_mean_that_there_is_no_route() {
-    let gone = echo(TRUE).await.base().to_owned();
+    let gone = format!("http://{}", port::refusing_tcp());
     let detection = detect(&[source(&gone)], &panel(1)).await;
     assert!(result_of(&detection).expect_err("refused").ends_with("refused the connection"));
     assert!(!detection.has_no_route());

@@ -205,10 +205,7 @@ mod tests {
         let good =
             tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
         let good = good.local_addr().expect("a bound listener has an address");
-        let gone =
-            tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
-        let refusing = gone.local_addr().expect("a bound listener has an address");
-        drop(gone);
+        let refusing = dynflare_testkit::port::refusing_tcp();
         let started = Instant::now();
         let stream = connect_first([refusing, good].into(), ConnectionRoute::default())
             .await

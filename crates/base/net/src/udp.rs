@@ -101,9 +101,7 @@ mod tests {
 
     #[tokio::test]
     async fn reports_a_closed_port() {
-        let gone = UdpSocket::bind("127.0.0.1:0").await.expect("loopback has free ports");
-        let to = gone.local_addr().expect("a bound socket has an address");
-        drop(gone);
+        let to = dynflare_testkit::port::refusing_udp();
         let route = ConnectionRoute::for_family(Family::V4);
         let socket = connect_udp(to, route).await.expect("a socket");
         socket.send(b"question").await.expect("loopback delivers");

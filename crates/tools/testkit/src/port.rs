@@ -1,10 +1,13 @@
-//! Reserves ports for servers that cannot use a port selected by the kernel.
+//! Ports for servers that cannot use one selected by the kernel, and ports without a server.
+//!
+//! Closing a socket does not free its port at once. If another test is starting a program, the child
+//! process has a copy of every socket until it executes that program.
 
 use crate::requirements::loopback_addresses;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::ops::Range;
-use std::sync::{Mutex, PoisonError};
+use std::os::fd::AsFd;
 use std::time::Duration;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{sleep, timeout};
@@ -17,9 +20,6 @@ const PORTS: Range<u16> = 15_000..23_500;
 /// A process reserves a port by binding the one that is this much higher. That needs no file, and
 /// works across users.
 const RESERVATION_OFFSET: u16 = PORTS.end - PORTS.start;
-
-/// The reservations of this process, until it ends.
-static RESERVATIONS: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
 
 /// Reserves a port that is free for UDP and TCP on the loopback addresses. Other tests in this and
 /// other processes get different ports, even while no server listens on it.
@@ -36,9 +36,9 @@ pub fn free() -> io::Result<u16> {
         else {
             continue;
         };
-        match bind_all(port) {
+        match check_unused(port) {
             Ok(()) => {
-                RESERVATIONS.lock().unwrap_or_else(PoisonError::into_inner).push(reservation);
+                keep_open(reservation);
                 return Ok(port);
             }
             Err(error) => last = error,
@@ -47,9 +47,32 @@ pub fn free() -> io::Result<u16> {
     Err(last)
 }
 
-/// Waits until connections to an address are refused. A closed listener may continue for a moment
-/// if another test is starting a program: the child process has a copy of every socket until it
-/// executes the program.
+/// An address that refuses TCP connections until the process ends. Its socket never listens.
+pub fn refusing_tcp() -> SocketAddr {
+    let socket = TcpSocket::new_v4().expect("a socket");
+    socket.bind((Ipv4Addr::LOCALHOST, 0).into()).expect("loopback has free ports");
+    let address = socket.local_addr().expect("a bound socket has an address");
+
+    keep_open(socket);
+    address
+}
+
+/// An address that refuses datagrams until the process ends. Its socket only accepts its own.
+pub fn refusing_udp() -> SocketAddr {
+    let socket = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).expect("loopback has free ports");
+    let address = socket.local_addr().expect("a bound socket has an address");
+    socket.connect(address).expect("connecting on loopback works");
+
+    keep_open(socket);
+    address
+}
+
+/// Keeps other tests from getting the port of this socket.
+fn keep_open(socket: impl AsFd) {
+    std::mem::forget(socket);
+}
+
+/// Waits until connections to the address of a closed listener are refused.
 ///
 /// # Panics
 /// If a server still listens after a minute.
@@ -62,12 +85,24 @@ pub async fn wait_until_closed(address: SocketAddr) {
     timeout(Duration::from_secs(60), refused).await.expect("no server listens at the address");
 }
 
-fn bind_all(port: u16) -> io::Result<()> {
+fn check_unused(port: u16) -> io::Result<()> {
+    if has_udp_socket(port) {
+        return Err(io::ErrorKind::AddrInUse.into());
+    }
     for address in loopback_addresses() {
-        UdpSocket::bind((address, port))?;
         probe_tcp(SocketAddr::new(address, port))?;
     }
     Ok(())
+}
+
+/// Reads the kernel's list of sockets, because binding the port as a trial could keep it in use.
+fn has_udp_socket(port: u16) -> bool {
+    let suffix = format!(":{port:04X}");
+    ["/proc/net/udp", "/proc/net/udp6"].into_iter().any(|path| {
+        let table = std::fs::read_to_string(path).unwrap_or_default();
+        let mut local_addresses = table.lines().filter_map(|row| row.split_whitespace().nth(1));
+        local_addresses.any(|address| address.ends_with(&suffix))
+    })
 }
 
 /// Fails if a server has the address. The socket does not listen, because its copy in a starting
@@ -92,6 +127,15 @@ mod tests {
 
         let _server = std::net::TcpListener::bind(address).expect("the probe does not block it");
         assert!(super::probe_tcp(address).is_err());
+    }
+
+    #[test]
+    fn a_port_with_a_udp_socket_is_in_use() {
+        let port = free().expect("loopback has free ports");
+        assert!(super::check_unused(port).is_ok());
+
+        let _server = std::net::UdpSocket::bind(("127.0.0.1", port)).expect("the port is free");
+        assert!(super::check_unused(port).is_err());
     }
 
     #[test]

@@ -306,7 +306,10 @@ async fn serve(
         ),
     }?;
     response.push(b'\n');
-    writer.write_all(&response).await
+    writer.write_all(&response).await?;
+
+    // Closing would not end the response while a starting child process has a copy of the socket.
+    writer.shutdown().await
 }
 
 fn kick(triggers: &trigger::TriggerSender) -> Value {
