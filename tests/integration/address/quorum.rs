@@ -173,11 +173,9 @@ async fn detect_shows_the_result_and_each_answer_on_request() {
         ran.stdout
     );
     let ran = lab.update(&[RECORD], &["detect", "-v"]).await.exits(0);
-    assert!(
-        ran.stdout.starts_with(expected) && ran.stdout.contains("ms  198.51.100.66\n"),
-        "{}",
-        ran.stdout
-    );
+    // The width of the column depends on the measured times.
+    let is_dissent = |row: &str| row.split_whitespace().rev().take(2).eq(["198.51.100.66", "ms"]);
+    assert!(ran.stdout.starts_with(expected) && ran.stdout.lines().any(is_dissent), "{ran:?}");
     assert!(lab.cloudflare.log().is_empty());
 }
 
