@@ -213,11 +213,13 @@ fn every_variable_with_our_prefix_that_is_named_exists() {
     let folder = Folder::new();
     let mut arguments = ConfigArguments::default();
     arguments.set_config(Some(folder.file("dynflare.toml", "version = 1\n")));
-    let is_unknown = |name: &&String| {
+    let is_unknown = |name: &str| {
         let environment = Environment::from_os([(name.into(), "1".into())]);
         let errors = config::load(&environment, &arguments, SecretsToRead::None).err();
-        errors.is_some_and(|errors| format!("{errors:?}").contains("unknown variable"))
+        errors.is_some_and(|errors| format!("{errors:?}").contains("unknown environment variable"))
     };
-    let unknown: Vec<&String> = names.difference(&others).filter(is_unknown).collect();
+    assert!(is_unknown("DYNFLARE_INTERVALL"), "a misspelled variable must be recognized");
+
+    let unknown: Vec<_> = names.difference(&others).filter(|name| is_unknown(name)).collect();
     assert!(unknown.is_empty(), "{unknown:#?}");
 }
