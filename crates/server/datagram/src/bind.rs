@@ -16,7 +16,7 @@ const QUEUE: usize = 1 << 20;
 pub fn bind(address: SocketAddr, count: usize) -> io::Result<Vec<UdpSocket>> {
     let first = open(address)?;
     first.bind(&address.into())?;
-    share(first.into(), count)
+    Ok(share(first.into(), count))
 }
 
 /// The addresses that need sockets of their own. A wildcard address with the same port also
@@ -40,28 +40,34 @@ pub fn distinct_addresses(addresses: &[SocketAddr]) -> Vec<SocketAddr> {
     distinct
 }
 
+/// Adds sockets at the address of the first one. They only spread the load, so the server continues
+/// with fewer if the kernel refuses them.
 #[cfg(target_os = "linux")]
-fn share(first: UdpSocket, count: usize) -> io::Result<Vec<UdpSocket>> {
+fn share(first: UdpSocket, count: usize) -> Vec<UdpSocket> {
     let mut sockets = vec![first];
-    if count > 1 {
-        // Set only after binding. A socket that has this option before could share the address with
-        // another process.
-        socket2::SockRef::from(&sockets[0]).set_reuse_port(true)?;
-        let address = sockets[0].local_addr()?;
-        for _ in 1..count {
-            let next = open(address)?;
-            next.set_reuse_port(true)?;
-            next.bind(&address.into())?;
-            sockets.push(next.into());
-        }
+    while sockets.len() < count {
+        let Ok(next) = open_next_to(&sockets[0]) else { break };
+        sockets.push(next);
     }
-    Ok(sockets)
+    sockets
 }
 
 #[cfg(not(target_os = "linux"))]
-#[expect(clippy::unnecessary_wraps, reason = "the Linux version of this function can fail")]
-fn share(first: UdpSocket, _one_is_all: usize) -> io::Result<Vec<UdpSocket>> {
-    Ok(vec![first])
+fn share(first: UdpSocket, _one_is_all: usize) -> Vec<UdpSocket> {
+    vec![first]
+}
+
+#[cfg(target_os = "linux")]
+fn open_next_to(first: &UdpSocket) -> io::Result<UdpSocket> {
+    // If the first socket had this option before binding, it could share the address with another
+    // process. Linux also accepts the option afterwards, but socket(7) does not promise that.
+    socket2::SockRef::from(first).set_reuse_port(true)?;
+
+    let address = first.local_addr()?;
+    let next = open(address)?;
+    next.set_reuse_port(true)?;
+    next.bind(&address.into())?;
+    Ok(next.into())
 }
 
 fn open(address: SocketAddr) -> io::Result<Socket> {
@@ -97,6 +103,23 @@ mod tests {
                 distinct_addresses(&addresses).iter().map(ToString::to_string).collect();
             assert_eq!(distinct, expected);
         }
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn keeps_the_first_socket_if_the_kernel_refuses_further_ones() {
+        // With this option, two sockets have the same address. The second lacks `SO_REUSEPORT`, and
+        // therefore blocks further ones.
+        let bind_reusable = |address: SocketAddr| {
+            let socket = open(address).expect("a socket");
+            socket.set_reuse_address(true).expect("the option is supported");
+            socket.bind(&address.into()).expect("the address can be shared");
+            UdpSocket::from(socket)
+        };
+        let first = bind_reusable(([127, 0, 0, 1], 0).into());
+        let _obstacle = bind_reusable(first.local_addr().expect("a bound socket has an address"));
+
+        assert_eq!(share(first, 3).len(), 1);
     }
 
     #[test]
