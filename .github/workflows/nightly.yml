@@ -63,7 +63,7 @@ jobs:
         with:
           persist-credentials: false
       - name: run all tests at their full length
-        run: .github/in-container.sh env DYNFLARE_TEST_LONG=true .ci/run
+        run: .github/in-container.sh env DYNFLARE_TEST_LONG=true PROPTEST_RNG_SEED="$GITHUB_RUN_NUMBER" .ci/run
 
   emulated:
     strategy:
