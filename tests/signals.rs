@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn each_signal_causes_its_trigger() {
     let (sender, mut noticed) = mpsc::channel(8);
     let network = Network::new(NetworkSettings::default());

@@ -393,7 +393,7 @@ mod tests {
         DeliveryOutcome::Failed(Fault::new(FaultClass::Denied, "it is locked"))
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_failing_target_is_reported_once_until_a_delivery_succeeds() {
         let arguments = ["dynflare", "-r", "cloudflare:example.org:A:home"].map(OsString::from);
         let invocation = args::parse(arguments).expect("the arguments are valid").invocation;

@@ -2,6 +2,7 @@
 //! network, home and tokens.
 
 use dynflare_testkit::folder::{Folder, write_program};
+use dynflare_testkit::harness::TestOutput;
 use std::process::Command;
 
 #[test]
@@ -36,4 +37,26 @@ fn the_runner_isolates_the_tests_of_both_layouts_and_no_other_program() {
         let output = runner.output().expect("the runner starts");
         assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{output:?}");
     }
+}
+
+#[test]
+fn the_runner_ends_a_test_program_that_hangs_and_names_what_it_waits_for() {
+    let folder = Folder::new();
+    let program = folder.path().join("deps/one-0123");
+    std::fs::create_dir(folder.path().join("deps")).expect("a new folder");
+    write_program(&program, "#!/bin/sh\nsleep 1000\nexit\n");
+
+    let mut runner = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.cargo/isolate.sh"));
+    runner.arg(program).env("TEST_TIME_LIMIT", "3").env("TEST_ISOLATION", "off");
+    let output = TestOutput::of(&mut runner).exits(-9);
+    assert!(output.stderr.contains("a program has not ended: sleep 1000"), "{output:?}");
+}
+
+#[test]
+fn every_async_test_has_the_time_limit_of_the_harness() {
+    let mut sources = ["src", "crates", "tests"].map(|folder| crate::files(folder, "rs")).concat();
+    sources.retain(|(_, text)| text.lines().any(|line| line.trim().starts_with("#[tokio::test")));
+
+    let paths: Vec<&String> = sources.iter().map(|(path, _)| path).collect();
+    assert!(paths.is_empty(), "use `#[dynflare_testkit::test]` in {paths:#?}");
 }

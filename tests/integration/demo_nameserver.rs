@@ -13,7 +13,7 @@ use dynflare_provider::{ProviderZone, RrSetAdapter};
 use dynflare_testkit::nameserver::KEYS;
 use dynflare_testkit::port;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn works_with_the_rfc_2136_adapter() {
     let initial = [set("home.example.org", RecordType::A, &["198.51.100.1"])];
     for (number, test_key) in KEYS.into_iter().enumerate() {
@@ -69,7 +69,7 @@ async fn works_with_the_rfc_2136_adapter() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn stops_when_it_is_dropped() {
     let server =
         DemoNameServer::start(&name("example.org"), &key(KEYS[0]), &[]).expect("the server starts");

@@ -91,31 +91,25 @@ mod yandexcloud;
 mod zoneeu;
 
 use crate::fake::Fake;
+use dynflare_testkit::harness::run_test;
 use std::pin::Pin;
 use tokio::runtime::Builder;
 
 type Case = Pin<Box<dyn Future<Output = ()>>>;
 
 /// Runs a case of `cases.rs`.
-fn run_case(name: &str, fake: &'static dyn Fake, case: Case) {
+fn run_case(name: &str, fake: &'static dyn Fake, mut case: Case) {
     // Its limit of one request a second would take minutes. One case pauses the time itself.
     let is_slow = fake.id() == "easydns" && name != "a_write_without_a_response_is_unconfirmed";
     // Without a stated wait, a refused request is repeated for seconds.
     let waits = name == "waits_after_a_rate_limit";
 
-    runtime().start_paused(is_slow || waits).build().expect("a runtime").block_on(case);
+    run_test(Builder::new_current_thread().start_paused(is_slow || waits), case.as_mut());
 }
 
 /// Runs a case of `overload.rs`, with a paused clock.
-fn run_overload_case(_: &str, _: &'static dyn Fake, case: Case) {
-    runtime().start_paused(true).build().expect("a runtime").block_on(case);
-}
-
-/// The thousands of tests share this code, because `#[tokio::test]` would compile it for each.
-fn runtime() -> Builder {
-    let mut builder = Builder::new_current_thread();
-    builder.enable_all();
-    builder
+fn run_overload_case(_: &str, _: &'static dyn Fake, mut case: Case) {
+    run_test(Builder::new_current_thread().start_paused(true), case.as_mut());
 }
 
 /// Creates a test for each of these cases of a module.

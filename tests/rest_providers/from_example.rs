@@ -337,7 +337,7 @@ async fn find_problems(info: &'static ProviderInfo) -> Vec<String> {
     problems
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_provider_works_from_its_example() {
     let mut running = JoinSet::new();
     let mut problems = Vec::new();
@@ -355,7 +355,7 @@ async fn every_provider_works_from_its_example() {
     assert!(problems.is_empty(), "{}", problems.join("\n"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_examples_that_send_no_request_are_valid() {
     for info in
         registry::all().into_iter().filter(|info| info.id == "exec" || info.closed().is_some())
@@ -366,7 +366,7 @@ async fn the_examples_that_send_no_request_are_valid() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_key_works_however_its_line_breaks_were_changed() {
     let fake = fakes::all().into_iter().find(|fake| fake.id() == "transip").expect("a fake");
     for line_break in ["\r\n", "\n\n", "\\n", " ", ""] {
@@ -380,7 +380,7 @@ async fn a_key_works_however_its_line_breaks_were_changed() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_token_cannot_have_several_lines_even_if_it_looks_like_a_key() {
     let info = registry::find("digitalocean").expect("a provider");
     let values = Values::from([("token", TSIG_KEY.to_owned())]);

@@ -355,7 +355,7 @@ pub(crate) async fn completes_an_update_after_each_failed_request(fake: &'static
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn cloudflare_completes_an_update_after_each_failed_request() {
     let lab = Lab::new(FakeCloudflare::new()).await;
     for update in UPDATES {
@@ -363,14 +363,14 @@ async fn cloudflare_completes_an_update_after_each_failed_request() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn azure_fills_an_empty_set_after_each_failed_request() {
     let lab = Lab::with_fake(find_fake("azure")).await;
     lab.fail_each_request(Update { name: NAME, origin: Origin::EmptySet, address: Some(NEW) })
         .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Knot"]
 async fn rfc2136_completes_an_update_after_each_failed_request() {
     let Some(server) = NameServer::start() else { return };
@@ -403,7 +403,7 @@ fn assert_replaced(outcome: &RecordOutcome) {
     assert_eq!([&effect.removed, &effect.added], [&[OLD], &[NEW]]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_change_is_only_reported_when_the_zone_is_published() {
     let update = UPDATES[1];
     let (lab, outcome) = after_failed_last_request("ovh", update, Failure::Refused).await;
@@ -422,7 +422,7 @@ async fn a_change_is_only_reported_when_the_zone_is_published() {
     assert!(!lab.server().requests.contains(&true), "the zone is not published again");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_replacement_in_two_requests_is_completed_with_any_address() {
     for update in &UPDATES[..2] {
         for address in [NEW, OLD, "192.0.2.3"] {

@@ -35,7 +35,7 @@ fn limited(
     })
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn many_updates_stay_within_the_documented_limits() {
     for (id, only_writes, limit) in [
         ("desec", true, (2, 1)),
@@ -57,7 +57,7 @@ async fn many_updates_stay_within_the_documented_limits() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn repeats_a_write_after_a_short_retry_after() {
     let (vultr, is_busy) = (fake("vultr"), AtomicBool::new(true));
     let world = RunningFake::new(intercepted(vultr, move |asked| {
@@ -96,7 +96,7 @@ async fn replace_three(
     Some((world, results))
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn one_request_creates_changes_and_deletes_records() {
     for id in ["desec", "googleclouddns", "powerdns", "rcodezero", "route53"] {
         let (world, results) =
@@ -108,7 +108,7 @@ async fn one_request_creates_changes_and_deletes_records() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_invalid_record_does_not_prevent_the_others_of_its_request() {
     let (world, results) =
         replace_three(fake("desec"), 60).await.expect("the API has such a request");

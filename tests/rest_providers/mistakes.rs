@@ -33,7 +33,7 @@ fn the_first_question_names_the_usual_mistake() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refusal_names_the_usual_mistake() {
     let namesilo =
         "<namesilo><reply><code>113</code><detail>Not from your IP</detail></reply></namesilo>";
@@ -64,7 +64,7 @@ async fn a_refusal_names_the_usual_mistake() {
 }
 
 /// Small accounts got this reply in 2024: <https://github.com/jeessy2/ddns-go/issues/1105>.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refused_classic_key_at_godaddy_leads_to_a_token() {
     let body = r#"{"code":"ACCESS_DENIED","message":"Authenticated user is not allowed access"}"#;
     let world =
@@ -78,7 +78,7 @@ async fn a_refused_classic_key_at_godaddy_leads_to_a_token() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_invalid_write_blames_the_record() {
     let ionos = find_fake("ionos");
     let world = RunningFake::new(intercepted(ionos, move |asked| {
@@ -90,7 +90,7 @@ async fn an_invalid_write_blames_the_record() {
     assert_eq!(fault.hint.as_deref(), Some(FaultClass::Invalid.remedy()));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_new_record_at_ionos_has_a_ttl_of_a_minute() {
     let world = RunningFake::new(find_fake("ionos")).await;
     assert_eq!(world.get(&key(NAME, A)).await.ttl, Some(60));

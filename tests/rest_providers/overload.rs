@@ -97,7 +97,7 @@ pub(crate) async fn recovers_after_an_hour_of_503(fake: &'static dyn Fake) {
     assert!(end_of_outage.elapsed() <= 300 * SECOND, "{:?}", end_of_outage.elapsed());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_gap_doubles_until_the_fourth_refusal() {
     for (status, body, class) in [
         (429, "", FaultClass::RateLimited),
@@ -119,7 +119,7 @@ async fn the_gap_doubles_until_the_fourth_refusal() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn parallel_reads_give_up_together() {
     let gateway = Gateway::new(find_fake("gandi"), Refusals::None, 503, PAGE);
     let rounds = ZoneRounds::new(gateway, 40, 40).await;
@@ -134,7 +134,7 @@ async fn parallel_reads_give_up_together() {
     assert!(start.elapsed() < 10 * SECOND, "{:?}", start.elapsed());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_gap_shrinks_after_successes() {
     let gateway = Gateway::new(find_fake("gandi"), Refusals::All, 503, PAGE);
     let rounds = ZoneRounds::new(gateway, 16, 16).await;
@@ -149,7 +149,7 @@ async fn the_gap_shrinks_after_successes() {
     assert!(gaps.iter().rev().take(10).all(|gap| *gap < SECOND / 4), "{gaps:?}");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_later_round_starts_at_full_speed() {
     let gateway = Gateway::new(find_fake("gandi"), Refusals::AboveOneASecond, 429, "");
     let rounds = ZoneRounds::new(gateway, 1, 1).await;
@@ -162,7 +162,7 @@ async fn a_later_round_starts_at_full_speed() {
     assert!(start.elapsed() < SECOND, "{:?}", start.elapsed());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_503_with_a_wait_or_an_explanation_is_not_repeated() {
     let with_wait = intercepted(find_fake("porkbun"), |_| {
         let mut response = reply(503, PAGE);
@@ -182,7 +182,7 @@ async fn a_503_with_a_wait_or_an_explanation_is_not_repeated() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_write_after_429_is_sent_four_times() {
     let rounds = ZoneRounds::new(find_fake("porkbun"), 8, 8).await;
     rounds.world.trouble(With::Writes, Trouble::Status(429));
@@ -191,7 +191,7 @@ async fn a_write_after_429_is_sent_four_times() {
     assert_eq!(rounds.world.writes(), 4);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn records_whose_writes_keep_failing_do_not_hold_up_the_others() {
     let porkbun = find_fake("porkbun");
     let is_broken = move |asked: &Asked| {

@@ -126,7 +126,7 @@ impl PublicAndLocalDns {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn each_account_gets_its_own_address_through_a_day() {
     let home = PublicAndLocalDns::new().await;
     let mut daemon = home.start("");
@@ -177,7 +177,7 @@ async fn each_account_gets_its_own_address_through_a_day() {
     home.assert_no_address_has_crossed();
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_records_of_a_removed_entry_get_a_note_whose_command_works() {
     let home = PublicAndLocalDns::new().await;
     let plan = home.run("plan", BOTH).await;
@@ -193,7 +193,7 @@ async fn the_records_of_a_removed_entry_get_a_note_whose_command_works() {
     assert_eq!(home.addresses("cloud"), ["203.0.113.1", ""], "{removed}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_fixed_ipv4_address_ends_the_aaaa_records_that_dynflare_has_created() {
     const IPV4: &str = "cloudflare:example.org?source=192.168.1.2";
     let home = PublicAndLocalDns::new().await;
@@ -213,7 +213,7 @@ async fn a_fixed_ipv4_address_ends_the_aaaa_records_that_dynflare_has_created() 
     assert!(status.contains("up to date: 2 hostnames"), "{status}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn no_deletion_is_announced_for_a_name_that_has_no_account() {
     let home = PublicAndLocalDns::new().await;
     let update =
@@ -229,7 +229,7 @@ async fn no_deletion_is_announced_for_a_name_that_has_no_account() {
     assert!(!errors.contains("admin.example.org"), "{errors}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_excluded_record_that_was_taken_over_gets_a_note_whose_command_works() {
     // A record that already has the right address is taken over without a write.
     for address in ["198.51.100.1", "203.0.113.1"] {

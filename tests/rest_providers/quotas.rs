@@ -36,7 +36,7 @@ async fn requests_of_update(user: &User) -> usize {
     requests(&user.world) - before
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_run_without_changes_needs_two_requests_for_30_hostnames() {
     for (fake, _) in listing_fakes() {
         let rounds = ZoneRounds::new(fake, 30, 30).await;
@@ -45,7 +45,7 @@ async fn a_run_without_changes_needs_two_requests_for_30_hostnames() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn creating_30_hostnames_stays_far_below_desecs_50_requests_a_minute() {
     let rounds = ZoneRounds::new(find_fake("desec"), 30, 0).await;
     rounds.complete(NEW).await;
@@ -54,7 +54,7 @@ async fn creating_30_hostnames_stays_far_below_desecs_50_requests_a_minute() {
     assert_eq!(rounds.requests(), 5 + 3 * 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_large_zone_is_read_completely_but_not_for_a_single_record() {
     let mut names = hostnames(1_200);
     names.sort();
@@ -78,7 +78,7 @@ async fn a_large_zone_is_read_completely_but_not_for_a_single_record() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_few_hostnames_in_a_large_zone_are_requested_one_by_one_after_the_first_page() {
     let names = hostnames(2_600);
 
@@ -99,7 +99,7 @@ async fn a_few_hostnames_in_a_large_zone_are_requested_one_by_one_after_the_firs
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_the_first_run_finds_out_that_a_zone_is_too_large_to_list() {
     let names = hostnames(2_600);
     let (own, others) = names.split_at(6);
@@ -122,7 +122,7 @@ async fn only_the_first_run_finds_out_that_a_zone_is_too_large_to_list() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_without_an_address_costs_no_request_for_desecs_minimum_ttl() {
     let fake = find_fake("desec");
     let world = RunningFake::filled(fake, |store| drop(store.add(NAME, "A", ADDRESS, 3600)));
@@ -132,7 +132,7 @@ async fn a_record_without_an_address_costs_no_request_for_desecs_minimum_ttl() {
     assert_eq!(requests_of_update(&user).await, 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs the system's resolver"]
 async fn doctor_includes_the_pages_of_a_large_zone_in_its_estimate() {
     let names = hostnames(150);
@@ -145,7 +145,7 @@ async fn doctor_includes_the_pages_of_a_large_zone_in_its_estimate() {
     user.run("doctor").await.assert_shows(&format!("five minutes needs about {monthly_requests}"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn two_hostnames_in_a_large_zone_at_godaddy_need_two_requests() {
     let names = hostnames(250);
     let world =
@@ -161,7 +161,7 @@ async fn two_hostnames_in_a_large_zone_at_godaddy_need_two_requests() {
     assert_eq!(requests(&world), 2);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_estimates_agree_with_the_requests_of_a_run() {
     for row in rest::ROWS.iter().filter(|row| row.info.quota.is_some()) {
         for count in [1, 2, 4] {
@@ -182,7 +182,7 @@ async fn the_estimates_agree_with_the_requests_of_a_run() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn generate_cron_only_warns_if_its_line_would_exceed_the_quota() {
     let two_zones = ["easydns:example.org:A:home", "easydns:example.net:A:home"].map(String::from);
     for (id, records, expected) in [
@@ -210,7 +210,7 @@ async fn generate_cron_only_warns_if_its_line_would_exceed_the_quota() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs the system's resolver"]
 async fn init_and_doctor_name_the_quota_that_a_cron_job_would_exceed() {
     let message = "Internet.bs allows 3000 requests a month, but a cron job";
@@ -220,7 +220,7 @@ async fn init_and_doctor_name_the_quota_that_a_cron_job_would_exceed() {
     user.run("doctor").await.assert_shows(message);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_recommended_audit_interval_ends_the_note_about_the_service() {
     let setting = "audit_interval = \"2h\"";
     let user = User::new(find_fake("internetbs")).await;

@@ -9,7 +9,6 @@ use crate::intercepted::intercepted;
 use crate::interrupted::find_fake;
 use crate::recorded::read_all;
 use crate::running_fake::{NAME, RunningFake, key};
-use crate::zone_round::with_ticking_clock;
 use dynflare_core::record::RecordType::A;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
@@ -81,8 +80,7 @@ async fn find_difference(id: &str, real: &RealReply) -> Option<String> {
     })
     .await;
 
-    let Err(fault) = with_ticking_clock(world.put(&key(NAME, A), &["192.0.2.2"], 3600)).await
-    else {
+    let Err(fault) = world.put(&key(NAME, A), &["192.0.2.2"], 3600).await else {
         return (real.class != "success").then(|| "success".to_owned());
     };
     let cause = fault_cause(&fault, &Cleaner::default());
@@ -95,7 +93,7 @@ async fn find_difference(id: &str, real: &RealReply) -> Option<String> {
     (!is_expected).then(|| format!("{}: {cause}; hint: {:?}", fault.class.as_str(), fault.hint))
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn each_real_reply_gets_its_class_and_hint() {
     let mut differences = Vec::new();
     for (id, recorded) in read_all() {

@@ -100,7 +100,7 @@ fn fits(exchange: &Exchange, asked: &Asked) -> bool {
         && wanted.into_owned().all(|(key, value)| asked.asks(&key) == Some(&value))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_and_writes_records_as_in_the_recorded_exchanges() {
     for (id, recorded) in read_all() {
         for case in &recorded.case {

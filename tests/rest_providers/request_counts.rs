@@ -21,7 +21,7 @@ const REQUESTS: [(&str, [usize; 4]); 8] = [
     ("porkbun", [2, 6, 2, 34]),
 ];
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_run_sends_equal_requests_once_and_reads_before_each_write() {
     let mut counted = Vec::new();
     for (id, _) in REQUESTS {
@@ -38,7 +38,7 @@ async fn a_run_sends_equal_requests_once_and_reads_before_each_write() {
     assert_eq!(counted, REQUESTS);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_later_listing_does_not_use_the_responses_of_an_earlier_one() {
     let rounds = ZoneRounds::new(find_fake("porkbun"), 2, 2).await;
     rounds.complete(OLD).await;
@@ -47,7 +47,7 @@ async fn a_later_listing_does_not_use_the_responses_of_an_earlier_one() {
     rounds.complete(OLD).await;
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_write_of_several_records_reads_their_zone_once() {
     let rounds = ZoneRounds::new(find_fake("rcodezero"), 8, 8).await;
     rounds.complete(OLD).await;
@@ -60,7 +60,7 @@ async fn a_write_of_several_records_reads_their_zone_once() {
     assert_eq!(rounds.requests() - before, 2 * listing + 1);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn porkbun_gets_at_most_20_requests_in_two_seconds() {
     let gateway = Gateway::new(find_fake("porkbun"), Refusals::None, 429, "");
     ZoneRounds::new(gateway, 8, 8).await.complete(NEW).await;
@@ -76,7 +76,7 @@ async fn porkbun_gets_at_most_20_requests_in_two_seconds() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn spaceship_gets_at_most_300_requests_in_five_minutes() {
     let rounds = ZoneRounds::new(find_fake("spaceship"), 1, 1).await;
     for _ in 0..310 {

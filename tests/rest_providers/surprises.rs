@@ -47,13 +47,13 @@ pub(crate) async fn waits_for_a_record_that_is_listed_late(fake: &'static dyn Fa
     assert_eq!(lab.values(NAME, A), [FIRST[0]]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn waits_as_long_as_tencent_cloud_documents() {
     let mut lab = SurpriseLab::new(find_fake("tencentcloud"), Surprise::LateListing(30)).await;
     assert_outcomes(&lab.run(&HOME, FIRST).await, &["changed"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_that_stays_unlisted_is_not_created_twice() {
     let mut lab = SurpriseLab::new(find_fake("vultr"), Surprise::LateListing(3600)).await;
     assert_outcomes(&lab.run(&HOME, FIRST).await, &["unconfirmed"]);
@@ -64,7 +64,7 @@ async fn a_record_that_stays_unlisted_is_not_created_twice() {
     assert_outcomes(&lab.run(&HOME, FIRST).await, &["unchanged"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_run_that_ends_while_it_waits_has_noted_the_unlisted_record() {
     let lab = SurpriseLab::new(find_fake("vultr"), Surprise::LateListing(3600)).await;
     let round = lab.round(&HOME, FIRST);
@@ -83,7 +83,7 @@ pub(crate) async fn counts_a_record_that_is_listed_twice_once(fake: &'static dyn
     assert_eq!(lab.values(NAME, A), [SECOND[0]]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn other_name_servers_at_porkbun_fail_every_run_but_no_deletion() {
     let porkbun = find_fake("porkbun");
     let mut lab = SurpriseLab::new(porkbun, Surprise::Warning("other nameservers are used")).await;
@@ -134,17 +134,17 @@ async fn replaces_the_parking_value(fake: &'static dyn Fake) {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_token_replaces_the_parking_value_of_godaddy() {
     replaces_the_parking_value(&GoDaddy).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_classic_key_replaces_the_parking_value_of_godaddy() {
     replaces_the_parking_value(&ClassicGoDaddy).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_parking_value_next_to_an_address_is_reported_and_does_not_stop_updates() {
     let mut lab = SurpriseLab::new(&GoDaddy, Surprise::None).await;
     lab.api().store.add(NAME, "A", "Parked", 600);
@@ -196,7 +196,7 @@ pub(crate) async fn a_test_write_is_no_failure(fake: &'static dyn Fake) {
     assert_eq!(world.values(NAME, "A"), [FIRST[0]]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_test_write_during_an_outage_is_a_failure() {
     let world = with_address(find_fake("alidns")).await;
     let set = world.get(&key(NAME, A)).await;

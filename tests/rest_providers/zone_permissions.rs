@@ -12,7 +12,7 @@ fn restricted_fakes() -> [&'static dyn Fake; 2] {
     [hestiacp::with_update_permission(), ovh::without_zone_list()]
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs the system's resolver"]
 async fn the_commands_accept_them_if_the_zone_is_named_or_configured() {
     for fake in restricted_fakes() {
@@ -31,7 +31,7 @@ async fn the_commands_accept_them_if_the_zone_is_named_or_configured() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn login_tests_them_with_a_paused_record() {
     let user = User::new(hestiacp::with_update_permission()).await;
     user.configure(&["hestiacp:example.org:A:other?paused=true"], "");
@@ -41,7 +41,7 @@ async fn login_tests_them_with_a_paused_record() {
     login.assert_shows("write access was not tested");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs the system's resolver"]
 async fn without_a_zone_the_hint_asks_for_it() {
     for fake in restricted_fakes() {
@@ -56,7 +56,7 @@ async fn without_a_zone_the_hint_asks_for_it() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn init_rejects_wrong_credentials_and_a_wrong_zone_without_the_list() {
     let user = User::new(hestiacp::with_update_permission()).await;
     let wrong_zone = user.init("--zone example.net --name other").await;
@@ -68,7 +68,7 @@ async fn init_rejects_wrong_credentials_and_a_wrong_zone_without_the_list() {
     assert!(!wrong_zone.is_success && !wrong_key.is_success);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_hint_only_asks_for_the_zone_if_that_avoids_the_list() {
     for (id, is_asked) in
         [("desec", true), ("hetzner-cloud", true), ("ionos", false), ("googleclouddns", false)]

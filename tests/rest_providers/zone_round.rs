@@ -11,17 +11,12 @@ use dynflare_engine::round::{AddressInput, ManagedRecord};
 use dynflare_engine::state::StateHandle;
 use dynflare_provider::{Adapter, registry};
 use std::sync::Arc;
-use std::time::Duration;
 
 /// An IPv4 and an IPv6 address.
 pub(crate) type Addresses = [&'static str; 2];
 
 pub(crate) const OLD: Addresses = ["192.0.2.1", "2001:db8::1"];
 pub(crate) const NEW: Addresses = ["192.0.2.2", "2001:db8::2"];
-
-/// The largest step of the clock. Otherwise, it would jump to a time limit while a request is on
-/// its way.
-const TICK: Duration = Duration::from_millis(25);
 
 /// An account with its records and state. All of its rounds are those of one process.
 pub(crate) struct ZoneRounds {
@@ -71,7 +66,7 @@ impl ZoneRounds {
             });
         }
 
-        let outcome = with_ticking_clock(Box::pin(round.run())).await;
+        let outcome = Box::pin(round.run()).await;
         outcome.records.into_iter().map(|event| event.outcome).collect()
     }
 
@@ -94,18 +89,6 @@ impl ZoneRounds {
     pub(crate) fn requests(&self) -> usize {
         self.world.state.lock().expect("the mutex is not poisoned").asked.len()
     }
-}
-
-/// Does some work while the paused clock advances in small steps.
-pub(crate) async fn with_ticking_clock<T>(work: impl Future<Output = T>) -> T {
-    let clock = tokio::spawn(async {
-        loop {
-            tokio::time::sleep(TICK).await;
-        }
-    });
-    let result = work.await;
-    clock.abort();
-    result
 }
 
 fn address_of(key: &RrSetKey, [v4, v6]: Addresses) -> &'static str {

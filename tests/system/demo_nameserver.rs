@@ -40,7 +40,7 @@ fn answer(server: &DemoNameServer, arguments: &[&str]) -> String {
     lines.join("\n")
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn answers_queries_of_dig() {
     let Some(server) = start(0) else { return };
     let soa = "example.org. 5 IN SOA ns.example.org. hostmaster.example.org. 1 3600 600 86400 5";
@@ -90,7 +90,7 @@ async fn answers_queries_of_dig() {
     assert!(!text.contains("SOA"), "{text}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn accepts_updates_of_nsupdate() {
     for (algorithm, key) in KEYS.into_iter().enumerate() {
         let Some(server) = start(algorithm) else { return };
@@ -159,7 +159,7 @@ async fn accepts_updates_of_nsupdate() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn refuses_an_update_without_the_right_key() {
     let Some(server) = start(0) else { return };
     let change =
@@ -180,7 +180,7 @@ async fn refuses_an_update_without_the_right_key() {
     assert_eq!(read(server.address(), "home.example.org", "A").len(), 1);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn signs_responses_to_signed_queries_and_sends_large_ones_over_tcp() {
     let Some(server) = start(0) else { return };
     let lines: Vec<String> = (1..=90)

@@ -187,7 +187,7 @@ async fn walk(stage: &Stage, set: impl AsyncFn(&str, &str) -> Result<String, Str
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ddclient_updates_a_name_and_reports_errors() {
     if !installed(&["/usr/bin/ddclient"]) {
         return;
@@ -226,7 +226,7 @@ async fn ddclient_updates_a_name_and_reports_errors() {
     assert!(!log.contains("right") && !log.contains("wrong"), "no secret is logged: {log}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn inadyn_updates_a_name_and_reports_errors() {
     if !installed(&["/usr/sbin/inadyn"]) {
         return;
@@ -252,7 +252,7 @@ async fn inadyn_updates_a_name_and_reports_errors() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_pypi_client_ddns_updates_a_name_and_reports_errors() {
     let Some(home) = downloaded("ddns") else { return };
     let program = home.join("bin/ddns");
@@ -273,7 +273,7 @@ async fn the_pypi_client_ddns_updates_a_name_and_reports_errors() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn dynflare_updates_a_name_with_a_password_or_a_token() {
     for (provider, credentials, name) in [
         (

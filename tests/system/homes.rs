@@ -39,7 +39,7 @@ use ProviderKind::{Direct, NameServer, Proxied, WriteOnly};
 /// Defines a test for each network, with the homes of the usual run.
 macro_rules! homes {
     ($($test:ident: $network:ident, $usual:expr;)*) => {$(
-        #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        #[dynflare_testkit::test(multi_thread)]
         async fn $test() {
             visit(HomeNetwork::$network, &$usual);
         }

@@ -23,7 +23,7 @@ fn echoes(lab: &Lab) -> [TestHttpServer; 2] {
     [listen("198.51.100.10:80"), listen("[2001:db8:cafe::10]:80")]
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn servers_see_the_routers_ipv4_address_and_the_machines_own_ipv6_address() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     let _echoes = echoes(&lab);
@@ -32,7 +32,7 @@ async fn servers_see_the_routers_ipv4_address_and_the_machines_own_ipv6_address(
     assert!(output_text.contains("IPv6: 2001:db8:1:100::50 ("), "{output_text}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn servers_see_a_changed_wan_address_in_every_topology() {
     for shape in [LabTopology::Plain, LabTopology::CarrierGrade, LabTopology::Direct] {
         let Some(lab) = Lab::new(shape) else { return };
@@ -59,7 +59,7 @@ async fn servers_see_a_changed_wan_address_in_every_topology() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_machine_directly_on_the_internet_has_the_address_that_servers_see() {
     let Some(lab) = Lab::new(LabTopology::Direct) else { return };
     let _echoes = echoes(&lab);
@@ -72,7 +72,7 @@ async fn a_machine_directly_on_the_internet_has_the_address_that_servers_see() {
     assert!(output_text.contains("IPv6: 2001:db8:ffff::5 ("), "{output_text}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn updates_a_real_name_server_from_home() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     let Some(bind) = LabBind::start(&lab) else { return };
@@ -119,7 +119,7 @@ async fn updates_a_real_name_server_from_home() {
     assert_eq!(output_text.trim(), "\"by hand\"");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn pool_nat_uses_different_addresses_for_different_connections() {
     let Some(lab) = Lab::new(LabTopology::PoolNat) else { return };
     let _echoes = echoes(&lab);
@@ -135,7 +135,7 @@ async fn pool_nat_uses_different_addresses_for_different_connections() {
     assert_eq!(addresses.len(), 2, "{output_text}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_blocked_connection_fails_and_works_again_after_unblocking() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     let _echoes = echoes(&lab);
@@ -150,7 +150,7 @@ async fn a_blocked_connection_fails_and_works_again_after_unblocking() {
     assert!(output_text.contains("IPv4: none (no IPv4 connection)"), "{output_text}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_unique_local_address_without_a_working_router_is_no_connection() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     let _echoes = echoes(&lab);

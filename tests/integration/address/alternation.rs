@@ -28,7 +28,7 @@ async fn after_failover() -> Lab {
     lab
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn publishes_each_return_from_another_address_at_once() {
     let lab = after_failover().await;
     for address in ["203.0.113.9", HOME] {
@@ -37,7 +37,7 @@ async fn publishes_each_return_from_another_address_at_once() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn delays_a_second_return_and_reports_it_once() {
     let lab = after_failover().await;
     let cause = "the IP address has changed back to 203.0.113.8, which was replaced only recently";
@@ -59,7 +59,7 @@ async fn delays_a_second_return_and_reports_it_once() {
     assert_eq!(history.matches(cause).count(), 1, "{history}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn flap_window_sets_how_long_an_alternating_address_waits() {
     let lab = after_failover().await;
     let ran = update(&lab, BACKUP, "flap_window = \"40m\"", &[]).await.exits(75);
@@ -68,7 +68,7 @@ async fn flap_window_sets_how_long_an_alternating_address_waits() {
     assert_eq!(published(&lab), [BACKUP]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn force_overrides_the_waiting_times_but_not_the_quorum() {
     let lab = after_failover().await;
     update(&lab, BACKUP, "max_changes_per_hour = 1", &["update", "--force"]).await.exits(0);

@@ -15,7 +15,7 @@ async fn run(lab: &Lab, arguments: &[&str]) -> TestOutput {
     lab.run("", &[arguments, &["--config", &config]].concat()).await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn all_commands_accept_an_address_from_the_only_reachable_services() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

@@ -56,7 +56,7 @@ async fn breaker_state(lab: &Lab, id: &str, arguments: &[&str]) -> Value {
         .clone()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_failing_source_is_asked_last_causes_one_warning_and_can_recover() {
     let lab = world().await;
     lab.sources[BAD].set_answer(EchoAnswer::Reply(500, Vec::new()));
@@ -132,7 +132,7 @@ async fn a_failing_source_is_asked_last_causes_one_warning_and_can_recover() {
     assert!(closed["last_success_seconds_ago"].as_u64().expect("a number") >= 3_600, "{closed}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_ask_a_source_again_before_its_retry_after_has_passed() {
     let lab = world().await;
     let asked = Arc::new(AtomicUsize::new(0));

@@ -38,7 +38,7 @@ fn parse(ran: &TestOutput) -> Value {
     serde_json::from_str(&ran.stdout).expect("the output is JSON")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn publishes_a_private_address_next_to_the_public_one() {
     for private in ["10.1.2.3", "172.16.0.3", "192.168.1.3", "100.100.1.3"] {
         let lab = lab(&format!("{private} fd7a:115c:a1e0::3")).await;
@@ -48,7 +48,7 @@ async fn publishes_a_private_address_next_to_the_public_one() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_show_which_address_comes_from_the_source() {
     let lab = lab("192.168.1.3").await;
     let updated = parse(&run(&lab, &["--json"]).await.exits(0));
@@ -71,7 +71,7 @@ async fn reports_show_which_address_comes_from_the_source() {
     assert!(diagnosis.contains("IPv4 from lan: 192.168.1.3"), "{diagnosis}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_private_address_needs_a_local_source_that_the_record_names() {
     let lab = lab("192.168.1.3").await;
     (0..5).for_each(|source| lab.say(source, "192.168.1.3"));
@@ -96,7 +96,7 @@ async fn a_private_address_needs_a_local_source_that_the_record_names() {
     assert_eq!(addresses(&lab, "web"), ["198.51.100.3"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn denied_and_unusable_addresses_are_still_refused() {
     for (address, settings) in
         [("192.168.1.3", "deny = [\"192.168.1.0/24\"]"), ("127.0.0.1", ""), ("169.254.1.3", "")]
@@ -112,7 +112,7 @@ async fn denied_and_unusable_addresses_are_still_refused() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_failing_source_only_affects_its_records() {
     let lab = lab("192.168.1.3").await;
     run(&lab, &[]).await.exits(0);
@@ -128,7 +128,7 @@ async fn a_failing_source_only_affects_its_records() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_program_of_a_named_source_gets_no_credentials() {
     let lab = lab("").await;
     let script =
@@ -140,7 +140,7 @@ async fn the_program_of_a_named_source_gets_no_credentials() {
     assert_eq!(addresses(&lab, "lan"), ["10.1.2.3"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_follows_the_file_and_only_shows_the_public_address_as_its_own() {
     let lab = lab("192.168.1.3").await;
     let config = lab.config(&with_file(&lab, RECORDS));
@@ -167,7 +167,7 @@ async fn the_daemon_follows_the_file_and_only_shows_the_public_address_as_its_ow
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_source_can_refuse_private_addresses() {
     let lab = lab("192.168.1.3 fd7a:115c:a1e0::3").await;
     lab.run(&with_file(&lab, &format!("{RECORDS}\nsources.lan.allow_private = false")), &[]).await;

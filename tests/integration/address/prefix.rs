@@ -26,7 +26,7 @@ fn contents(lab: &Lab, name: &str) -> Vec<String> {
     lab.cloudflare.contents("example.org", &format!("{name}.example.org"), "AAAA")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn records_with_host_ids_follow_a_prefix_seen_in_different_addresses() {
     let lab = world().await;
     let ran = lab
@@ -42,7 +42,7 @@ async fn records_with_host_ids_follow_a_prefix_seen_in_different_addresses() {
     assert_eq!(lab.cloudflare.writes().len(), 1, "the existing record is updated, none is created");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_publish_this_machines_address_if_only_the_prefix_is_agreed() {
     let lab = world().await;
     let records = [PRINTER, "cloudflare:example.org:AAAA:home"];
@@ -51,7 +51,7 @@ async fn does_not_publish_this_machines_address_if_only_the_prefix_is_agreed() {
     assert!(contents(&lab, "home").is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_prefix_without_a_majority_changes_nothing() {
     let lab = world().await;
     let longer =

@@ -29,7 +29,7 @@ fn trace(base: &str, address: &str) -> EchoAnswer {
     EchoAnswer::Text(format!("h={host}\nip={address}\nwarp=off\n"))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn provider_only_allows_cloudflares_sources_the_router_and_the_interface() {
     let ran = run_with_preset(BOTH, &["sources", "--json"]).await.exits(0);
     let value: serde_json::Value = serde_json::from_str(&ran.stdout).expect("JSON");
@@ -60,7 +60,7 @@ async fn provider_only_allows_cloudflares_sources_the_router_and_the_interface()
     assert!(ran.stderr.starts_with(&format!("note: {expected}\n")), "{}", ran.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn provider_only_uses_the_router_and_the_interface_if_the_provider_has_no_sources() {
     let ran = run_with_preset(DYNAMIC, &["config"]).await.exits(0);
     for row in ["router, interface", "provider-only"] {
@@ -76,7 +76,7 @@ async fn provider_only_uses_the_router_and_the_interface_if_the_provider_has_no_
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn provider_only_asks_each_provider_that_runs_a_source_but_not_for_a_server_of_the_user() {
     for (provider, table, expected) in [
         ("desec", "", "desec, router, interface"),
@@ -123,7 +123,7 @@ fn the_link_for_a_token_of_cloudflare_is_complete_and_its_question_asks_for_one_
     assert!(info.setup_fields()[0].description.contains("limit it to your domain"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn provider_only_rejects_sources_of_other_operators() {
     let config = format!("{BOTH}\npool = [\"cloudflare\", \"ipify\"]");
     let ran = run_with_preset(&config, &["check"]).await.exits(2);
@@ -140,7 +140,7 @@ async fn provider_only_rejects_sources_of_other_operators() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn suggests_sources_for_a_family_that_has_none() {
     let ran = run_with_preset(&format!("{BOTH}\npool = [\"router\"]"), &["check"]).await.exits(2);
     assert!(ran.stderr.contains("`pool` has no trusted source for IPv6"), "{}", ran.stderr);
@@ -150,7 +150,7 @@ async fn suggests_sources_for_a_family_that_has_none() {
     run_with_preset(only_v4, &["check"]).await.exits(0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn provider_only_asks_cloudflare_first_then_the_users_source_and_no_others() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

@@ -20,7 +20,7 @@ fn contents(lab: &Lab) -> Vec<String> {
     lab.cloudflare.contents("example.org", "home.example.org", "A")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn detect_exits_with_3_if_no_requested_family_has_an_address() {
     let lab = Lab::new().await;
     let none = lab.run("quorum = 1", &["detect", "-s", "interface:lo", "-q"]).await.exits(3);
@@ -35,7 +35,7 @@ async fn detect_exits_with_3_if_no_requested_family_has_an_address() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_address_reported_only_by_witnesses_is_not_accepted() {
     let folder = Folder::new();
     let config = "version = 1\npool = [\"seen\"]\nallow = [\"203.0.113.0/24\"]\n\
@@ -47,7 +47,7 @@ async fn an_address_reported_only_by_witnesses_is_not_accepted() {
     assert!(ran.stdout.contains(verdict), "{}", ran.stdout);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn detect_quotes_a_longer_answer_and_names_the_setting_for_it() {
     let service = FakeEcho::http(EchoAnswer::Text("Your IP is 203.0.113.5".to_owned())).await;
     let folder = Folder::new();
@@ -63,7 +63,7 @@ async fn detect_quotes_a_longer_answer_and_names_the_setting_for_it() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_a_private_address_and_suggests_allow() {
     let lab = world().await;
     let one = ["--quorum", "1", "-s", "static:10.0.0.1"];
@@ -75,7 +75,7 @@ async fn refuses_a_private_address_and_suggests_allow() {
     assert_eq!(contents(&lab), ["10.0.0.1"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn two_lying_sources_of_five_cannot_change_the_address() {
     let lab = world().await;
     lab.say(0, "198.51.100.66");
@@ -86,7 +86,7 @@ async fn two_lying_sources_of_five_cannot_change_the_address() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn writes_nothing_without_a_majority_and_reports_why() {
     let lab = world().await;
     for (source, address) in
@@ -109,7 +109,7 @@ async fn writes_nothing_without_a_majority_and_reports_why() {
     assert!(lab.cloudflare.writes().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sources_with_changing_answers_cannot_make_a_record_flap() {
     let lab = world().await;
     let mut writes = 0;
@@ -124,7 +124,7 @@ async fn sources_with_changing_answers_cannot_make_a_record_flap() {
     assert_eq!(contents(&lab), ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_ipv6_if_the_ipv4_address_is_unknown() {
     let lab = world().await;
     let more = "records = [\"cloudflare:example.org:A:home\", \
@@ -148,7 +148,7 @@ async fn updates_ipv6_if_the_ipv4_address_is_unknown() {
     assert!(ran.stderr.contains("cannot update home.example.org A"), "{}", ran.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn too_few_operators_for_the_quorum_is_a_configuration_error() {
     let lab = world().await;
     let ran = lab.update(&[RECORD], &["-s", "ipify", "-s", "mullvad"]).await.exits(2);
@@ -161,7 +161,7 @@ async fn too_few_operators_for_the_quorum_is_a_configuration_error() {
     assert!(lab.cloudflare.log().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn detect_shows_the_result_and_each_answer_on_request() {
     let lab = world().await;
     lab.say(1, "198.51.100.66");
@@ -179,7 +179,7 @@ async fn detect_shows_the_result_and_each_answer_on_request() {
     assert!(lab.cloudflare.log().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ignores_what_the_resolver_returns_for_the_name() {
     let lab = Lab::new().await;
     // `localhost` resolves on every machine, but never to the content of this record.

@@ -8,7 +8,7 @@ async fn run(words: &[&str], variables: &[(&str, &str)]) -> TestOutput {
     dynflare(words).envs(variables).env("CLOUDFLARE_API_TOKEN", "test-token").run().await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_names_the_variables_of_the_image_that_it_replaces() {
     let ran = run(&["run"], &[("DOMAINS", "home.example.com"), ("PROXIED", "true")]).await.exits(2);
     for text in ["$DOMAINS", "in RECORDS", "$PROXIED", "?proxied=true", "no records are configured"]
@@ -17,7 +17,7 @@ async fn the_daemon_names_the_variables_of_the_image_that_it_replaces() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_check_refuses_a_ca_file_without_a_certificate() {
     let folder = Folder::new();
     let page = folder.file("own-ca.pem", "<html>404 Not Found</html>").display().to_string();
@@ -41,7 +41,7 @@ async fn check_domains(domains: &str, variables: &[(&str, &str)]) -> TestOutput 
 const CLOUDFLARE: (&str, &str) = ("CLOUDFLARE_API_TOKEN", "test-token");
 const DUCKDNS: (&str, &str) = ("DUCKDNS_TOKEN", "test-token");
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_hint_for_several_accounts_only_has_entries_that_work() {
     let ran = check_domains("\"example.com\"", &[CLOUDFLARE, DUCKDNS]).await.exits(2);
     assert!(ran.stderr.contains("in front of the hostname: `cloudflare:example.com`\n"), "{ran:?}");
@@ -56,7 +56,7 @@ async fn the_hint_for_several_accounts_only_has_entries_that_work() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn messages_about_a_domain_of_services_invent_no_name() {
     let freedns = ("FREEDNS_TOKEN", "test-token");
     for (domains, variables, expected) in [

@@ -2,7 +2,7 @@
 
 use crate::support::daemon::Daemon;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_option_that_the_daemon_has_too_gets_no_warning() {
     let mut daemon = Daemon::start(&["--owner", "office"]).await;
     daemon.says("203.0.113.7").await;
@@ -14,7 +14,7 @@ async fn an_option_that_the_daemon_has_too_gets_no_warning() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_command_warns_if_the_daemon_has_options_with_which_it_would_undo_the_change() {
     let set = ["set", "home.example.org", "ttl=120", "--dry-run"];
     let add = ["add", "nas.example.org", "--dry-run"];

@@ -12,7 +12,7 @@ use std::time::Duration;
 const WARNING: &str = "debug: the debug lines hide secrets, but not hostnames and IP addresses; \
                        read all output before you share it\n";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_original_crontab_line_does_the_same_with_the_option() {
     const KEY: &str = "0123456789abcdef0123456789abcdef01234";
     let credentials = [("CLOUDFLARE_API_KEY", "me@example.com"), ("CLOUDFLARE_API_SECRET", KEY)];
@@ -45,7 +45,7 @@ async fn the_original_crontab_line_does_the_same_with_the_option() {
     assert_matches(entries, r#"debug:   > \{.*"content":"203.0.113.7""#);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_variable_works_like_the_option_and_json_stays_the_same() {
     let lab = lab().await;
     let config = lab.config(HOME);
@@ -68,7 +68,7 @@ async fn the_variable_works_like_the_option_and_json_stays_the_same() {
     assert!(!cron.stderr.contains("DYNFLARE_DEBUG"), "{cron:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_that_is_being_added_stays_readable() {
     let lab = lab().await;
     let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
@@ -78,7 +78,7 @@ async fn a_name_that_is_being_added_stays_readable() {
     assert!(!ran.stderr.contains("name.exact=<"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_log_level_is_an_error_that_names_the_option() {
     let lab = lab().await;
     let config = lab.config(HOME);
@@ -89,7 +89,7 @@ async fn a_log_level_is_an_error_that_names_the_option() {
     assert_matches(&variable.stderr, "set DYNFLARE_DEBUG=true, or use `--debug`");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_request_that_the_detection_abandons_gets_an_entry() {
     let lab = lab().await;
 
@@ -104,7 +104,7 @@ async fn a_request_that_the_detection_abandons_gets_an_entry() {
     assert_matches(&ran.stderr, &format!(r"GET {server}: cancelled, \d+ ms"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_program_only_shows_its_path_and_its_exit_status() {
     let lab = lab().await;
     let source = "detect --debug --panel 1 --source command:/bin/false";
@@ -120,7 +120,7 @@ async fn a_program_only_shows_its_path_and_its_exit_status() {
     assert!(!ran.stderr.contains(WORDLIKE), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_log_that_is_not_read_does_not_delay_the_daemon() {
     let lab = lab().await;
     let names: Vec<String> = (0..8).map(|n| format!("cloudflare:example.org:A:host{n}")).collect();

@@ -4,7 +4,7 @@ use crate::support::program::dynflare;
 use dynflare_testkit::harness::wait_until_blocking;
 use std::process::Stdio;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn demo_publishes_the_correct_address_although_two_of_five_sources_lie() {
     let ran = dynflare(["demo", "--once"]).run().await.exits(0).warns("");
     assert!(ran.stdout.contains("before   home.example.org A 198.51.100.4\n"), "{}", ran.stdout);

@@ -53,7 +53,7 @@ async fn output(lab: &Lab, config: &str, line: &str) -> String {
     ran.stdout + &ran.stderr
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_general_option_has_its_effect() {
     let lab = lab().await;
     for (command, option, expected) in EFFECTS {
@@ -79,7 +79,7 @@ async fn every_general_option_has_its_effect() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_option_that_loses_against_the_configuration_gets_a_note() {
     let lab = lab().await;
     let fixed = "records = [\"home.example.org?source=203.0.113.9\"]";
@@ -105,7 +105,7 @@ async fn an_option_that_loses_against_the_configuration_gets_a_note() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_token_file_that_loses_against_a_credential_gets_a_note() {
     let home = ConfiguredUser::new().await;
     let file = home.path("token").display().to_string();
@@ -115,7 +115,7 @@ async fn a_token_file_that_loses_against_a_credential_gets_a_note() {
     assert_eq!(ran.exits(0).stderr.matches(note).count(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn add_and_set_warn_about_options_that_later_checks_lack() {
     let home = ConfiguredUser::new().await;
 
@@ -144,7 +144,7 @@ async fn add_and_set_warn_about_options_that_later_checks_lack() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_smaller_vote_only_gets_a_warning_if_the_sources_have_not_all_agreed() {
     let home = ConfiguredUser::new().await;
     let mut add = vec!["add", "nas.example.org", "--dry-run", "--panel", "3", "--quorum", "2"];
@@ -157,7 +157,7 @@ async fn a_smaller_vote_only_gets_a_warning_if_the_sources_have_not_all_agreed()
     assert!(home.run(&add).await.exits(0).stderr.contains("not saved"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_option_that_a_change_does_not_use_is_no_reason_for_a_warning() {
     let home = ConfiguredUser::new().await;
     for (line, option) in [
@@ -182,7 +182,7 @@ async fn an_option_that_a_change_does_not_use_is_no_reason_for_a_warning() {
     assert!(ran.exits(0).stderr.contains("`--owner` is not saved"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_option_is_not_mentioned_if_later_checks_keep_the_change() {
     let home = ConfiguredUser::new().await;
     let same_address = "--source static:203.0.113.7 --panel 1";
@@ -199,7 +199,7 @@ async fn an_option_is_not_mentioned_if_later_checks_keep_the_change() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn privacy_gets_no_warning_if_later_checks_ask_the_same_sources() {
     let home = ConfiguredUser::new().await;
     let add = ["add", "nas.example.org", "--privacy", "provider-only"];
@@ -209,7 +209,7 @@ async fn privacy_gets_no_warning_if_later_checks_ask_the_same_sources() {
     assert!(!ran.stderr.contains("not saved"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_option_without_which_no_check_could_have_run_gets_no_warning() {
     let home = ConfiguredUser::new().await;
     let text = home.read("dynflare.toml").replace("confirm =", "panel = 3\nquorum = 4\nconfirm =");
@@ -218,7 +218,7 @@ async fn an_option_without_which_no_check_could_have_run_gets_no_warning() {
     home.run(&["add", "nas.example.org", "--panel", "5"]).await.exits(0).warns("");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn set_says_that_the_record_of_another_owner_keeps_its_options() {
     let home = ConfiguredUser::new().await;
     home.run(&["add", "nas.example.org", "--owner", "office"]).await.exits(0);
@@ -232,7 +232,7 @@ async fn set_says_that_the_record_of_another_owner_keeps_its_options() {
     assert!(!ran.exits(0).stderr.contains(note) && is_proxied());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn login_warns_if_an_option_gives_the_names_another_address() {
     let home = ConfiguredUser::new().await;
     let file = home.path("token").display().to_string();
@@ -244,7 +244,7 @@ async fn login_warns_if_an_option_gives_the_names_another_address() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn page_says_that_the_daemon_or_a_variable_chooses_another_address() {
     let mut daemon = Daemon::start(&["--listen", "127.0.0.1:0"]).await;
     daemon.says("203.0.113.7").await;
@@ -261,7 +261,7 @@ async fn page_says_that_the_daemon_or_a_variable_chooses_another_address() {
     assert!(ran.stderr.contains("`--listen` only applies without $DYNFLARE_LISTEN"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_closed_page_is_no_subject_for_a_single_run() {
     let lab = lab().await;
     let config = format!("{HOME}\nlisten = \":8001\"");
@@ -269,7 +269,7 @@ async fn a_closed_page_is_no_subject_for_a_single_run() {
     assert!(output(&lab, &config, "check").await.contains("the web UI is off"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn commands_say_that_the_daemon_has_another_configuration() {
     let mut daemon = Daemon::start(&[]).await;
     daemon.says("203.0.113.7").await;
@@ -290,7 +290,7 @@ async fn commands_say_that_the_daemon_has_another_configuration() {
     assert!(ran.stderr.contains("`--record` has no effect on the status of a daemon"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn without_a_daemon_only_the_status_of_an_unknown_name_is_an_error() {
     let lab = lab().await;
     for _ in ["before the first run", "after it"] {
@@ -302,7 +302,7 @@ async fn without_a_daemon_only_the_status_of_an_unknown_name_is_an_error() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_dry_run_in_the_crontab_of_the_original_program_gets_a_note() {
     let lab = lab().await;
     let line = "*/5 * * * * dynflare -dry -r cloudflare:example.org:A:home";

@@ -12,7 +12,7 @@ async fn run(lab: &Lab, command: &str, output: Stdio) -> (i32, String) {
     (ended.code, ended.stderr)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_full_disk_fails_a_command_whose_result_is_its_output_and_a_closed_pipe_does_not() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

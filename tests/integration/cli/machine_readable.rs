@@ -22,7 +22,7 @@ fn exit_code(ran: &TestOutput) -> i64 {
     value["exit"].as_i64().expect("a number")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_failure_prints_one_json_value_with_its_exit_code() {
     for arguments in [
         &["--json"][..],
@@ -46,7 +46,7 @@ async fn every_failure_prints_one_json_value_with_its_exit_code() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_error_has_a_message_in_the_list_of_mistakes() {
     let folder = Folder::new();
     let there = folder.path().display().to_string();
@@ -93,7 +93,7 @@ async fn every_error_has_a_message_in_the_list_of_mistakes() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_command_prints_one_json_value_with_its_exit_code() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
@@ -115,7 +115,7 @@ async fn every_command_prints_one_json_value_with_its_exit_code() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn removes_control_characters_from_provider_texts() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

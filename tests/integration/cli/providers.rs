@@ -5,7 +5,7 @@ use crate::support::configured_user::ConfiguredUser;
 use crate::support::program::dynflare;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shows_the_access_and_the_example_of_a_provider() {
     for id in ["cloudflare", "digitalocean", "exec", "get", "http", "rfc2136"] {
         let ran = dynflare(["providers", id]).run().await.exits(0);
@@ -20,13 +20,13 @@ async fn shows_the_access_and_the_example_of_a_provider() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn finds_a_provider_by_its_name() {
     let ran = dynflare(["providers", "duck dns"]).run().await.exits(0);
     assert!(ran.stdout.starts_with("Duck DNS (duckdns)"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn other_names_lead_to_their_provider() {
     for (word, id) in [
         ("knot", "rfc2136"),
@@ -39,7 +39,7 @@ async fn other_names_lead_to_their_provider() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_minimum_ttl_that_depends_on_the_domain_is_not_written_to_the_file() {
     let desec = TestHttpServer::http(handler(|request| {
         let domain = r#"{"name": "example.com", "minimum_ttl": 60}"#;
@@ -61,7 +61,7 @@ async fn a_minimum_ttl_that_depends_on_the_domain_is_not_written_to_the_file() {
     assert!(ran.stdout.contains("created"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_provider_that_users_report_as_closed_has_a_note_and_stays_usable() {
     let ran = dynflare(["providers", "dnsomatic"]).run().await.exits(0);
     assert!(ran.stdout.contains("users report that DNS-O-Matic closed"), "{ran:?}");

@@ -5,7 +5,7 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::json;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn lists_disabled_records_with_all_others() {
     let body = json!([
         {

@@ -14,7 +14,7 @@ fn nosy(folder: &Folder) -> String {
     path.display().to_string()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_pass_credentials_to_the_program_of_a_command_source() {
     let folder = Folder::new();
     let config = folder.file(
@@ -48,7 +48,7 @@ async fn does_not_pass_credentials_to_the_program_of_a_command_source() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn no_output_and_no_saved_state_contains_the_token() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
@@ -81,7 +81,7 @@ async fn no_output_and_no_saved_state_contains_the_token() {
     assert!(!memory.contains(TOKEN));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_the_file_of_a_rejected_token() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

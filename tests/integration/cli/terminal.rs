@@ -8,7 +8,7 @@ async fn piped(arguments: &[&str], variables: &[(&str, &str)]) -> TestOutput {
     dynflare(arguments).envs(variables).run().await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn suggests_a_correction_for_misspelled_words() {
     let record = "cloudflare:example.org:A:home";
     for (arguments, expected) in [

@@ -51,7 +51,7 @@ fn wait(fault: &Fault) -> Duration {
     fault.retry_after.expect("the error contains the waiting time")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn never_sends_more_than_1_200_requests_in_five_minutes() {
     let setting = Setting::new().await;
     stop_the_clock();
@@ -86,7 +86,7 @@ async fn never_sends_more_than_1_200_requests_in_five_minutes() {
     assert!(waited[0].abs_diff(Duration::from_secs(255)) < Duration::from_secs(1), "{waited:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_write_is_possible_after_reads_have_used_their_share() {
     let setting = Setting::new().await;
     stop_the_clock();
@@ -106,7 +106,7 @@ async fn a_write_is_possible_after_reads_have_used_their_share() {
     assert_eq!(setting.fake.writes().len(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn after_429_a_credential_waits_as_requested_and_others_continue() {
     let setting = Setting::new().await;
     setting.fake.add_token(ANOTHER, FakePermissions::all());
@@ -138,7 +138,7 @@ async fn after_429_a_credential_waits_as_requested_and_others_continue() {
     read(&two, &zone).await.expect("requests are allowed again");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_five_minute_block_also_applies_to_adapters_created_by_a_reload() {
     let setting = Setting::new().await;
     stop_the_clock();

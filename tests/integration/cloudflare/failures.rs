@@ -26,7 +26,7 @@ async fn write(setting: &Setting, trouble: ScriptedFailure) -> Fault {
     setting.cloudflare.apply(&zone, &[change]).await.remove(0).expect_err("scripted")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_created_record_without_a_response_is_unconfirmed() {
     for trouble in [ScriptedFailure::AppliedThenSilence, ScriptedFailure::AppliedThenCut] {
         let setting = Setting::new().await;
@@ -59,7 +59,7 @@ async fn skip_time<T>(fake: &FakeCloudflare, mut work: impl Future<Output = T> +
     done
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_update_answered_with_500_is_unconfirmed_and_not_repeated() {
     let setting = Setting::new().await;
     let record = setting.listed(FakeRecord::new("A", "www.example.org", "192.0.2.1")).await;
@@ -79,7 +79,7 @@ async fn an_update_answered_with_500_is_unconfirmed_and_not_repeated() {
     assert_eq!(setting.fake.contents("example.org", "www.example.org", "A"), ["192.0.2.1"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_change_of_a_batch_without_a_response_is_unconfirmed_and_not_repeated() {
     let setting = Setting::new().await;
     let zone = setting.zone().await;
@@ -92,7 +92,7 @@ async fn every_change_of_a_batch_without_a_response_is_unconfirmed_and_not_repea
     assert_eq!(setting.fake.writes().len(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_no_further_changes_after_one_without_a_response() {
     let setting = Setting::new().await;
     let zone = setting.zone().await;
@@ -117,7 +117,7 @@ async fn sends_no_further_changes_after_one_without_a_response() {
     assert_eq!(setting.fake.writes().len(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn repeats_a_request_after_a_short_retry_after() {
     let setting = Setting::new().await;
     let zone = setting.zone().await;
@@ -129,7 +129,7 @@ async fn repeats_a_request_after_a_short_retry_after() {
     assert_eq!(setting.fake.contents("example.org", "www.example.org", "A"), ["192.0.2.1"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_the_wait_of_a_rate_limit_and_sends_nothing_more() {
     let setting = Setting::new().await;
     let fault = read(&setting, ScriptedFailure::RateLimited { retry_after: Some(37) }).await;
@@ -162,7 +162,7 @@ async fn reports_the_wait_of_a_rate_limit_and_sends_nothing_more() {
     assert_eq!(setting.fake.writes().len(), 2, "the batch and one single change");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_repeat_a_request_with_refused_credentials() {
     let setting = Setting::with(FakePermissions::all().read_only()).await;
     let zone = setting.zone().await;
@@ -182,7 +182,7 @@ async fn does_not_repeat_a_request_with_refused_credentials() {
     assert_eq!(setting.fake.writes().len(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn explains_the_address_filter_of_a_token() {
     let setting = Setting::with(FakePermissions::all().refused_from("203.0.113.7")).await;
     let zone = name("example.org");
@@ -199,7 +199,7 @@ async fn explains_the_address_filter_of_a_token() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_account_token_works_without_verification() {
     let setting = Setting::with(FakePermissions::all().account_owned()).await;
     setting.apply(create("www.example.org", "192.0.2.1")).await.expect("the record is created");
@@ -209,7 +209,7 @@ async fn an_account_token_works_without_verification() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_global_key_works_with_its_email_address_and_a_wrong_one_is_reported() {
     let fake = FakeCloudflare::new();
     fake.add_zone(FakeZone::new("example.org"));
@@ -234,7 +234,7 @@ async fn a_global_key_works_with_its_email_address_and_a_wrong_one_is_reported()
     assert_eq!(fault.what, "the token has an invalid format");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn no_error_contains_the_credential() {
     let setting = Setting::new().await;
     let body = format!("<html>you sent {TOKEN}</html>");
@@ -263,7 +263,7 @@ async fn no_error_contains_the_credential() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn describes_every_kind_of_invalid_response() {
     let setting = Setting::new().await;
     for (trouble, class, text) in [
@@ -310,7 +310,7 @@ async fn describes_every_kind_of_invalid_response() {
     assert_eq!(read(&setting, ScriptedFailure::Cut).await.class, FaultClass::Unavailable);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_write_with_an_invalid_response_is_unconfirmed() {
     let setting = Setting::new().await;
     for trouble in [
@@ -329,7 +329,7 @@ async fn a_write_with_an_invalid_response_is_unconfirmed() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_top_level_domain_without_api_support_is_a_permanent_error() {
     let fake = FakeCloudflare::new();
     fake.add_token(TOKEN, FakePermissions::all());

@@ -26,7 +26,7 @@ async fn keys_at(setting: &Setting, keys: &[RrSetKey]) -> Vec<String> {
     shown
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_all_keys_of_a_name_with_one_request() {
     let setting = Setting::new().await;
     setting.fake.add_record("example.org", FakeRecord::new("A", "www.example.org", "192.0.2.1"));
@@ -44,7 +44,7 @@ async fn reads_all_keys_of_a_name_with_one_request() {
     assert_eq!(paths(&setting), ["name.exact=www.example.org&page=1&per_page=100"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_many_keys_of_a_zone_with_one_request() {
     let setting = Setting::new().await;
     let names: Vec<String> = (0..20).map(|number| format!("host{number}.example.org")).collect();
@@ -62,7 +62,7 @@ async fn reads_many_keys_of_a_zone_with_one_request() {
     assert_eq!(paths(&setting), ["page=1&per_page=5000"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reading_a_name_or_the_whole_zone_returns_a_conflicting_cname() {
     let setting = Setting::new().await;
     setting.fake.add_record(
@@ -78,7 +78,7 @@ async fn reading_a_name_or_the_whole_zone_returns_a_conflicting_cname() {
     assert_eq!(keys_at(&setting, &keys[..1]).await, ["a.example.org CNAME elsewhere.example.com"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_all_pages_of_a_name_and_of_a_zone() {
     let setting = Setting::new().await;
     for number in 1..=101 {
@@ -98,7 +98,7 @@ async fn reads_all_pages_of_a_name_and_of_a_zone() {
     assert_eq!(setting.fake.log().len(), 3);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn requests_a_wildcard_and_the_apex_by_their_names() {
     let setting = Setting::new().await;
     setting.fake.add_record("example.org", FakeRecord::new("A", "*.example.org", "192.0.2.1"));
@@ -110,7 +110,7 @@ async fn requests_a_wildcard_and_the_apex_by_their_names() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_list_that_changes_between_pages_is_an_error() {
     let setting = Setting::new().await;
     for number in 1..=101 {
@@ -131,7 +131,7 @@ async fn a_list_that_changes_between_pages_is_an_error() {
     assert_eq!(fault.to_string(), "the list changed while it was read");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_a_connection_that_was_opened_in_advance() {
     let setting = Setting::new().await;
     setting.cloudflare.preconnect().await;
@@ -139,7 +139,7 @@ async fn uses_a_connection_that_was_opened_in_advance() {
     assert_eq!(setting.accepted(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reading_sends_only_get_requests() {
     let setting = Setting::new().await;
     let zone = setting.zone().await;
@@ -152,7 +152,7 @@ async fn reading_sends_only_get_requests() {
     assert_eq!(setting.fake.writes(), []);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_a_list_with_an_absurd_number_of_pages() {
     let setting = Setting::new().await;
     let zone = setting.zone().await;

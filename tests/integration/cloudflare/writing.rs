@@ -37,7 +37,7 @@ async fn apply(setting: &Setting, changes: &[RecordChange]) -> Vec<Result<(), Fa
     setting.cloudflare.apply(&zone, changes).await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_patch_contains_only_the_content() {
     let setting = Setting::new().await;
     let record = setting.listed(decorated("www.example.org", "192.0.2.1")).await;
@@ -50,7 +50,7 @@ async fn a_patch_contains_only_the_content() {
     assert_eq!(after, [FakeRecord { content: "192.0.2.2".to_owned(), ..before[0].clone() }]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_batch_update_contains_only_identifier_and_content() {
     let setting = Setting::new().await;
     let one = setting.listed(decorated("one.example.org", "192.0.2.1")).await;
@@ -73,7 +73,7 @@ async fn a_batch_update_contains_only_identifier_and_content() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn repeats_a_refused_partial_update_once_with_the_complete_record() {
     let setting = Setting::new().await;
     let record = setting.listed(decorated("www.example.org", "192.0.2.1")).await;
@@ -91,7 +91,7 @@ async fn repeats_a_refused_partial_update_once_with_the_complete_record() {
     assert_eq!(after, [FakeRecord { content: "192.0.2.2".to_owned(), ..before[0].clone() }]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn repeats_a_refused_batch_once_with_complete_records() {
     let setting = Setting::new().await;
     let one = setting.listed(decorated("one.example.org", "192.0.2.1")).await;
@@ -107,7 +107,7 @@ async fn repeats_a_refused_batch_once_with_complete_records() {
     assert_eq!(body(&writes[1].2)["patches"][0]["ttl"], json!(1));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_only_the_attributes_that_change() {
     let setting = Setting::new().await;
     let record = setting.listed(decorated("www.example.org", "192.0.2.1")).await;
@@ -124,7 +124,7 @@ async fn sends_only_the_attributes_that_change() {
     assert_eq!(setting.fake.writes(), []);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_new_record_has_the_requested_attributes() {
     let setting = Setting::new().await;
     let attributes = RecordAttributes {
@@ -145,7 +145,7 @@ async fn a_new_record_has_the_requested_attributes() {
     assert_eq!((records[1].ttl, records[1].proxied, &records[1].comment), (60, false, &None));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_batch_changes_only_the_given_records() {
     let setting = Setting::new().await;
     for (rtype, content) in
@@ -172,7 +172,7 @@ async fn a_batch_changes_only_the_given_records() {
     assert_eq!(setting.fake.records("example.org").len(), 5);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn splits_many_changes_into_several_batches() {
     let setting = Setting::new().await;
     let changes: Vec<RecordChange> =
@@ -186,7 +186,7 @@ async fn splits_many_changes_into_several_batches() {
     assert!(sizes.len() == 3 && sizes.iter().all(|&size| size <= 200), "{sizes:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_a_hundred_records_in_five_zones_with_fifteen_requests() {
     let fake = FakeCloudflare::new();
     fake.add_token(TOKEN, FakePermissions::all());
@@ -218,7 +218,7 @@ async fn updates_a_hundred_records_in_five_zones_with_fifteen_requests() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_invalid_change_does_not_prevent_the_others() {
     let setting = Setting::new().await;
     let changes = [
@@ -238,7 +238,7 @@ async fn an_invalid_change_does_not_prevent_the_others() {
     assert_eq!(setting.fake.records("example.org").len(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_a_conflicting_cname_and_applies_the_other_changes() {
     let setting = Setting::new().await;
     setting.fake.add_record(
@@ -265,7 +265,7 @@ async fn names_a_conflicting_cname_and_applies_the_other_changes() {
     assert_eq!(setting.fake.contents("example.org", "mail.example.org", "A"), ["192.0.2.1"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn explains_that_a_delegated_name_is_updated_at_its_own_name_servers() {
     let setting = Setting::new().await;
     setting
@@ -285,7 +285,7 @@ async fn explains_that_a_delegated_name_is_updated_at_its_own_name_servers() {
     assert_eq!(fault.hint.as_deref(), Some(hint));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn creating_an_existing_record_is_unconfirmed_so_that_the_records_are_listed_again() {
     for (code, words) in
         [(81057, "The record already exists."), (81058, "An identical record already exists.")]
@@ -303,7 +303,7 @@ async fn creating_an_existing_record_is_unconfirmed_so_that_the_records_are_list
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updating_a_deleted_record_is_unconfirmed_so_that_the_records_are_listed_again() {
     let setting = Setting::new().await;
     let gone = setting.listed(FakeRecord::new("A", "www.example.org", "192.0.2.1")).await;
@@ -325,7 +325,7 @@ async fn updating_a_deleted_record_is_unconfirmed_so_that_the_records_are_listed
     assert_eq!(outcomes[1], Ok(()));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn applies_changes_one_by_one_if_there_is_no_batch_endpoint() {
     let setting = Setting::new().await;
     setting.fake.refuse_batches();
@@ -338,7 +338,7 @@ async fn applies_changes_one_by_one_if_there_is_no_batch_endpoint() {
     assert_eq!(setting.fake.writes().len(), 3);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn deletes_nothing_more_at_a_name_after_a_failed_change() {
     let setting = Setting::new().await;
     setting.fake.refuse_batches();
@@ -358,7 +358,7 @@ async fn deletes_nothing_more_at_a_name_after_a_failed_change() {
     assert_eq!(setting.fake.contents("example.org", "www.example.org", "A"), ["192.0.2.1"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn deletes_nothing_at_a_name_whose_new_record_is_not_sent() {
     let setting = Setting::new().await;
     let only = setting.listed(FakeRecord::new("A", "www.example.org", "192.0.2.1")).await;
@@ -376,7 +376,7 @@ async fn deletes_nothing_at_a_name_whose_new_record_is_not_sent() {
     assert_eq!(setting.fake.contents("example.org", "www.example.org", "A"), ["192.0.2.1"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_send_a_comment_that_is_too_long_for_the_plan() {
     let commented = |length| RecordChange::Create {
         key: key("www.example.org", RecordType::A),
@@ -401,7 +401,7 @@ async fn does_not_send_a_comment_that_is_too_long_for_the_plan() {
     setting.apply(commented(501)).await.expect_err("too long");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn creates_and_lists_records_of_every_type_with_the_same_content() {
     let setting = Setting::new().await;
     let zone = setting.zone().await;
@@ -434,7 +434,7 @@ async fn creates_and_lists_records_of_every_type_with_the_same_content() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_a_wildcard_record_without_creating_a_duplicate() {
     let setting = Setting::new().await;
     setting.apply(create("*.example.org", "192.0.2.1")).await.expect("the record is created");

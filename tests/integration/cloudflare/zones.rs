@@ -25,7 +25,7 @@ async fn zone_of(setting: &Setting, text: &str) -> Result<String, Fault> {
     Ok(zone.name.to_string())
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn matches_zones_only_at_label_boundaries() {
     let setting =
         having(&["example.com", "subexample.com", "mydomain.co.uk", "zone.org", "testzone.org"])
@@ -44,14 +44,14 @@ async fn matches_zones_only_at_label_boundaries() {
     assert_eq!(setting.fake.log().len(), 1, "all names use one list of zones");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn prefers_the_longer_of_two_matching_zones() {
     let setting = having(&["example.com", "b.example.com"]).await;
     assert_eq!(zone_of(&setting, "a.b.example.com").await.as_deref(), Ok("b.example.com"));
     assert_eq!(zone_of(&setting, "a.example.com").await.as_deref(), Ok("example.com"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_all_pages_of_the_zone_list() {
     for count in [21, 50, 51, 101] {
         let names: Vec<String> = (0..count).map(|number| format!("zone{number}.example")).collect();
@@ -62,7 +62,7 @@ async fn reads_all_pages_of_the_zone_list() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_a_pending_zone_but_prefers_an_active_one_with_the_same_name() {
     for status in ["pending", "initializing"] {
         let fake = FakeCloudflare::new();
@@ -78,7 +78,7 @@ async fn uses_a_pending_zone_but_prefers_an_active_one_with_the_same_name() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn with_a_zone_id_sends_no_request_for_zones() {
     let fake = FakeCloudflare::new();
     fake.add_token(TOKEN, FakePermissions::on(["example.org"]).refused_zone_list());
@@ -100,7 +100,7 @@ async fn with_a_zone_id_sends_no_request_for_zones() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_token_without_access_to_any_zone() {
     let setting = Setting::with(FakePermissions::all().without_zone_read()).await;
     let zone = name("example.org");
@@ -116,7 +116,7 @@ async fn reports_a_token_without_access_to_any_zone() {
     assert_eq!((fault.class, fault.what.as_str()), (FaultClass::NoSuchZone, wanted));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn lists_the_visible_zones_if_the_requested_one_is_missing() {
     let setting = having(&["example.com", "example.net"]).await;
     let zone = name("exmaple.com");
@@ -129,7 +129,7 @@ async fn lists_the_visible_zones_if_the_requested_one_is_missing() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn suggests_zone_id_if_the_token_may_not_list_zones() {
     let setting = Setting::with(FakePermissions::all().refused_zone_list()).await;
     let zone = name("example.org");
@@ -142,7 +142,7 @@ async fn suggests_zone_id_if_the_token_may_not_list_zones() {
     assert_eq!(setting.fake.log().len(), 1, "no further request is sent");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn simultaneous_lookups_of_one_zone_share_a_request() {
     let setting = Setting::new().await;
     let (zone, www, mail) =
@@ -158,7 +158,7 @@ async fn simultaneous_lookups_of_one_zone_share_a_request() {
     assert_eq!(setting.fake.log().len(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn simultaneous_lookups_share_the_error_of_a_failed_request() {
     let setting = Setting::new().await;
     setting
@@ -173,7 +173,7 @@ async fn simultaneous_lookups_share_the_error_of_a_failed_request() {
     assert!(at.find_zone(Some(&zone), &www).await.is_ok(), "the next round asks again");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn finds_a_recreated_zone_with_its_new_identifier() {
     let setting = Setting::new().await;
     let old = setting.zone().await;
@@ -184,7 +184,7 @@ async fn finds_a_recreated_zone_with_its_new_identifier() {
     assert_eq!(setting.zone().await.id, new);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn deletes_records_that_were_created_in_the_wrong_zone() {
     let setting = Setting::new().await;
     setting.fake.add_zone(FakeZone::new("example.com"));

@@ -40,13 +40,13 @@ fn private_response(query: &[u8], for_root: u8) -> Vec<Vec<u8>> {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn another_address_and_a_missing_name_are_answers() {
     assert_eq!(look_up(|query| response(query, &[OLD], 0)).await.as_deref(), Ok(OLD));
     assert_eq!(look_up(|query| response(query, &[], NXDOMAIN)).await.as_deref(), Ok(""));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn silence_a_refusal_and_an_alias_cannot_tell() {
     assert_eq!(look_up(|_| Vec::new()).await, Err(DnsObstacle::Silence));
     assert_eq!(look_up(|query| response(query, &[], REFUSED)).await, Err(DnsObstacle::Silence));
@@ -55,7 +55,7 @@ async fn silence_a_refusal_and_an_alias_cannot_tell() {
     assert_eq!(look_up(alias).await, Err(DnsObstacle::Alias));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_local_entries_of_a_resolver_cannot_tell() {
     let local = Err(DnsObstacle::LocalAnswer);
     assert_eq!(look_up(|query| response(query, &[OLD], RECURSION_AVAILABLE)).await, local);
@@ -63,7 +63,7 @@ async fn the_local_entries_of_a_resolver_cannot_tell() {
     assert_eq!(look_up(|query| private_response(query, RECURSION_AVAILABLE)).await, local);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_private_address_at_the_provider_is_an_answer() {
     assert_eq!(look_up(|query| private_response(query, REFUSED)).await.as_deref(), Ok(PRIVATE));
 }

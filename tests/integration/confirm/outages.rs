@@ -54,7 +54,7 @@ async fn without_ns_records_of_the_name(place: &Place, failure: Responses) -> Co
         .await
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn asks_the_parent_zone_if_the_resolver_fails_for_the_ns_records_of_the_name() {
     for failure in [SERVER_FAILURE, SILENCE] {
         let confirmer =
@@ -63,7 +63,7 @@ async fn asks_the_parent_zone_if_the_resolver_fails_for_the_ns_records_of_the_na
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_referral_to_a_zone_for_which_the_resolver_fails_cannot_tell() {
     for failure in [SERVER_FAILURE, SILENCE] {
         let place = nine_servers(9, |query| vec![delegation(query)]).await;
@@ -72,7 +72,7 @@ async fn a_referral_to_a_zone_for_which_the_resolver_fails_cannot_tell() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_silent_resolver_is_only_waited_for_once() {
     let confirmer = Place::anywhere().confirming_with(|_| Some(Vec::new())).await;
 
@@ -85,7 +85,7 @@ async fn a_silent_resolver_is_only_waited_for_once() {
     assert!(start.elapsed() < one_query + Duration::from_millis(500), "{:?}", start.elapsed());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn some_addresses_of_the_servers_suffice_for_a_look_but_not_for_a_confirmation() {
     for failure in [SERVER_FAILURE, SILENCE] {
         let fails = move |query: &[u8]| {
@@ -100,7 +100,7 @@ async fn some_addresses_of_the_servers_suffice_for_a_look_but_not_for_a_confirma
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn asks_further_servers_in_place_of_those_that_fail() {
     for failure in [SERVER_FAILURE, SILENCE] {
         for failing in [2, 3, 6] {
@@ -116,7 +116,7 @@ async fn asks_further_servers_in_place_of_those_that_fail() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn sends_no_further_queries_if_everything_works() {
     let queries = Arc::new(AtomicUsize::new(0));
     let counter = || {

@@ -38,7 +38,7 @@ fn state_and_clause(confirmation: &Confirmation) -> (ConfirmationState, String) 
     (confirmation.state.clone(), confirmation_text(confirmation))
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn confirms_a_change_once_all_servers_return_the_new_values() {
     let mut place = Place::anywhere();
     for _ in 0..4 {
@@ -62,7 +62,7 @@ async fn confirms_a_change_once_all_servers_return_the_new_values() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn asks_a_lagging_server_again_at_growing_intervals() {
     let mut place = Place::anywhere();
     place.play(right).await;
@@ -87,7 +87,7 @@ async fn asks_a_lagging_server_again_at_growing_intervals() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn names_the_servers_with_old_values_after_the_deadline() {
     let mut place = Place::anywhere();
     place.play(right).await;
@@ -106,7 +106,7 @@ async fn names_the_servers_with_old_values_after_the_deadline() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_server_that_does_not_answer_prevents_the_confirmation() {
     let mut place = Place::anywhere();
     place.play(right).await;
@@ -122,7 +122,7 @@ async fn a_server_that_does_not_answer_prevents_the_confirmation() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn ignores_answers_from_a_resolver_cache() {
     let mut place = Place::anywhere();
     place.play(right).await;
@@ -142,7 +142,7 @@ async fn ignores_answers_from_a_resolver_cache() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn explains_that_the_zone_delegates_the_name() {
     let mut place = Place::anywhere();
     place.play(|message, _| vec![delegation(message)]).await;
@@ -155,7 +155,7 @@ async fn explains_that_the_zone_delegates_the_name() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn repeats_a_truncated_query_over_tcp() {
     let mut place = Place::anywhere();
     place
@@ -172,7 +172,7 @@ async fn repeats_a_truncated_query_over_tcp() {
     assert_eq!((confirmation.servers, confirmation.right), (1, 1), "{confirmation:?}");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn ignores_forged_responses_with_another_id_or_letter_case() {
     let forged = |message: &[u8]| {
         let mut id = answer(message, &[a(NEW)]);
@@ -200,7 +200,7 @@ async fn ignores_forged_responses_with_another_id_or_letter_case() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn accepts_another_letter_case_over_tcp() {
     let mut place = Place::anywhere();
     place
@@ -214,7 +214,7 @@ async fn accepts_another_letter_case_over_tcp() {
     assert_eq!((confirmation.servers, confirmation.right), (1, 1), "{confirmation:?}");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn repeats_a_query_without_edns_if_the_server_does_not_support_it() {
     // Some servers repeat the question, others only send a header.
     for length in [12, usize::MAX] {
@@ -242,7 +242,7 @@ async fn repeats_a_query_without_edns_if_the_server_does_not_support_it() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn queries_disable_recursion_and_have_random_ids() {
     let mut place = Place::anywhere();
     let seen = Arc::new(Mutex::new(Vec::new()));
@@ -266,7 +266,7 @@ async fn queries_disable_recursion_and_have_random_ids() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn accepts_values_of_other_clients_but_no_old_ones() {
     let mut place = Place::anywhere();
     place.play(|message, _| vec![answer(message, &[a(NEW), a("203.0.113.99")])]).await;
@@ -282,7 +282,7 @@ async fn accepts_values_of_other_clients_but_no_old_ones() {
     assert_eq!(confirming.confirm(nothing, |_| {}).await.state, ConfirmationState::Partly);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_deleted_rrset_is_confirmed_by_its_absence() {
     let mut place = Place::anywhere();
     place
@@ -299,7 +299,7 @@ async fn a_deleted_rrset_is_confirmed_by_its_absence() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn compares_texts_and_names_as_data_and_not_as_strings() {
     let strings = |strings: &[&str]| -> Vec<u8> {
         strings
@@ -360,7 +360,7 @@ async fn compares_texts_and_names_as_data_and_not_as_strings() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn also_asks_the_accounts_own_server_unless_it_requires_a_key() {
     let mut place = Place::anywhere();
     let public = place.play(right).await;
@@ -389,7 +389,7 @@ async fn also_asks_the_accounts_own_server_unless_it_requires_a_key() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn reports_that_a_zone_without_known_servers_cannot_be_confirmed() {
     let place = Place::anywhere();
     let confirming = place.confirming().await;
@@ -413,7 +413,7 @@ async fn reports_that_a_zone_without_known_servers_cannot_be_confirmed() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn retries_a_failing_resolver_and_uses_the_others() {
     let mut place = Place::anywhere();
     place.play(right).await;
@@ -446,7 +446,7 @@ async fn retries_a_failing_resolver_and_uses_the_others() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_some_of_many_changes_are_confirmed_at_the_same_time() {
     let (mut place, names) = (Place::anywhere(), Arc::new(Mutex::new(BTreeSet::new())));
     let seen = Arc::clone(&names);

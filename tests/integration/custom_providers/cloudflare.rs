@@ -269,7 +269,7 @@ impl FakeFeatureApi {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn adds_the_new_address_to_a_list_before_deleting_the_old_one_and_keeps_other_items() {
     let world = world("cloudflare-list", &[]).await;
     let key = key("office_1", A);
@@ -287,7 +287,7 @@ async fn adds_the_new_address_to_a_list_before_deleting_the_old_one_and_keeps_ot
     assert!(state.operation.is_none(), "the adapter waits for both operations");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn neither_takes_over_nor_deletes_an_unmanaged_list_item() {
     let world = world("cloudflare-list", &[]).await;
     let key = key("office_1", A);
@@ -308,7 +308,7 @@ async fn neither_takes_over_nor_deletes_an_unmanaged_list_item() {
     assert_eq!(world.ips(), ["198.51.100.0/24", "203.0.113.9", "192.0.2.1", "2001:db8:1::/64"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn reports_a_failed_list_operation_and_loses_no_item() {
     let world = world("cloudflare-list", &[]).await;
     world.state.lock().expect("the mutex is not poisoned").fails = true;
@@ -321,7 +321,7 @@ async fn reports_a_failed_list_operation_and_loses_no_item() {
     assert!(world.ips().contains(&"203.0.113.5/32".to_owned()));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_list_can_contain_prefixes_of_a_configured_length() {
     let world = world("cloudflare-list", &[("ipv6_prefix", "64")]).await;
     let key = key("office_1", Aaaa);
@@ -349,7 +349,7 @@ fn the_shortest_prefix_in_a_list_has_12_bits() {
     assert_eq!(error("12"), None);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn changes_the_address_of_a_pool_origin_and_nothing_else() {
     let world = world("cloudflare-pool", &[]).await;
     let home = key("home.edge", A);
@@ -389,7 +389,7 @@ async fn changes_the_address_of_a_pool_origin_and_nothing_else() {
     assert_eq!(none.class, FaultClass::NoSuchZone);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn gateway_locations_and_access_groups_keep_entries_that_are_no_single_addresses() {
     let gateway = world("cloudflare-gateway", &[]).await;
     let office = key("my-office", A);
@@ -428,7 +428,7 @@ async fn gateway_locations_and_access_groups_keep_entries_that_are_no_single_add
     assert!(access.values("admins", &admins).await.is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_refused_credentials_without_showing_them() {
     let world = world("cloudflare-pool", &[("token", "s3cr3t-other")]).await;
     let fault = world

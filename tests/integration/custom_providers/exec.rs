@@ -60,7 +60,7 @@ fn file_text(folder: &Folder, name: &str) -> String {
     std::fs::read_to_string(folder.path().join(name)).unwrap_or_default()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_and_replaces_an_rrset_with_requests_to_the_program() {
     let folder = Folder::new();
     let exec = ExecAdapter::new(settings(&folder, KEEPER));
@@ -96,7 +96,7 @@ async fn reads_and_replaces_an_rrset_with_requests_to_the_program() {
     assert_eq!(none.class, FaultClass::NoSuchZone);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn normalizes_the_values_that_the_program_returns() {
     let folder = Folder::new();
     let exec = ExecAdapter::new(settings(
@@ -107,7 +107,7 @@ async fn normalizes_the_values_that_the_program_returns() {
     assert_eq!(set.values, ["\"a\"", "\"b a\""]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_the_expected_values_as_the_program_returned_them() {
     let folder = Folder::new();
     let exec = ExecAdapter::new(settings(&folder, KEEPER));
@@ -123,7 +123,7 @@ async fn sends_the_expected_values_as_the_program_returned_them() {
     assert!(requests.lines().last().is_some_and(|last| last.contains(returned)), "{requests}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_overwrite_a_value_that_changed_since_it_was_read() {
     let folder = Folder::new();
     let exec = ExecAdapter::new(settings(&folder, KEEPER));
@@ -136,7 +136,7 @@ async fn does_not_overwrite_a_value_that_changed_since_it_was_read() {
     assert!(file_text(&folder, "set").contains("203.0.113.9"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_the_fault_class_that_the_program_reports() {
     let folder = Folder::new();
     let script =
@@ -166,7 +166,7 @@ async fn uses_the_fault_class_that_the_program_reports() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_invalid_response_makes_a_write_unconfirmed_and_a_read_fail() {
     let folder = Folder::new();
     for (script, class, expected) in [
@@ -198,7 +198,7 @@ async fn an_invalid_response_makes_a_write_unconfirmed_and_a_read_fail() {
     assert_eq!(fault.said, Some("x".repeat(200)));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_missing_program() {
     let command = vec!["/nowhere/at/all".to_owned()];
     let exec = ExecAdapter::new(ExecProviderSettings {
@@ -214,7 +214,7 @@ async fn reports_a_missing_program() {
     assert_eq!(fault.class, FaultClass::Invalid);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn kills_a_program_and_its_child_processes_after_a_timeout() {
     let folder = Folder::new();
     let script = "sleep 1000 & echo $! > HERE/child; wait";
@@ -238,7 +238,7 @@ async fn kills_a_program_and_its_child_processes_after_a_timeout() {
     assert!(dead(&state()), "{child} lives");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_pass_credentials_of_other_accounts_to_the_program() {
     let folder = Folder::new();
     // Cargo sets both variables for every test.
@@ -257,7 +257,7 @@ async fn does_not_pass_credentials_of_other_accounts_to_the_program() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_configured_program_manages_a_record() {
     let folder = Folder::new();
     let script =

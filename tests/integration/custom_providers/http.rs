@@ -87,7 +87,7 @@ const EXPECTED: &str = "PUT /set/example.org/home?t=s3cr3t%2Ftoken Bearer s3cr3t
                         {\"name\":\"home.example.org\",\"type\":\"A\",\"value\":\"203.0.113.7\",\
                         \"ttl\":120,\"k\":\"a\\\"b\\\\c\"}";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_a_readable_value_first_and_writes_it_only_once() {
     let (server, state) = server().await;
     let folder = Folder::new();
@@ -104,7 +104,7 @@ async fn reads_a_readable_value_first_and_writes_it_only_once() {
     assert!(state.asked[0].starts_with("GET /show?n=home.example.org "), "{:?}", state.asked);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn remembers_the_written_value_if_it_cannot_be_read() {
     let (server, state) = server().await;
     let folder = Folder::new();
@@ -117,7 +117,7 @@ async fn remembers_the_written_value_if_it_cannot_be_read() {
     assert!(*asked == [EXPECTED] || *asked == [expected], "{asked:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn masks_secrets_that_an_error_response_repeats() {
     let (server, state) = server().await;
     let base = server.base();
@@ -144,7 +144,7 @@ async fn masks_secrets_that_an_error_response_repeats() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn masks_credentials_written_directly_into_a_url_or_header() {
     let (server, state) = server().await;
     let folder = Folder::new();
@@ -164,7 +164,7 @@ async fn masks_credentials_written_directly_into_a_url_or_header() {
     assert!(text.contains("no such key: /set?host=home&key=***, ***, ***, ***"), "{text}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn repeats_a_request_after_a_short_retry_after() {
     let is_busy = std::sync::atomic::AtomicBool::new(true);
     let server = TestHttpServer::http(handler(move |_| {

@@ -63,7 +63,7 @@ fn dynu(query: &str, _earlier: &Requests) -> Response<Bytes> {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn dynu_gets_a_name_below_a_domain_in_two_parts_and_others_in_full() {
     let names = [
         ("example.org", "example.org"),
@@ -76,7 +76,7 @@ async fn dynu_gets_a_name_below_a_domain_in_two_parts_and_others_in_full() {
     assert_eq!(queries[3], "hostname=example.org&myip=192.0.2.1&myipv6=no&alias=home");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unknown_name_at_dynu_does_not_stop_the_others() {
     let names = [("example.org", "away.example.org"), ("example.org", "example.org")];
     let (results, _) = push("dynu-dyndns", &names, dynu).await;
@@ -87,7 +87,7 @@ async fn an_unknown_name_at_dynu_does_not_stop_the_others() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn ipv64_gets_three_requests_in_ten_seconds_and_names_below_a_domain_in_two_parts() {
     let ipv64 = |query: &str, earlier: &Requests| {
         if earlier.iter().filter(|(time, _)| time.elapsed() < Duration::from_secs(10)).count() >= 3
@@ -110,7 +110,7 @@ async fn ipv64_gets_three_requests_in_ten_seconds_and_names_below_a_domain_in_tw
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn repeats_an_update_after_a_short_retry_after() {
     let busy_at_first = |_: &str, earlier: &Requests| match earlier.first() {
         Some((time, _)) if time.elapsed() >= Duration::from_secs(3) => reply(200, "good"),
@@ -125,7 +125,7 @@ async fn repeats_an_update_after_a_short_retry_after() {
     assert_eq!((results, queries.len()), (vec![Ok(PushOutcome::Updated)], 2));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn desec_gets_plain_names_of_a_domain_together_and_each_alone_if_their_domains_differ() {
     let desec = |query: &str, _: &Requests| {
         if query.contains("a.co.test,") {
@@ -143,7 +143,7 @@ async fn desec_gets_plain_names_of_a_domain_together_and_each_alone_if_their_dom
     assert_eq!((results, queries.len()), (vec![Ok(PushOutcome::Updated); 2], 3), "{queries:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refusal_names_the_usual_mistake_at_its_provider() {
     type Respond = fn(&str, &Requests) -> Response<Bytes>;
     let cases: [(&str, Respond, &str); 6] = [

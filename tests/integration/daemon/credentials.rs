@@ -6,7 +6,7 @@ use crate::support::lab::{Lab, TOKEN};
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
 use rustix::process::Signal;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn warns_about_a_token_that_expires_soon_and_cannot_write_with_one_further_request() {
     let lab = Lab::new().await;
     let soon = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(60);
@@ -49,7 +49,7 @@ async fn warns_about_a_token_that_expires_soon_and_cannot_write_with_one_further
     assert_eq!(log.iter().filter(|request| request.path.contains("/verify")).count(), 2, "{log:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_rejected_token_causes_no_alert_about_a_family_that_the_machine_lacks() {
     let lab = Lab::new().await;
     lab.cloudflare.remove_token(TOKEN);
@@ -76,7 +76,7 @@ async fn a_rejected_token_causes_no_alert_about_a_family_that_the_machine_lacks(
     assert!(errors.contains("home.example.org A at") && !errors.contains("AAAA"), "{errors}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_secret_file_that_comes_after_its_configuration_is_loaded_without_a_command() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
@@ -92,7 +92,7 @@ async fn a_secret_file_that_comes_after_its_configuration_is_loaded_without_a_co
     daemon.says("the configuration is valid again and active").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_suggestion_for_a_mistyped_setting_ends_with_its_question_mark() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

@@ -22,7 +22,7 @@ pub(super) async fn wait_for_checks(daemon: &Daemon, count: u64) {
     wait_for(completed, |completed| *completed >= Some(count)).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_daemon_without_ipv6_only_reads_the_provider_once_it_has_an_address() {
     let check = async |name: &str, before: &str, policy: &str| {
         let lab = new_lab().await;

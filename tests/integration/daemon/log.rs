@@ -21,7 +21,7 @@ fn start(lab: Lab, settings: &str) -> Daemon {
     Daemon::start_in(lab, &Start { config: &config, ..Start::default() })
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn has_the_result_of_the_first_check_only() {
     let mut daemon = start(correct_record().await, "");
     daemon.shows("up to date: 1 hostname").await;
@@ -38,7 +38,7 @@ async fn has_the_result_of_the_first_check_only() {
     assert_eq!(log.matches("first check").count(), 1, "{log}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn has_a_new_address_that_the_provider_already_had() {
     let mut daemon = start(correct_record().await, "");
     daemon.shows("up to date: 1 hostname").await;
@@ -54,7 +54,7 @@ async fn has_a_new_address_that_the_provider_already_had() {
     assert!(daemon.lab.cloudflare.writes().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_repeat_what_a_command_has_written() {
     let mut daemon = start(correct_record().await, "");
     daemon.shows("up to date: 1 hostname").await;
@@ -68,7 +68,7 @@ async fn does_not_repeat_what_a_command_has_written() {
     assert!(first.contains("203.0.113.7 -> 203.0.113.8"), "{first}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn has_the_end_of_a_brief_error_that_the_history_lacks() {
     let lab = correct_record().await;
     lab.cloudflare.fail_next(RequestFilter::Read, ScriptedFailure::html(502, "Bad Gateway"));
@@ -84,7 +84,7 @@ async fn has_the_end_of_a_brief_error_that_the_history_lacks() {
     assert_eq!(after_error.matches(end).count(), 1, "{log}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn has_the_end_of_a_notified_error_only_once() {
     let lab = correct_record().await;
     let refusal = ScriptedFailure::refusal(403, 9109, "Invalid access token");

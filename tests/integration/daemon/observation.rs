@@ -21,7 +21,7 @@ async fn get(at: &str, path: &str) -> String {
     answer
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_daemon_answers_status_kick_metrics_and_history() {
     let mut daemon = Daemon::start(&["--json", "--listen", "127.0.0.1:0"]).await;
     let note = daemon.says("web UI at http://").await;
@@ -67,7 +67,7 @@ async fn a_daemon_answers_status_kick_metrics_and_history() {
 }
 
 #[cfg(target_os = "linux")]
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_records_while_nothing_reads_its_log() {
     let mut daemon = Daemon::start(&[]).await;
     daemon.says("created 203.0.113.7").await;
@@ -85,7 +85,7 @@ async fn updates_records_while_nothing_reads_its_log() {
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_status_page_shows_changes_from_before_a_restart() {
     let arguments = ["--json", "--listen", "127.0.0.1:0"];
     let mut daemon = Daemon::start(&arguments).await;
@@ -104,7 +104,7 @@ async fn the_status_page_shows_changes_from_before_a_restart() {
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_the_records_that_a_new_configuration_no_longer_contains() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
@@ -125,7 +125,7 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
     assert!(!output.contains("home.example.org A is no longer updated"), "{output}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_to_start_a_second_daemon_with_the_same_state_directory() {
     let mut daemon = Daemon::start(&[]).await;
     daemon.says("created 203.0.113.7").await;
@@ -148,7 +148,7 @@ async fn refuses_to_start_a_second_daemon_with_the_same_state_directory() {
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn log_lines_start_with_the_time_and_an_open_listener_is_noted() {
     let mut daemon = Daemon::start(&["--listen", "0.0.0.0:0"]).await;
     let line = daemon.says("created 203.0.113.7").await;
@@ -161,7 +161,7 @@ async fn log_lines_start_with_the_time_and_an_open_listener_is_noted() {
     assert!(output.contains(notice), "{output}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn retries_a_listen_address_that_is_in_use() {
     let at = format!("127.0.0.1:{}", port::free().expect("loopback has free ports"));
     let taken = TcpListener::bind(&at).await.expect("the port is free");
@@ -174,7 +174,7 @@ async fn retries_a_listen_address_that_is_in_use() {
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_new_daemon_replaces_the_socket_of_a_killed_one() {
     let mut daemon = Daemon::start(&[]).await;
     daemon.says("created 203.0.113.7").await;
@@ -200,7 +200,7 @@ async fn up_to(daemon: &mut Daemon, wanted: &str) -> String {
     output
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_daemon_never_logs_shows_or_saves_the_token() {
     let forms: [(&[&str], &str); 2] = [
         (&["-vv"], "created 203.0.113.7"),

@@ -119,7 +119,7 @@ fn status_shows_an_unanswered_provider_after_a_configuration_reload() {
     assert_eq!(shown.as_deref(), Some("waiting for the provider for 9 s"));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn stops_waiting_for_a_configuration_that_is_never_loaded() {
     let (end, ended) = mpsc::channel::<()>();
     let ended = Mutex::new(ended);

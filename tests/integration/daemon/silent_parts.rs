@@ -13,7 +13,7 @@ async fn lab() -> Lab {
     lab
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_platform_that_does_not_answer_is_a_failure_everywhere() {
     let (lab, (server, mut requests)) = (lab().await, receiver().await);
     let config = format!(
@@ -53,7 +53,7 @@ async fn a_platform_that_does_not_answer_is_a_failure_everywhere() {
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn monitoring_gets_its_pings_while_all_names_are_paused() {
     let (lab, (server, mut requests)) = (lab().await, receiver().await);
     let settings = "interval = \"10s\"\nrecords = [\"cloudflare:example.org:A:home?paused=true\"]";
@@ -68,7 +68,7 @@ async fn monitoring_gets_its_pings_while_all_names_are_paused() {
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_next_check_notices_the_write_of_another_process_without_dns() {
     let lab = lab().await;
     let config = lab.config(

@@ -32,7 +32,7 @@ async fn daemon(records: &str) -> (Daemon, FakeDyndns2) {
     (daemon, server)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unresponsive_provider_does_not_delay_others() {
     let records = "\"cloudflare:example.org:A:home\", \"noip:example.org:A:home\"";
     let (mut daemon, server) = daemon(records).await;
@@ -54,7 +54,7 @@ async fn an_unresponsive_provider_does_not_delay_others() {
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn status_and_shutdown_report_an_update_without_an_answer() {
     let (daemon, server) = daemon("\"noip:example.org:A:home\"").await;
     server.set_behaviour(Dyndns2Behaviour::Mute);
@@ -71,7 +71,7 @@ async fn status_and_shutdown_report_an_update_without_an_answer() {
     assert!(output.contains(doubt), "{output}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_write_whose_answer_is_missing_stays_in_the_status_until_the_next_daemon_repeats_it() {
     let (mut daemon, server) = daemon("\"noip:example.org:A:home\"").await;
 

@@ -8,7 +8,7 @@ use rustix::process::Signal;
 use std::time::Duration;
 use tokio::time::timeout;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn daemon_resumes_updates_after_a_single_run_with_retry_stopped() {
     // The credentials `somebody:password` in Base64.
     let server = FakeDyndns2::start("Basic c29tZWJvZHk6cGFzc3dvcmQ=", &["home.example.org"]).await;

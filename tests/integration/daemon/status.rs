@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// The line of the record in the short list.
 const ROW: &str = "  home.example.org  A  203.0.113.7  changed 2 hours ago";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shows_the_status_of_a_daemon_as_text_and_as_json() {
     let daemon = Played::new();
     let shown = daemon.asked(&["status"]).await.exits(0).warns("");
@@ -30,7 +30,7 @@ async fn shows_the_status_of_a_daemon_as_text_and_as_json() {
     assert_eq!(status, **daemon.status.borrow());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn status_check_prints_one_line_and_sets_the_exit_code() {
     let daemon = Played::new();
     let healthy = daemon.asked(&["status", "--check"]).await.exits(0);
@@ -47,7 +47,7 @@ async fn status_check_prints_one_line_and_sets_the_exit_code() {
     assert_eq!((&value["healthy"], &value["exit"]), (&false.into(), &1.into()));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn status_and_kick_work_with_an_invalid_configuration() {
     let daemon = Played::new();
     let folder = Folder::new();
@@ -57,7 +57,7 @@ async fn status_and_kick_work_with_an_invalid_configuration() {
     daemon.asked(&["kick", "--config", &config]).await.exits(0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn kick_starts_a_round_immediately() {
     let mut daemon = Played::new();
     daemon.asked(&["kick"]).await.exits(0).says("Dynflare is checking now\n");
@@ -66,7 +66,7 @@ async fn kick_starts_a_round_immediately() {
     assert!(json.stdout.contains("\"taken\": true"), "{json:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
@@ -100,7 +100,7 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn without_ipv6_a_rejected_token_fails_one_record_of_a_name() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
@@ -120,7 +120,7 @@ async fn without_ipv6_a_rejected_token_fails_one_record_of_a_name() {
     assert!(!shown.contains("AAAA") && shown.matches("no IPv6").count() == 1, "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_advise_init_for_an_existing_file_without_records() {
     let folder = Folder::new();
     let file = folder.file("other.toml", "version = 1\n").display().to_string();
@@ -132,7 +132,7 @@ async fn does_not_advise_init_for_an_existing_file_without_records() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_that_there_is_no_saved_state_and_creates_none() {
     let folder = Folder::new();
     let state = folder.path().join("state");

@@ -23,7 +23,7 @@ fn headline(ran: &TestOutput) -> &str {
     ran.stdout.lines().next().unwrap_or_default()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_ok_for_every_subject_if_everything_works_and_writes_nothing() {
     let lab = right().await;
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await.warns(""), 0);
@@ -49,7 +49,7 @@ async fn reports_ok_for_every_subject_if_everything_works_and_writes_nothing() {
     assert!(!lab.folder.path().join("state").exists(), "doctor creates no state directory");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notes_a_ttl_above_five_minutes() {
     for (ttl, is_noted) in [(300, false), (3600, true)] {
         let lab = Lab::new().await;
@@ -67,7 +67,7 @@ async fn notes_a_ttl_above_five_minutes() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_an_invalid_service_before_it_contacts_anything() {
     let lab = right().await;
     for (arguments, expected) in [
@@ -80,7 +80,7 @@ async fn rejects_an_invalid_service_before_it_contacts_anything() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shows_a_pending_update_without_applying_it() {
     let lab = right().await;
     (0..5).for_each(|source| lab.say(source, "203.0.113.8"));
@@ -91,7 +91,7 @@ async fn shows_a_pending_update_without_applying_it() {
     assert!(lab.cloudflare.writes().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_refused_token_once_with_a_hint() {
     let lab = right().await;
     let more = "records = [\"cloudflare:example.org:A:home\", \"cloudflare:example.org:A:nas\"]";
@@ -121,7 +121,7 @@ async fn reports_a_refused_token_once_with_a_hint() {
     assert!(!ran.stdout.contains(TOKEN) && !ran.stderr.contains(TOKEN));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn lists_the_visible_zones_if_the_token_cannot_see_the_right_one() {
     let lab = right().await;
     lab.cloudflare.add_zone(FakeZone::new("example.com"));
@@ -134,7 +134,7 @@ async fn lists_the_visible_zones_if_the_token_cannot_see_the_right_one() {
     assert!(headline(&ran).starts_with("1 error"), "{}", ran.stdout);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_tokens_with_wrong_permissions_or_an_expiry_date() {
     let soon = jiff_in_three_days();
     for (grant, level, said, code) in [
@@ -192,7 +192,7 @@ fn jiff_in_three_days() -> String {
     jiff::Timestamp::from_second(then).expect("a time").to_string()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn warns_about_a_zone_that_is_not_active_yet() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org").status("pending"));
@@ -202,7 +202,7 @@ async fn warns_about_a_zone_that_is_not_active_yet() {
     assert!(about(&ran, "record").contains(&said), "{}", ran.stdout);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notes_a_token_with_access_to_other_zones_and_warns_about_a_global_key() {
     let lab = right().await;
     lab.cloudflare.add_zone(FakeZone::new("example.com"));
@@ -226,7 +226,7 @@ async fn notes_a_token_with_access_to_other_zones_and_warns_about_a_global_key()
     assert!(!ran.stdout.contains(key) && !ran.stderr.contains(key) && !ran.stdout.contains(email));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_a_source_with_a_wrong_address_while_the_quorum_holds() {
     let lab = right().await;
     lab.say(3, "198.51.100.9");
@@ -248,7 +248,7 @@ async fn names_a_source_with_a_wrong_address_while_the_quorum_holds() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn too_few_operators_are_an_error_and_just_enough_a_warning() {
     let lab = right().await;
     for source in [0, 1] {
@@ -288,7 +288,7 @@ async fn too_few_operators_are_an_error_and_just_enough_a_warning() {
     assert!(about(&ran, "credential")[0].starts_with("ok:"), "{}", ran.stdout);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_family_that_no_source_supports_is_not_an_error() {
     let lab = right().await;
     let source = format!("url:{}/", lab.sources[0].base());
@@ -305,7 +305,7 @@ async fn a_family_that_no_source_supports_is_not_an_error() {
     assert!(!ran.stdout.contains("error:") && ran.code != 1, "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_configuration_error_and_still_runs_the_other_checks() {
     let lab = right().await;
     let config = lab.folder.file("dynflare.toml", &lab.config(RECORD)).display().to_string();
@@ -339,7 +339,7 @@ async fn reports_a_configuration_error_and_still_runs_the_other_checks() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notes_an_unused_account() {
     let lab = right().await;
     let config = format!("{}\n[providers.spare]\ntype = \"cloudflare\"\n", lab.config(RECORD));
@@ -351,7 +351,7 @@ async fn notes_an_unused_account() {
 }
 
 /// The token can read records, but not change them.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_the_errors_of_the_last_run_first() {
     let lab = right().await;
     (0..5).for_each(|source| lab.say(source, "203.0.113.8"));
@@ -367,7 +367,7 @@ async fn reports_the_errors_of_the_last_run_first() {
     assert_eq!(about(&ran, "last-run"), [""; 0]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn json_output_is_a_single_value() {
     let lab = right().await;
     lab.say(3, "198.51.100.9");
@@ -391,7 +391,7 @@ async fn json_output_is_a_single_value() {
     assert!(warning["hint"].as_str().is_some_and(|hint| hint.contains("VPN")), "{warning}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn quiet_shows_only_problems() {
     let lab = right().await;
     let ran = exits(lab.run(RECORD, &["doctor", "-q"]).await.warns(""), 0);
@@ -412,7 +412,7 @@ fn date(ahead: i64) -> String {
     then.strftime("%a, %d %b %Y %H:%M:%S GMT").to_string()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn compares_the_clock_with_several_servers_and_ignores_a_single_wrong_one() {
     let lab = right().await;
     let ran = lab.run(RECORD, &["doctor", "-v"]).await;
@@ -450,7 +450,7 @@ async fn compares_the_clock_with_several_servers_and_ignores_a_single_wrong_one(
 }
 
 #[cfg(unix)]
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn warns_about_a_secret_that_other_users_can_read_and_suggests_chmod() {
     use std::os::unix::fs::PermissionsExt;
     let lab = right().await;
@@ -511,7 +511,7 @@ async fn warns_about_a_secret_that_other_users_can_read_and_suggests_chmod() {
     assert!(!ran.stdout.contains(TOKEN) && !ran.stderr.contains(TOKEN));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_an_unusable_state_directory_and_unreadable_state_without_changing_them() {
     let lab = right().await;
     let state = lab.folder.file("state", "a file");
@@ -536,7 +536,7 @@ async fn reports_an_unusable_state_directory_and_unreadable_state_without_changi
     assert_eq!(std::fs::read_dir(&state).expect("a folder").count(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn detects_another_client_by_its_changes_and_not_by_its_own_record() {
     let lab = right().await;
     let ran = lab.run(RECORD, &["doctor", "-v"]).await;
@@ -570,7 +570,7 @@ async fn detects_another_client_by_its_changes_and_not_by_its_own_record() {
     assert!(about(&ran, "other-clients")[0].starts_with(said), "{}", ran.stdout);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unreadable_ca_file_is_an_error_and_the_other_checks_still_run() {
     let lab = right().await;
     let missing = lab.folder.path().join("no-such.pem");
@@ -583,7 +583,7 @@ async fn an_unreadable_ca_file_is_an_error_and_the_other_checks_still_run() {
     assert!(about(&ran, "ip-address")[0].starts_with("ok:"), "{}", ran.stdout);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn contacts_only_configured_sources() {
     let lab = right().await;
     let ran = lab.run(RECORD, &["doctor", "-v"]).await;
@@ -591,7 +591,7 @@ async fn contacts_only_configured_sources() {
     assert!(plain.starts_with("note: plain-dns: skipped"), "{plain}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn works_with_arguments_and_variables_only() {
     let lab = right().await;
     // Only a file can contain the addresses of the test servers. The record and the token come from

@@ -8,7 +8,7 @@ use dynflare_testkit::http_server::{TestHttpServer, handler};
 
 const RECORD: &str = "records = [\"cloudflare:auto:A:home.example.org\"]\nconfirm = false";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn creates_changes_and_deletes_a_scratch_record() {
     let lab = lab().await;
     let ran = lab.run(RECORD, &WRITE).await.exits(0).warns("");
@@ -22,7 +22,7 @@ async fn creates_changes_and_deletes_a_scratch_record() {
     assert!(json["report"][0].as_str().is_some_and(|line| line.ends_with(PASSED)), "{json}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn writes_nothing_without_consent() {
     let lab = lab().await;
     let ran = lab.run(RECORD, &["doctor", "--write"]).await.exits(2);
@@ -30,7 +30,7 @@ async fn writes_nothing_without_consent() {
     assert!(lab.cloudflare.log().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn never_touches_an_existing_name() {
     for (rtype, value) in [
         ("A", "203.0.113.9"),
@@ -46,7 +46,7 @@ async fn never_touches_an_existing_name() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn deletes_the_record_of_a_killed_test() {
     let lab = lab().await;
     lab.cloudflare.add_record(ZONE, FakeRecord::new("A", NAME, "192.0.2.2").comment("dynflare"));
@@ -54,7 +54,7 @@ async fn deletes_the_record_of_a_killed_test() {
     assert!(lab.cloudflare.records(ZONE).is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_token_that_may_only_read() {
     let lab = lab().await;
     lab.cloudflare.add_token(TOKEN, FakePermissions::all().read_only());
@@ -72,7 +72,7 @@ async fn reports_a_token_that_may_only_read() {
     assert_eq!(report(&ran), "cloudflare: prepare ok, create failed (denied)");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn says_that_a_provider_cannot_create_names() {
     let lab = lab().await;
     let config = format!(
@@ -92,7 +92,7 @@ async fn says_that_a_provider_cannot_create_names() {
     assert!(lab.cloudflare.log().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn deletes_the_record_after_an_interruption() {
     use dynflare_testkit::signal::{Signal, send_signal};
     use std::sync::{Arc, OnceLock};
@@ -116,7 +116,7 @@ async fn deletes_the_record_after_an_interruption() {
     assert!(lab.cloudflare.records(ZONE).is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_that_the_provider_never_lists_is_neither_created_again_nor_reported_as_deleted() {
     let lab = lab().await;
     let script = lab.folder.file(
@@ -146,7 +146,7 @@ async fn a_record_that_the_provider_never_lists_is_neither_created_again_nor_rep
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_that_has_disappeared_is_not_reported_as_deleted() {
     let lab = lab().await;
     // Creating the record fails in a way that leaves its effect open.
@@ -165,7 +165,7 @@ async fn a_record_that_has_disappeared_is_not_reported_as_deleted() {
     assert!(report(&ran).ends_with("nothing found to delete"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn warns_that_a_write_without_an_answer_may_still_take_effect() {
     let lab = lab().await;
     lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::Cut);
@@ -178,7 +178,7 @@ async fn warns_that_a_write_without_an_answer_may_still_take_effect() {
     assert!(!ran.stdout.contains("created, changed and deleted"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unclear_write_is_not_repeated_after_a_foreign_address_of_the_other_family() {
     let lab = lab().await;
     let cloudflare = lab.cloudflare.clone();

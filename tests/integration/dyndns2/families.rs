@@ -106,7 +106,7 @@ async fn update(kind: Kind, settings: &str) -> (String, String) {
     (records.text(), output.text())
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_update_of_both_families_removes_no_address_at_any_server() {
     let both = format!("{V4} {V6}");
     let (records, output) = update(Kind::ReplacesBoth, "").await;

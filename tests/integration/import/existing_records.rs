@@ -19,7 +19,7 @@ fn compose_file(proxied: &str) -> String {
     )
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_existing_record_only_gets_the_proxy_after_a_remark() {
     for (proxied, is_changed) in [("true", true), ("!is(vpn.example.org)", false)] {
         let lab = Lab::new().await;

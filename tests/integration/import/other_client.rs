@@ -28,7 +28,7 @@ async fn run(lab: &Lab, arguments: &[&str], variables: &[(&str, &str)]) -> TestO
     dynflare(arguments).envs(&variables).run().await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_a_record_with_the_configuration_of_another_client() {
     let lab = Lab::new().await;
     let requests = Arc::new(Mutex::new(Vec::new()));
@@ -70,7 +70,7 @@ async fn updates_a_record_with_the_configuration_of_another_client() {
     assert!(ran.stderr.contains("`dynflare import "), "{}", ran.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_note_about_a_removed_name_can_be_ended_but_the_file_never_changes() {
     let lab = Lab::new().await;
     let server = TestHttpServer::http(handler(|_| async { reply(200, "ok") })).await;
@@ -97,7 +97,7 @@ async fn the_note_about_a_removed_name_can_be_ended_but_the_file_never_changes()
     assert_eq!(std::fs::read_to_string(&file).expect("the file exists"), text);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_address_that_can_differ_from_that_of_the_other_client_gets_a_remark() {
     let folder = dynflare_testkit::folder::Folder::new();
     let openwrt = "config service 'home6'\n\

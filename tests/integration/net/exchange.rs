@@ -103,7 +103,7 @@ async fn send_together(client: &Client, count: usize) -> Vec<Result<HttpResponse
     answers
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_a_request_unchanged_over_http_1_and_http_2() {
     let authority = CertificateAuthority::new();
     let (network, identity) = (network(&authority), authority.loopback());
@@ -132,7 +132,7 @@ async fn sends_a_request_unchanged_over_http_1_and_http_2() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_write_without_a_body_has_the_length_0() {
     let server = TestHttpServer::http(mirror()).await;
     let client = client(&plain_network(), server.base());
@@ -142,7 +142,7 @@ async fn a_write_without_a_body_has_the_length_0() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn concurrent_requests_share_one_http2_connection() {
     let authority = CertificateAuthority::new();
     let server = TestHttpServer::https(&authority.loopback(), together(20)).await;
@@ -152,7 +152,7 @@ async fn concurrent_requests_share_one_http2_connection() {
     assert_eq!(server.connection_count(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_at_most_four_http1_connections_and_reuses_them() {
     let authority = CertificateAuthority::new();
     let server = TestHttpServer::https(&authority.loopback().http1_only(), together(4)).await;
@@ -164,7 +164,7 @@ async fn uses_at_most_four_http1_connections_and_reuses_them() {
     assert_eq!(server.connection_count(), 4);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_the_connection_that_was_opened_in_advance() {
     let authority = CertificateAuthority::new();
     let identity = authority.loopback();
@@ -181,7 +181,7 @@ async fn uses_the_connection_that_was_opened_in_advance() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_request_waits_for_the_connection_that_is_being_opened() {
     let authority = CertificateAuthority::new();
     let server = TestHttpServer::https(&authority.loopback(), mirror()).await;
@@ -191,7 +191,7 @@ async fn a_request_waits_for_the_connection_that_is_being_opened() {
     assert_eq!(server.connection_count(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_follow_redirects() {
     let server =
         scripted("HTTP/1.1 302 Found\r\nlocation: /x\r\ncontent-length: 0\r\n\r\n", Then::Idle)
@@ -201,7 +201,7 @@ async fn does_not_follow_redirects() {
     assert_eq!((answer.status, server.connection_count()), (302, 1));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_a_body_beyond_the_limit_with_or_without_a_content_length() {
     let announced =
         scripted("HTTP/1.1 200 OK\r\ncontent-length: 1000000000\r\n\r\n", Then::Idle).await;
@@ -219,7 +219,7 @@ async fn refuses_a_body_beyond_the_limit_with_or_without_a_content_length() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_a_body_of_exactly_the_maximum_size() {
     let server = TestHttpServer::http(handler(|_| async { reply(200, vec![b'x'; 4096]) })).await;
     let answer = client(&plain_network(), server.base())
@@ -229,7 +229,7 @@ async fn accepts_a_body_of_exactly_the_maximum_size() {
     assert_eq!(answer.body.len(), 4096);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_timeout_covers_the_whole_exchange() {
     let begun = Arc::new(Notify::new());
     let signal = Arc::clone(&begun);
@@ -255,7 +255,7 @@ async fn the_timeout_covers_the_whole_exchange() {
     assert_eq!(error.into_fault(RequestEffect::Write).class, FaultClass::Unconfirmed);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_timeout_during_the_tls_handshake_means_that_nothing_was_sent() {
     let begun = Arc::new(Notify::new());
     let signal = Arc::clone(&begun);
@@ -280,7 +280,7 @@ async fn a_timeout_during_the_tls_handshake_means_that_nothing_was_sent() {
     assert_eq!(error.into_fault(RequestEffect::Write).class, FaultClass::Unavailable);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_incomplete_response_makes_a_write_unconfirmed() {
     for answer in ["", "HTTP/1.1 200 OK\r\n", "HTTP/1.1 200 OK\r\ncontent-length: 10\r\n\r\nhalf"] {
         let server = scripted(answer, Then::HangUp).await;
@@ -296,7 +296,7 @@ async fn an_incomplete_response_makes_a_write_unconfirmed() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_server_that_does_not_speak_http() {
     let server = scripted("220 mail.example.org ESMTP\r\n", Then::HangUp).await;
     let error = client(&plain_network(), server.base())
@@ -306,7 +306,7 @@ async fn reports_a_server_that_does_not_speak_http() {
     assert_eq!(error.into_fault(RequestEffect::Read).class, FaultClass::Unexpected);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reopens_a_closed_persistent_connection() {
     let closed = Arc::new(Notify::new());
     let signal = Arc::clone(&closed);
@@ -328,7 +328,7 @@ async fn reopens_a_closed_persistent_connection() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_repeat_a_write_if_its_persistent_connection_closes() {
     let server =
         TestHttpServer::with_connection_handler("http", loopback().await, |mut tcp| async move {
@@ -348,7 +348,7 @@ async fn does_not_repeat_a_write_if_its_persistent_connection_closes() {
     assert_eq!(server.connection_count(), 3);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_refused_connection() {
     let address = port::refusing_tcp();
     let error = client(&plain_network(), &format!("http://{address}")).send(get("/")).await;
@@ -357,7 +357,7 @@ async fn reports_a_refused_connection() {
     assert_eq!(error.into_fault(RequestEffect::Write).class, FaultClass::Unavailable);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_only_the_requested_address_family() {
     let server = TestHttpServer::http(mirror()).await;
     let base = format!("http://localhost:{}", server.address().port());
@@ -375,7 +375,7 @@ async fn uses_only_the_requested_address_family() {
     assert_eq!(server.connection_count(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_send_an_invalid_path() {
     let server = TestHttpServer::http(mirror()).await;
     let error =

@@ -39,7 +39,7 @@ async fn hello(key_exchange: KeyExchange) -> (usize, Vec<NamedGroup>) {
     (size, groups)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn without_the_post_quantum_group_the_hello_fits_into_one_packet() {
     let (size, groups) = hello(KeyExchange::Classical).await;
     assert_eq!(groups, [NamedGroup::X25519, NamedGroup::secp256r1, NamedGroup::secp384r1]);
@@ -50,7 +50,7 @@ async fn without_the_post_quantum_group_the_hello_fits_into_one_packet() {
     assert!(size > ONE_PACKET, "{size}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_handshake_that_times_out_names_the_setting_unless_it_is_off() {
     let silent =
         TestHttpServer::with_connection_handler("https", loopback().await, |mut tcp| async move {

@@ -56,7 +56,7 @@ async fn server(identity: &TestCertificate, second: Second) -> TestHttpServer {
     })
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn repeats_even_a_write_if_the_server_did_not_process_it() {
     let authority = CertificateAuthority::new();
     let server = server(&authority.loopback(), Second::Refuse).await;
@@ -69,7 +69,7 @@ async fn repeats_even_a_write_if_the_server_did_not_process_it() {
     assert_eq!(server.connection_count(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_closed_shared_connection_makes_a_write_unconfirmed_and_a_read_is_repeated() {
     let authority = CertificateAuthority::new();
     let server = server(&authority.loopback(), Second::HangUp).await;
@@ -83,7 +83,7 @@ async fn a_closed_shared_connection_makes_a_write_unconfirmed_and_a_read_is_repe
     assert_eq!(server.connection_count(), 3);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_a_new_connection_after_a_timeout() {
     let authority = CertificateAuthority::new();
     let come = Arc::new(Notify::new());

@@ -30,7 +30,7 @@ async fn ask(client: &Client) {
     client.send(get("/")).await.expect("the server answers");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_new_connection_needs_three_round_trips_and_the_next_request_one() {
     let authority = CertificateAuthority::new();
     let identity = authority.loopback();
@@ -46,7 +46,7 @@ async fn a_new_connection_needs_three_round_trips_and_the_next_request_one() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_server_without_post_quantum_key_exchange_needs_no_additional_round_trip() {
     let authority = CertificateAuthority::new();
     let server = far_server(&authority.loopback().x25519_only()).await;
@@ -56,7 +56,7 @@ async fn a_server_without_post_quantum_key_exchange_needs_no_additional_round_tr
     took(began, 3);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_connection_opened_in_advance_saves_two_round_trips() {
     let authority = CertificateAuthority::new();
     let server = far_server(&authority.loopback()).await;
@@ -69,7 +69,7 @@ async fn a_connection_opened_in_advance_saves_two_round_trips() {
     took(began, 1);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn concurrent_requests_on_one_connection_need_no_additional_round_trips() {
     let authority = CertificateAuthority::new();
     let server = far_server(&authority.loopback()).await;
@@ -83,7 +83,7 @@ async fn concurrent_requests_on_one_connection_need_no_additional_round_trips() 
     assert_eq!(server.connection_count(), 1);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_echo_server_of_the_testkit_returns_the_configured_answers() {
     let authority = CertificateAuthority::new();
     let echo = FakeEcho::slow(&authority.loopback(), R, EchoAnswer::address("192.0.2.7")).await;

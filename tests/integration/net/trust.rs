@@ -21,7 +21,7 @@ async fn refusal(names: &[&str], validity: CertificateValidity) -> NetError {
         .expect_err("the certificate is no good")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_ca_file_extends_the_trusted_certificates() {
     let (one, other) = (CertificateAuthority::new(), CertificateAuthority::new());
     let ca_files = vec![one.file().to_owned(), other.file().to_owned()];
@@ -32,7 +32,7 @@ async fn a_ca_file_extends_the_trusted_certificates() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn checks_the_certificate_for_host_names_and_ipv4_addresses() {
     let authority = CertificateAuthority::new();
     let server =
@@ -46,7 +46,7 @@ async fn checks_the_certificate_for_host_names_and_ipv4_addresses() {
     assert_eq!(error.to_string(), "the certificate of 127.0.0.1 is for localhost");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_an_unknown_issuer_and_suggests_ca_file() {
     let server = TestHttpServer::https(&CertificateAuthority::new().loopback(), ok()).await;
     let error = client(&network(&CertificateAuthority::new()), server.base()).send(get("/")).await;
@@ -60,7 +60,7 @@ async fn refuses_an_unknown_issuer_and_suggests_ca_file() {
     assert!(fault.hint.is_some_and(|hint| hint.contains("`ca_file`")));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_an_expired_certificate_and_mentions_the_clock() {
     let error = refusal(&["127.0.0.1"], CertificateValidity::Over).await;
     let NetError::Certificate { reason: ServerCertificateError::Expired { end, now }, .. } = &error
@@ -74,7 +74,7 @@ async fn refuses_an_expired_certificate_and_mentions_the_clock() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_a_certificate_that_is_not_valid_yet_and_mentions_the_clock() {
     let error = refusal(&["127.0.0.1"], CertificateValidity::ToCome).await;
     assert!(error.to_string().contains("is not valid before 2100-01-01 00:00 UTC"), "{error}");
@@ -83,7 +83,7 @@ async fn refuses_a_certificate_that_is_not_valid_yet_and_mentions_the_clock() {
     assert!(fault.hint.is_some_and(|hint| hint.contains("clock")));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_server_without_tls() {
     let server = TestHttpServer::http(ok()).await;
     let base = server.base().replace("http:", "https:");
@@ -98,7 +98,7 @@ async fn reports_a_server_without_tls() {
     assert_eq!(error.into_fault(RequestEffect::Write).class, FaultClass::Unavailable);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_an_unusable_ca_file() {
     let authority = CertificateAuthority::new();
     let server = TestHttpServer::https(&authority.loopback(), ok()).await;

@@ -108,7 +108,7 @@ async fn restart_after(daemon: &mut Daemon, seconds: u64) {
     daemon.again(&[]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_failure_is_pinged_five_minutes_after_its_saved_start_and_no_restart_pings_a_success() {
     let (lab, targets) = (Lab::new().await, Targets::start().await);
     let config = lab.config(&format!("interval = '1d'\n{RECORD}")) + &targets.monitor();
@@ -131,7 +131,7 @@ async fn a_failure_is_pinged_five_minutes_after_its_saved_start_and_no_restart_p
     targets.wait_for("/ping OK", 1).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_first_ping_waits_for_a_platform_that_is_slow_to_fail() {
     let (lab, targets) = (lab().await, Targets::start().await);
     let docker = TestHttpServer::http(handler(|_| async {
@@ -148,7 +148,7 @@ async fn the_first_ping_waits_for_a_platform_that_is_slow_to_fail() {
     assert_eq!(targets.received("/ping "), [""; 0]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn single_runs_repeat_a_missing_alarm_hourly_with_the_current_cause_until_it_arrives() {
     let (lab, targets) = (Lab::new().await, Targets::start().await);
     let config = lab.config(RECORD) + &targets.webhook("phone") + &targets.webhook("other");
@@ -175,7 +175,7 @@ async fn single_runs_repeat_a_missing_alarm_hourly_with_the_current_cause_until_
     assert_eq!(targets.received("/other").len(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_alarm_is_not_repeated_after_its_failure_has_ended_or_to_a_program_that_has_run() {
     let (lab, targets) = (lab().await, Targets::start().await);
     let script = "[notify.program]\ncommand = ['/bin/sh', '-c', 'exit 1']\n";
@@ -190,7 +190,7 @@ async fn an_alarm_is_not_repeated_after_its_failure_has_ended_or_to_a_program_th
     assert_eq!((age_alarms(&lab, HOUR), targets.received("/phone").len()), (0, 1));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_repeats_a_missing_alarm_without_waiting_for_its_next_check() {
     let (lab, targets) = (Lab::new().await, Targets::start().await);
     let config = lab.config(&format!("interval = '1d'\n{RECORD}")) + &targets.webhook("phone");

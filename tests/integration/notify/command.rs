@@ -47,7 +47,7 @@ fn targets(server: &TestHttpServer) -> String {
     )
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn tests_every_target_and_reports_the_cause_of_a_failure() {
     let (folder, server) = (Folder::new(), server().await);
     let ran = dynflare(arguments(&folder, &targets(&server), &[])).run().await;
@@ -58,7 +58,7 @@ async fn tests_every_target_and_reports_the_cause_of_a_failure() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn can_test_a_single_target_and_print_json() {
     let (folder, server) = (Folder::new(), server().await);
     let ran = dynflare(arguments(&folder, &targets(&server), &["webhook", "--json"]))
@@ -83,7 +83,7 @@ async fn can_test_a_single_target_and_print_json() {
     assert!(!ran.stdout.contains("s3cret"), "{}", ran.stdout);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unknown_target_and_a_configuration_without_targets_are_errors() {
     let (folder, server) = (Folder::new(), server().await);
     let ran = dynflare(arguments(&folder, &targets(&server), &["phone"])).run().await;
@@ -99,7 +99,7 @@ async fn an_unknown_target_and_a_configuration_without_targets_are_errors() {
     ));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn config_shows_target_settings_without_secrets() {
     let (folder, server) = (Folder::new(), server().await);
     let mut words = arguments(&folder, &targets(&server), &[]);
@@ -123,7 +123,7 @@ fn adding(folder: &Folder, url: &str) -> Vec<String> {
     words
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_pasted_url_of_a_monitor_can_be_added() {
     let server = TestHttpServer::http(handler(|_| async { reply(200, r#"{"ok":true}"#) })).await;
     for (path, name, interval) in [
@@ -150,7 +150,7 @@ async fn the_pasted_url_of_a_monitor_can_be_added() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_error_for_a_server_without_tls_has_the_url_that_works() {
     let (folder, server) = (Folder::new(), server().await);
     let url = format!("{}/s3cret/", server.base().replace("http:", "gotify:"));
@@ -158,7 +158,7 @@ async fn the_error_for_a_server_without_tls_has_the_url_that_works() {
     assert!(ran.stderr.contains("write `gotify://SERVER/TOKEN?disabletls=yes`"), "{}", ran.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_example_topic_cannot_be_added_but_stays_valid_in_the_variable() {
     let (folder, server) = (Folder::new(), server().await);
     for topic in ["TOPIC", "A-SECRET-TOPIC"] {
@@ -204,7 +204,7 @@ async fn until(told: &AtomicUsize, count: usize) {
     wait_for(async || told.load(Ordering::SeqCst), |told| *told >= count).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unresponsive_target_does_not_delay_updates() {
     let (mute, count) = counting(|_| Box::pin(std::future::pending())).await;
     let mut daemon = telling(&mute).await;
@@ -224,7 +224,7 @@ async fn an_unresponsive_target_does_not_delay_updates() {
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_daemon_reports_a_refusing_target_once() {
     let (server, count) = counting(|_| Box::pin(async { reply(401, "") })).await;
     let mut daemon = telling(&server).await;
@@ -241,7 +241,7 @@ async fn a_daemon_reports_a_refusing_target_once() {
     assert!(!output.contains("s3cret"), "{output}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_notification_waiting_for_its_retry_survives_a_configuration_reload() {
     let broken_at_first = |earlier: usize| -> ResponseFuture {
         let mut answer = reply(if earlier == 0 { 503 } else { 200 }, "");
@@ -257,7 +257,7 @@ async fn a_notification_waiting_for_its_retry_survives_a_configuration_reload() 
     assert!(output.contains("the configuration was reloaded"), "{output}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_restarted_daemon_reports_once_that_the_configuration_is_valid_again() {
     let (sender, mut messages) = mpsc::unbounded_channel();
     let server =

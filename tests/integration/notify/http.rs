@@ -77,7 +77,7 @@ const FAILING: &str = "updates of home.example.org A at cloudflare have failed s
                        08:00 UTC: the token was rejected (HTTP 403, \"<no> & *never*\")\nhint: \
                        run `dynflare status` to see whether the problem continues";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ntfy_receives_json_at_the_root_path() {
     let sent = seen(
         |base| {
@@ -118,7 +118,7 @@ async fn ntfy_receives_json_at_the_root_path() {
     assert_eq!((sent.header("authorization"), &sent.json()["priority"]), (None, &json!(3)));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn gotify_receives_json_with_its_token_in_a_header() {
     let sent = seen(
         |base| {
@@ -139,7 +139,7 @@ async fn gotify_receives_json_with_its_token_in_a_header() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn telegram_receives_the_token_in_the_path() {
     let sent = seen(
         |base| {
@@ -158,7 +158,7 @@ async fn telegram_receives_the_token_in_the_path() {
     assert_eq!(sent.json(), body);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn discord_receives_escaped_text_without_mentions() {
     let webhook = |base: &str| {
         of("discord")
@@ -173,7 +173,7 @@ async fn discord_receives_escaped_text_without_mentions() {
     assert_eq!(content.replace('\\', ""), FAILING);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn slack_receives_text_with_escaped_html_entities() {
     let sent = seen(
         |base| of("slack").with_value("webhook_url", secret(format!("{base}/services/T/B/x"))),
@@ -185,7 +185,7 @@ async fn slack_receives_text_with_escaped_html_entities() {
     assert_eq!(sent.json(), json!({ "text": escaped, "mrkdwn": false, "unfurl_links": false }));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn pushover_receives_its_keys_in_the_body() {
     let sent = seen(
         |base| {
@@ -206,7 +206,7 @@ async fn pushover_receives_its_keys_in_the_body() {
     assert_eq!(sent.json(), body);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn matrix_receives_a_notice_with_a_unique_transaction_id() {
     let sent = seen(
         |base| {
@@ -225,7 +225,7 @@ async fn matrix_receives_a_notice_with_a_unique_transaction_id() {
     assert_eq!(sent.json(), json!({ "msgtype": "m.notice", "body": CHANGED }));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_failure_makes_matrix_ring() {
     let member = |base: &str| {
         let member =
@@ -235,7 +235,7 @@ async fn a_failure_makes_matrix_ring() {
     assert_eq!(seen(member, failing()).await.json()["msgtype"], "m.text");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn healthchecks_gets_five_pings_a_minute_and_no_start_without_its_result() {
     let (server, mut requests) = recorder().await;
     let settings =
@@ -260,7 +260,7 @@ async fn healthchecks_gets_five_pings_a_minute_and_no_start_without_its_result()
     assert_eq!(paths, ["start", "fail", "start", "fail", "fail"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_webhook_receives_the_complete_event_as_json() {
     let sent = seen(
         |base| of("webhook").with_value("webhook_url", secret(format!("{base}/hook"))),
@@ -284,7 +284,7 @@ async fn a_webhook_receives_the_complete_event_as_json() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_webhook_receives_a_request_from_its_templates() {
     let headers = Field::Headers(vec![
         (HeaderName::from_static("x-key"), HeaderValue::from_static("k3y")),
@@ -341,7 +341,7 @@ async fn a_webhook_receives_a_request_from_its_templates() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_receiver_of_a_form_reads_the_text_unchanged() {
     let cause = "Terms & Conditions: A+AAAA at 100%41";
     let details =
@@ -357,7 +357,7 @@ async fn the_receiver_of_a_form_reads_the_text_unchanged() {
     assert_eq!(fields, [format!("text={cause}")]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_message_goes_to_the_selected_topic_device_channel_or_thread() {
     let api = |kind: &str, base: &str| {
         of(kind).with_value("base_url", text(base)).with_value("token", secret("1:a"))
@@ -384,7 +384,7 @@ async fn a_message_goes_to_the_selected_topic_device_channel_or_thread() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_target_receives_only_the_selected_kinds_of_events() {
     let (server, mut requests) = recorder().await;
     let mut settings = of("webhook").with_value("webhook_url", secret(server.base()));
@@ -399,7 +399,7 @@ async fn a_target_receives_only_the_selected_kinds_of_events() {
     assert!(requests.try_recv().is_err());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_target_can_select_the_changes_of_one_family() {
     use dynflare_messages::event_kind::HistoryEventKind::{ChangedIpv4, ChangedIpv6};
 
@@ -439,7 +439,7 @@ async fn requests_for_four(settings: impl FnOnce(&str) -> NotificationSettings) 
     std::iter::from_fn(|| requests.try_recv().ok()).count()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn people_get_one_message_for_a_cause_and_programs_one_for_each_record() {
     let webhook = |url: &'static str, body: Option<&'static str>, method: &'static str| {
         move |base: &str| {
@@ -484,7 +484,7 @@ async fn pinged(kind: &str, path: &str) -> Vec<(String, String)> {
     seen
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn healthchecks_is_pinged_at_the_start_and_the_end_of_rounds() {
     let test = "this is a test notification from dynflare";
     assert_eq!(
@@ -499,7 +499,7 @@ async fn healthchecks_is_pinged_at_the_start_and_the_end_of_rounds() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uptime_kuma_receives_up_and_down_at_the_end_of_rounds() {
     assert_eq!(
         pinged("kuma", "/api/push/t0ken?status=up&msg=OK&ping=").await,
@@ -529,7 +529,7 @@ pub(super) async fn answering(
     .await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_the_waiting_time_from_the_header_or_the_services_body() {
     for (kind, headers, body, seconds) in [
         ("slack", &[("retry-after", "37")][..], "", 37.0),
@@ -558,7 +558,7 @@ async fn reads_the_waiting_time_from_the_header_or_the_services_body() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn error_messages_contain_the_text_of_the_service() {
     for (status, body, shown, class) in [
         (
@@ -607,7 +607,7 @@ async fn error_messages_contain_the_text_of_the_service() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_repeat_a_message_if_the_connection_closes() {
     let count = Arc::new(Mutex::new(0));
     let counter = Arc::clone(&count);
@@ -627,7 +627,7 @@ async fn does_not_repeat_a_message_if_the_connection_closes() {
     assert_eq!(*count.lock().expect("the mutex is not poisoned"), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn errors_contain_no_secrets() {
     let closed = format!("http://{}", port::refusing_tcp());
     for settings in [
@@ -647,7 +647,7 @@ async fn errors_contain_no_secrets() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_ping_for_an_unknown_check_is_a_failure() {
     let server = TestHttpServer::http(handler(|_| async { reply(200, "OK (not found)") })).await;
     let home = crate::support::configured_user::ConfiguredUser::new().await;
@@ -658,7 +658,7 @@ async fn a_ping_for_an_unknown_check_is_a_failure() {
     assert!(!home.read("dynflare.toml").contains("healthchecks"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_web_page_is_no_delivery_except_for_a_webhook() {
     let page = "\n<!DOCTYPE html><html><title>Welcome</title></html>";
     let server = TestHttpServer::http(handler(move |_| async move { reply(200, page) })).await;
@@ -678,7 +678,7 @@ async fn a_web_page_is_no_delivery_except_for_a_webhook() {
     home.run(&["notify", "add", &format!("generic+http://{host}/hook")]).await.exits(0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_login_in_front_of_a_target_is_named_as_the_cause() {
     let home = crate::support::configured_user::ConfiguredUser::new().await;
 
@@ -696,7 +696,7 @@ async fn a_login_in_front_of_a_target_is_named_as_the_cause() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_token_can_have_all_letters() {
     let gotify = |base: &str| {
         of("gotify").with_value("base_url", text(base)).with_value("token", secret("Büro"))

@@ -91,7 +91,7 @@ async fn run(lab: &Lab, config: &str, state: &str, arguments: &[&str]) -> TestOu
         .await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn single_runs_show_a_dead_target_until_a_test_succeeds_and_report_it_once() {
     let (lab, targets) = (lab().await, Targets::start().await);
     let config = targets.config(&lab);
@@ -124,7 +124,7 @@ async fn single_runs_show_a_dead_target_until_a_test_succeeds_and_report_it_once
     assert!(!status.stdout.contains(WARNING), "{status:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn without_a_usable_state_the_other_targets_get_no_report() {
     let (lab, targets) = (lab().await, Targets::start().await);
     lab.folder.file("file", "");
@@ -134,7 +134,7 @@ async fn without_a_usable_state_the_other_targets_get_no_report() {
     assert_eq!(targets.reports(), [""; 0]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_stays_healthy_and_shows_a_dead_target_until_a_test_succeeds() {
     let (lab, targets) = (lab().await, Targets::start().await);
     let config = targets.config(&lab);

@@ -91,7 +91,7 @@ async fn answer_mail(
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_retry_for_one_recipient_does_not_repeat_the_mail_for_others() {
     let server = GreylistingServer::new(None).await;
     let (result, mails) = server.deliver(&["me@example.org", "later@example.org"]).await;
@@ -99,7 +99,7 @@ async fn a_retry_for_one_recipient_does_not_repeat_the_mail_for_others() {
     assert_eq!(mails, [["me@example.org"], ["later@example.org"]]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_mail_is_not_repeated_if_the_response_to_its_text_is_lost() {
     let (result, mails) =
         GreylistingServer::new(Some(".")).await.deliver(&["me@example.org"]).await;
@@ -115,7 +115,7 @@ async fn a_mail_is_not_repeated_if_the_response_to_its_text_is_lost() {
     assert_eq!(mails, [["me@example.org"], ["later@example.org"]]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_mail_is_repeated_if_the_connection_breaks_before_its_text() {
     let (result, mails) =
         GreylistingServer::new(Some("DATA")).await.deliver(&["me@example.org"]).await;
@@ -123,7 +123,7 @@ async fn a_mail_is_repeated_if_the_connection_breaks_before_its_text() {
     assert_eq!(mails, [["me@example.org"]]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_accepted_mail_is_delivered_even_if_the_server_does_not_end_the_session() {
     let (result, mails) =
         GreylistingServer::new(Some("QUIT")).await.deliver(&["me@example.org"]).await;
@@ -131,7 +131,7 @@ async fn an_accepted_mail_is_delivered_even_if_the_server_does_not_end_the_sessi
     assert_eq!(mails, [["me@example.org"]]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_a_response_injected_before_the_tls_handshake() {
     let server =
         TestHttpServer::with_connection_handler("smtp", loopback().await, |mut tcp| async move {
@@ -154,7 +154,7 @@ async fn refuses_a_response_injected_before_the_tls_handshake() {
     assert_eq!(fault.what, what);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_silent_mail_server_delays_the_shutdown_only_briefly_and_is_reported() {
     let (listener, begin) = (loopback().await, tokio::time::Instant::now());
     let server = listener.local_addr().expect("a bound listener has an address").to_string();

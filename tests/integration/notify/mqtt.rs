@@ -84,21 +84,21 @@ async fn publish_sixty(delay: Duration, limit: usize) -> Vec<(usize, String)> {
     std::iter::from_fn(|| acknowledged.try_recv().ok()).collect()
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn all_states_arrive_at_a_broker_with_a_slow_connection() {
     let topics = publish_sixty(Duration::from_secs(2), usize::MAX).await;
     assert_eq!(topics.len(), 4 * 60 + 1);
     assert!(topics.iter().all(|(connection, _)| *connection == 0), "one attempt is enough");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_retry_continues_with_the_states_that_have_not_arrived() {
     let topics = publish_sixty(Duration::ZERO, 100).await;
     let second = topics.iter().filter(|(connection, _)| *connection == 1).count();
     assert_eq!((topics.len(), second), (4 * 60 + 1, 4 * 60 + 1 - 100));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_server_that_does_not_speak_mqtt() {
     let server =
         TestHttpServer::with_connection_handler("mqtt", loopback().await, |mut tcp| async move {

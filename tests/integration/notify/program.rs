@@ -18,7 +18,7 @@ fn shell_script(folder: &Folder, text: &str) -> NotificationSettings {
         .with_value("command", ChannelFieldValue::List(vec!["/bin/sh".into(), "-c".into(), text]))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_program_receives_the_event_as_json_and_in_variables_but_no_credentials() {
     let folder = Folder::new();
     let mut settings = shell_script(&folder, "cat > HERE/input; env > HERE/environment");
@@ -46,7 +46,7 @@ async fn a_program_receives_the_event_as_json_and_in_variables_but_no_credential
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn passes_arguments_unchanged_and_without_a_shell() {
     let folder = Folder::new();
     let target = folder.path().join("$(x) ; * 'y'").display().to_string();
@@ -58,7 +58,7 @@ async fn passes_arguments_unchanged_and_without_a_shell() {
     assert!(std::fs::exists(target).expect("readable"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_failed_program_with_its_last_line_of_errors() {
     let folder = Folder::new();
     let fault = deliver(
@@ -77,14 +77,14 @@ async fn reports_a_failed_program_with_its_last_line_of_errors() {
     assert_eq!(fault.to_string(), "cannot start /nowhere/at/all: no such file or directory");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn repeats_a_program_that_exits_with_code_75() {
     let folder = Folder::new();
     let script = "if test -e HERE/tried; then exit 0; fi; touch HERE/tried; exit 75";
     deliver(shell_script(&folder, script), &network(), &changed()).await.expect("the second time");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn kills_a_program_and_its_child_processes_after_a_timeout_and_does_not_repeat_it() {
     let folder = Folder::new();
     let pipe = folder.path().join("alive");
@@ -108,7 +108,7 @@ async fn kills_a_program_and_its_child_processes_after_a_timeout_and_does_not_re
     assert_eq!(dead.expect("the task does not panic").expect("a pipe"), b"");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_background_process_does_not_delay_the_result() {
     let folder = Folder::new();
     // The background process keeps the pipes open until the end of the test deletes the folder.

@@ -22,7 +22,7 @@ async fn result_of(kind: &str, status: u16, body: &'static str) -> Result<(), Fa
     tested(settings, &network()).await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_usual_mistake_of_each_service_has_its_own_cause_and_action() {
     for (kind, status, body, class, cause, hint) in [
         // https://github.com/boredazfcuk/docker-icloudpd/issues/234
@@ -125,7 +125,7 @@ async fn the_usual_mistake_of_each_service_has_its_own_cause_and_action() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_a_refusal_in_the_body_makes_status_200_a_failure() {
     for body in [
         r#"{"errcode":0,"errmsg":"ok"}"#,
@@ -141,7 +141,7 @@ async fn only_a_refusal_in_the_body_makes_status_200_a_failure() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn pushover_gets_five_seconds_after_a_server_error() {
     let fault = result_of("pushover", 500, "").await.expect_err("a server error");
     assert_eq!(fault.retry_after, Some(Duration::from_secs(5)));
@@ -176,7 +176,7 @@ async fn login_fault(response: &'static str) -> Fault {
     tested(settings, &network()).await.expect_err("the login is refused")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn gmail_and_outlook_have_their_own_cause_and_action() {
     for (response, cause, hint) in [
         // https://github.com/nodemailer/nodemailer/issues/1116

@@ -23,7 +23,7 @@ async fn broken_at_first() -> (TestHttpServer, mpsc::UnboundedReceiver<String>) 
     (server.await, receiver)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unchanged_target_still_receives_its_pending_notification() {
     let (server, mut asked) = broken_at_first().await;
     let targets =
@@ -37,7 +37,7 @@ async fn an_unchanged_target_still_receives_its_pending_notification() {
     assert_eq!(notifier.delivery_counts(), DeliveryCounts { delivered: 1, failed: 0 });
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_changed_target_uses_its_new_url_and_the_old_one_is_not_tried_again() {
     let (server, mut asked) = broken_at_first().await;
     let at = |path: &str| {

@@ -7,7 +7,7 @@ use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::nameserver::ZONE;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_second_click_gets_the_first_result() {
     let home = ConfiguredUser::new().await;
     home.lab.cloudflare.add_record(ZONE, FakeRecord::new("A", "shop.example.org", "198.51.100.80"));
@@ -26,7 +26,7 @@ async fn a_second_click_gets_the_first_result() {
     visitor.submit(&page, "/confirm", &answer).await.shows(&["This question is no longer open"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_pasted_url_becomes_a_name_and_the_names_are_readable_and_sorted() {
     let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_with_password(&home).await;
@@ -39,7 +39,7 @@ async fn a_pasted_url_becomes_a_name_and_the_names_are_readable_and_sorted() {
     assert!(row("büro") < row("home"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_failed_name_comes_back_in_its_form() {
     let home = ConfiguredUser::new().await;
     home.lab
@@ -53,7 +53,7 @@ async fn a_failed_name_comes_back_in_its_form() {
     result.shows(&["CNAME"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_confirmation_has_one_line_for_each_name_and_a_monitor_its_interval_once() {
     let home = ConfiguredUser::new().await;
     home.run(&["add", "cloudflare:example.org:TXT:home?content=hi"]).await.exits(0);

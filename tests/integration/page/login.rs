@@ -22,7 +22,7 @@ async fn set_password(home: &ConfiguredUser, password: &str, arguments: &[&str])
     run_page(home, &[&["--password-file", &file], arguments].concat()).await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_stranger_cannot_lock_out_a_known_browser_and_a_new_password_ends_the_block() {
     let home = ConfiguredUser::new().await;
     set_password(&home, PASSWORD, &[]).await;
@@ -58,7 +58,7 @@ async fn a_stranger_cannot_lock_out_a_known_browser_and_a_new_password_ends_the_
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn behind_a_trusted_proxy_each_network_has_its_own_count_and_changes_are_logged() {
     let home = ConfiguredUser::new().await;
     let variables =
@@ -91,7 +91,7 @@ async fn behind_a_trusted_proxy_each_network_has_its_own_count_and_changes_are_l
         .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_command_prints_a_link_and_says_when_the_page_stays_open_without_a_password() {
     let home = ConfiguredUser::new().await;
     let notes = set_password(&home, PASSWORD, &["--listen", "0.0.0.0:0"]).await;
@@ -114,7 +114,7 @@ async fn the_command_prints_a_link_and_says_when_the_page_stays_open_without_a_p
     wait_until("the daemon warns, too", async || daemon.log().contains(warning)).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_hash_that_cannot_be_used_is_an_error() {
     let home = ConfiguredUser::new().await;
     for hash in [

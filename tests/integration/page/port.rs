@@ -8,7 +8,7 @@ const OPEN_ROUTES: &str = "programs can read /status and /metrics without a logi
 
 const CLOSED: &str = "the web UI is off, because it has no password and `listen` only sets a port";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_command_saves_a_port_and_the_page_closes_with_its_password() {
     let home = ConfiguredUser::new().await;
     let file = home.lab.folder.file("new", PASSWORD).display().to_string();
@@ -27,7 +27,7 @@ async fn the_command_saves_a_port_and_the_page_closes_with_its_password() {
     assert!(ran.stderr.contains(CLOSED), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_port_alone_excludes_other_values() {
     let home = ConfiguredUser::new().await;
     for (listen, expected) in [
@@ -41,7 +41,7 @@ async fn a_port_alone_excludes_other_values() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn doctor_says_once_that_a_full_address_lets_programs_read_without_a_login() {
     let home = ConfiguredUser::new().await;
     for (listen, password, expected) in
@@ -54,7 +54,7 @@ async fn doctor_says_once_that_a_full_address_lets_programs_read_without_a_login
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_log_says_so_once_when_the_page_gets_a_password() {
     let home = ConfiguredUser::new().await;
     let (daemon, _) = start_web_ui(home.words(&["run"]), &[]).await;

@@ -6,7 +6,7 @@ use dynflare_testkit::harness::wait_for;
 
 const IN_CONTAINER: (&str, &str) = ("DYNFLARE_IN_CONTAINER", "true");
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_hostname_from_the_variable_stays_listed_until_it_is_added_again() {
     let home = ConfiguredUser::new().await;
     let records = ("RECORDS", "cloudflare:example.org:A:home,cloudflare:example.org:A:nas");
@@ -37,7 +37,7 @@ async fn a_hostname_from_the_variable_stays_listed_until_it_is_added_again() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn adding_a_hostname_again_asks_before_it_replaces_the_address_of_its_earlier_source() {
     let home = ConfiguredUser::new().await;
     let records = ("RECORDS", "cloudflare:example.org:A:nas?source=192.168.1.60");

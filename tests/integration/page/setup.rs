@@ -10,7 +10,7 @@ use dynflare_testkit::harness::TestCommand;
 use std::fs;
 use std::sync::atomic::Ordering;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notifications_are_tested_before_the_configuration_is_saved() {
     let (lab, (ntfy, count)) = (world().await, ntfy().await);
     let token = lab.folder.file("given", TOKEN).display().to_string();
@@ -54,7 +54,7 @@ async fn notifications_are_tested_before_the_configuration_is_saved() {
     with_written(&lab, "check").await.exits(0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn other_browsers_sites_and_hosts_have_no_access() {
     let lab = world().await;
     let mut setup = BrowserSetup::start(&lab, &[]).await;
@@ -108,7 +108,7 @@ async fn other_browsers_sites_and_hosts_have_no_access() {
     assert!(!file.exists());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn wrong_keys_end_the_setup() {
     let lab = world().await;
     let mut setup = BrowserSetup::start(&lab, &[]).await;
@@ -131,7 +131,7 @@ fn first_start(lab: &Lab) -> TestCommand {
         .env("DYNFLARE_SETUP_LISTEN", "127.0.0.1:0")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_daemon_opens_the_form_before_its_first_start_but_not_if_its_configuration_is_lost() {
     let lab = Lab::new().await;
     let mut setup = BrowserSetup::from_command(first_start(&lab)).await;

@@ -9,7 +9,7 @@ use dynflare_testkit::harness::{wait_for, wait_until};
 use dynflare_testkit::signal::Signal;
 use std::time::Duration;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn without_a_password_the_page_is_read_only() {
     let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_web_ui(home.words(&["run"]), &[]).await;
@@ -22,7 +22,7 @@ async fn without_a_password_the_page_is_read_only() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
     let home = ConfiguredUser::new().await;
     let (mut daemon, mut visitor) = start_with_password(&home).await;
@@ -99,7 +99,7 @@ async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
     visitor.follow(login).await.shows(&["name=\"names\" value=\"nas.example.org\""]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_container_needs_only_the_password_and_follows_its_first_name() {
     let home = ConfiguredUser::new().await;
     let (volume, source) =
@@ -139,7 +139,7 @@ async fn a_container_needs_only_the_password_and_follows_its_first_name() {
         .expect("the daemon updates the new name");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_daemon_that_stops_undoes_an_unfinished_change() {
     let home = ConfiguredUser::new().await;
     let (mut daemon, mut visitor) = start_with_password(&home).await;
@@ -160,7 +160,7 @@ async fn a_daemon_that_stops_undoes_an_unfinished_change() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_password_ends_at_once_although_the_rest_of_the_configuration_is_invalid() {
     let mistakes = ["token = \"file:missing\"", "unknown_setting = 1", "this is no TOML ["];
     let at_start = [("records = [\"a\"\n", ""), ("owner = \"\"\"\n", "")];
@@ -214,7 +214,7 @@ async fn a_password_ends_at_once_although_the_rest_of_the_configuration_is_inval
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_form_only_changes_what_was_edited_and_the_next_page_shows_the_result() {
     let home = ConfiguredUser::new().await;
     let entries = "cloudflare:example.org:A:home?ttl=300&proxied=false\", \
@@ -259,7 +259,7 @@ async fn a_form_only_changes_what_was_edited_and_the_next_page_shows_the_result(
     solved.shows(&["home.example.org: proxy is on", "The hostname is up to date"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_that_has_never_worked_does_not_prevent_new_credentials() {
     let home = ConfiguredUser::new().await;
     home.lab.folder.file(

@@ -18,7 +18,7 @@ async fn pair(v4: Says, v6: Says) -> Vec<&'static str> {
 const V4: Says = Says::Address("203.0.113.7");
 const V6: Says = Says::Address("2001:db8::7");
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn skips_the_family_that_the_machine_does_not_have() {
     assert_eq!(pair(V4, V6).await, ["changed", "changed"]);
     assert_eq!(pair(V4, Says::NoRoute).await, ["changed", "absent"]);
@@ -36,7 +36,7 @@ async fn skips_the_family_that_the_machine_does_not_have() {
     assert_eq!(pair(V4, Says::Unasked).await, ["changed", "absent"], "no source supports IPv6");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_machine_without_any_address_is_offline_and_its_records_are_not_up_to_date() {
     for (v4, v6) in [
         (Says::NoRoute, Says::NoRoute),
@@ -68,7 +68,7 @@ async fn rounds_without_v6(
     found
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn reports_a_published_address_as_left_over_after_the_grace_period() {
     for v6 in [Says::NoRoute, Says::NoAddress] {
         for taken_over in [false, true] {
@@ -90,7 +90,7 @@ async fn reports_a_published_address_as_left_over_after_the_grace_period() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_record_deleted_by_the_user_is_no_longer_left_over() {
     let account = Account::default();
     let saved_state = Play::new(&account).records(&both()).await.saved_state;
@@ -111,7 +111,7 @@ async fn a_record_deleted_by_the_user_is_no_longer_left_over() {
     assert_eq!((outcomes(&finished)[1], left_over(&finished.saved_state)), ("absent", false));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn does_not_report_missing_ipv6_if_the_machine_never_had_it() {
     let account = Account::default();
     let found = rounds_without_v6(&account, SavedState::default(), Says::NoRoute).await;
@@ -123,7 +123,7 @@ async fn does_not_report_missing_ipv6_if_the_machine_never_had_it() {
     assert_eq!(found, ["absent"; 4], "the record may belong to another machine");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn does_not_skip_a_family_that_was_requested_explicitly() {
     for v6 in [Says::NoRoute, Says::NoAddress, Says::Nothing] {
         let play = Play { v6, ..Play::new(&Account::default()) };
@@ -131,7 +131,7 @@ async fn does_not_skip_a_family_that_was_requested_explicitly() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_family_without_an_answer_does_not_block_the_other() {
     let account = Account::default();
     let play = Play { v6: Says::Nothing, ..Play::new(&account) };
@@ -139,7 +139,7 @@ async fn a_family_without_an_answer_does_not_block_the_other() {
     assert_eq!(account.contents("home.example.org"), ["203.0.113.7"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn publishes_every_address_of_the_machine_and_removes_old_ones() {
     let account = Account::default();
     let both_v4 = Says::Both("203.0.113.7", "203.0.113.9");
@@ -154,7 +154,7 @@ async fn publishes_every_address_of_the_machine_and_removes_old_ones() {
     assert_eq!(account.contents("home.example.org"), ["203.0.113.7"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn plan_mode_changes_neither_records_nor_state() {
     let account = Account::default();
     account.record("home.example.org", "203.0.113.1");

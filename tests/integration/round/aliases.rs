@@ -9,7 +9,7 @@ use dynflare_provider::{ProviderAccount, registry, update_url};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use std::future::ready;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn freedns_may_only_update_the_target_of_an_alias() {
     let server = TestHttpServer::http(handler(|_| {
         ready(reply(200, format!("Updated me.mooo.com from 192.0.2.9 to {NEW}")))

@@ -77,7 +77,7 @@ fn from_earlier_version(mut state: SavedState) -> SavedState {
     state
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_records_keep_their_addresses_while_a_vpn_is_on() {
     let (account, state) = at_home().await;
     for state in [state.clone(), from_earlier_version(state)] {
@@ -101,7 +101,7 @@ async fn the_records_keep_their_addresses_while_a_vpn_is_on() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_allowed_vpn_is_published_without_a_warning() {
     let (account, state) = at_home().await;
     let mut play = through_vpn(&account, state);
@@ -111,7 +111,7 @@ async fn an_allowed_vpn_is_published_without_a_warning() {
     assert!(warnings(&finished).is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_user_of_a_tunnel_keeps_publishing_it_with_a_warning() {
     let account = Account::default();
     let warning = "the IPv4 address probably belongs to your VPN on the interface `wg0`";
@@ -135,7 +135,7 @@ async fn a_user_of_a_tunnel_keeps_publishing_it_with_a_warning() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_family_outside_of_the_vpn_is_still_updated() {
     let (account, state) = at_home().await;
     let play = Play {
@@ -147,7 +147,7 @@ async fn the_family_outside_of_the_vpn_is_still_updated() {
     assert_eq!(account.contents(HOME), ["2001:db8:1::7", "203.0.113.7"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_family_that_only_the_vpn_has_gets_no_record() {
     let account = Account::default();
     let first =
@@ -171,7 +171,7 @@ async fn a_family_that_only_the_vpn_has_gets_no_record() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_vpn_that_blocks_ipv6_does_not_delete_the_record() {
     let (account, state) = at_home().await;
     let blocked = |v6, review| Play {
@@ -204,7 +204,7 @@ async fn a_vpn_that_blocks_ipv6_does_not_delete_the_record() {
     assert_eq!(account.contents(HOME), ["203.0.113.7"], "without the VPN, the record is deleted");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_vpn_that_starts_or_ends_during_a_check_is_not_published() {
     let (account, state) = at_home().await;
     for review in [vpn(&[&[], &[Family::V4]]), vpn(&[&[Family::V4], &[]])] {
@@ -226,7 +226,7 @@ async fn a_vpn_that_starts_or_ends_during_a_check_is_not_published() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_uplink_and_a_server_in_the_local_network_are_not_affected_by_a_vpn() {
     let (account, state) = at_home().await;
     let router =
@@ -240,7 +240,7 @@ async fn an_uplink_and_a_server_in_the_local_network_are_not_affected_by_a_vpn()
     assert_eq!((outcomes(&uplink), warnings(&uplink)), (vec!["changed"], Vec::new()));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_transparent_proxy_is_not_published_and_does_not_cause_a_change_of_the_uplink() {
     let account = Account::default();
     let play = |fibre, memory| {

@@ -18,7 +18,7 @@ fn two_zones() -> [RrSetKey; 2] {
     [at("home.example.org"), at("home.example.com")]
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_panic_in_one_zone_does_not_affect_the_other_zones_of_the_account() {
     let account = Account::default();
     account.writing("example.org", &[Write::Panic]);
@@ -39,7 +39,7 @@ async fn a_panic_in_one_zone_does_not_affect_the_other_zones_of_the_account() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn checks_the_actual_records_after_a_panic_during_a_write() {
     let account = Account::default();
     account.writing("example.org", &[Write::DonePanic]);
@@ -56,7 +56,7 @@ async fn checks_the_actual_records_after_a_panic_during_a_write() {
     assert_eq!(account.held().written, 4);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_change_without_a_result_is_unconfirmed() {
     let account = Account::default();
     account.writing("example.org", &[Write::Forgotten]);
@@ -65,7 +65,7 @@ async fn a_change_without_a_result_is_unconfirmed() {
     assert!(account.contents("home.example.org").is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_partly_applied_change_that_was_then_refused_as_partial() {
     let account = Account::default();
     // Two records created by Dynflare: one is updated, the other deleted.
@@ -88,7 +88,7 @@ async fn reports_a_partly_applied_change_that_was_then_refused_as_partial() {
     assert_eq!((fault.class, *progress), (FaultClass::Denied, ApplyProgress::Partial));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn does_not_wait_for_a_slow_provider_and_reports_its_result_later() {
     let account = Account::default();
     account.writing("example.org", &[Write::Late]);
@@ -110,7 +110,7 @@ async fn does_not_wait_for_a_slow_provider_and_reports_its_result_later() {
     assert!(account.contents("home.example.org").is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_cancelled_round_writes_nothing_afterwards() {
     let (account, home) = (Account::default(), [at("home.example.org")]);
     account.writing("example.org", &[Write::Late]);

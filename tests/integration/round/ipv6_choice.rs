@@ -44,7 +44,7 @@ async fn publish_with(memory: SavedState, existing: &str, seen: &'static str) ->
     account.contents(HOME).concat()
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_address_in_the_record_stays_and_a_new_prefix_keeps_its_ending() {
     for seen in ["2001:db8:1::7e57", "2001:db8:1::50"] {
         assert_eq!(publish("2001:db8:1::233", seen).await, "2001:db8:1::233");
@@ -55,7 +55,7 @@ async fn the_address_in_the_record_stays_and_a_new_prefix_keeps_its_ending() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_previous_ending_returns_if_its_address_appears_after_the_new_prefix() {
     for (previous, expected) in
         [("2001:db8:9::233", "2001:db8:1::233"), ("2001:db8:1::233", "2001:db8:1::50")]

@@ -20,7 +20,7 @@ fn holding(rtype: RecordType, value: &str) -> Account {
     account
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn does_not_add_addresses_to_an_alias() {
     for mode in [RoundMode::Plan, RoundMode::Apply] {
         let account = holding(RecordType::Cname, "other.example.net");
@@ -38,7 +38,7 @@ async fn does_not_add_addresses_to_an_alias() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn does_not_examine_names_with_records() {
     let account = holding(RecordType::A, "203.0.113.1");
     let finished = Play::new(&account).sets(&both()[..1]).await;
@@ -46,7 +46,7 @@ async fn does_not_examine_names_with_records() {
     assert!(account.held().examined.is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn explains_that_the_zone_delegates_a_new_name() {
     let notes = async |answer: fn(&[u8]) -> Vec<u8>| {
         let mut place = Place::anywhere();
@@ -66,7 +66,7 @@ async fn explains_that_the_zone_delegates_a_new_name() {
     assert_eq!(notes(|message| answer(message, &[a("203.0.113.1")])).await, []);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn does_not_look_for_the_delegation_of_a_name_that_is_not_compared_with_dns() {
     let mut place = Place::anywhere();
     place.play(|message, _| vec![delegation(message)]).await;

@@ -127,7 +127,7 @@ async fn round(
     play(saved_state, now).pushes(keys, adapter.clone()).await
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn passes_both_addresses_of_a_name_together_if_one_request_accepts_both() {
     for (per_call, expected) in [
         (PushFamilyScope::BothFamilies, vec!["A=203.0.113.7+ AAAA=2001:db8::7+"]),
@@ -140,7 +140,7 @@ async fn passes_both_addresses_of_a_name_together_if_one_request_accepts_both() 
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn passes_both_changed_addresses_together_if_one_is_detected_later() {
     let adapter = Scripted { per_call: PushFamilyScope::BothFamilies, ..Scripted::default() };
     let finished = round(&adapter, &both(), SavedState::default(), NOW).await;
@@ -153,7 +153,7 @@ async fn passes_both_changed_addresses_together_if_one_is_detected_later() {
     assert_eq!(adapter.calls(), ["A=203.0.113.8+2001:db8::7 AAAA=2001:db8::8+203.0.113.7"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_new_family_is_sent_second_and_with_the_current_address_of_the_other() {
     let adapter = Scripted {
         per_call: PushFamilyScope::WholeName,
@@ -168,7 +168,7 @@ async fn a_new_family_is_sent_second_and_with_the_current_address_of_the_other()
     assert_eq!(adapter.calls(), ["A=203.0.113.8+", "AAAA=2001:db8::7+203.0.113.8"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn keeps_the_other_address_if_the_families_use_different_uplinks() {
     let adapter = Scripted { per_call: PushFamilyScope::WholeName, ..Scripted::default() };
     for by_uplink in [RecordType::A, RecordType::Aaaa] {
@@ -179,7 +179,7 @@ async fn keeps_the_other_address_if_the_families_use_different_uplinks() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn sends_the_saved_address_of_a_family_that_is_currently_unknown() {
     let adapter = Scripted { per_call: PushFamilyScope::WholeName, ..Scripted::default() };
     let saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;
@@ -191,7 +191,7 @@ async fn sends_the_saved_address_of_a_family_that_is_currently_unknown() {
     assert_eq!(adapter.calls(), ["A=203.0.113.8+2001:db8::7"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn notes_that_an_unknown_address_of_the_other_family_is_replaced() {
     let adapter = Scripted { per_call: PushFamilyScope::WholeName, ..Scripted::default() };
     let finished = round(&adapter, &home(), SavedState::default(), NOW).await;
@@ -201,7 +201,7 @@ async fn notes_that_an_unknown_address_of_the_other_family_is_replaced() {
     assert!(finished.records[0].notes.is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn waits_if_an_update_would_delete_the_other_familys_unknown_address() {
     let adapter = Scripted { per_call: PushFamilyScope::WholeName, ..Scripted::default() };
     for mode in [RoundMode::Plan, RoundMode::Apply] {
@@ -234,7 +234,7 @@ async fn waits_if_an_update_would_delete_the_other_familys_unknown_address() {
     assert_eq!((outcomes(&finished), adapter.calls().len()), (vec!["not-agreed", "not-agreed"], 0));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn reports_a_saved_address_of_a_missing_family_as_left_over() {
     let adapter = Scripted::default();
     let mut saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;
@@ -250,7 +250,7 @@ async fn reports_a_saved_address_of_a_missing_family_as_left_over() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn does_not_wait_for_a_family_that_the_machine_does_not_have() {
     for v6 in [Says::NoAddress, Says::NoRoute] {
         let adapter = Scripted { per_call: PushFamilyScope::WholeName, ..Scripted::default() };
@@ -283,7 +283,7 @@ async fn does_not_wait_for_a_family_that_the_machine_does_not_have() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn sends_the_addresses_again_after_the_account_changed() {
     let adapter = Scripted { per_call: PushFamilyScope::WholeName, ..Scripted::default() };
     let saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;
@@ -305,7 +305,7 @@ async fn sends_the_addresses_again_after_the_account_changed() {
     assert_eq!((outcomes(&finished), other.calls().len()), (vec!["unchanged", "unchanged"], 0));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn keeps_the_published_address_of_a_family_whose_change_is_blocked() {
     let adapter = Scripted { per_call: PushFamilyScope::WholeName, ..Scripted::default() };
     let mut saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;
@@ -325,7 +325,7 @@ async fn keeps_the_published_address_of_a_family_whose_change_is_blocked() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn repeats_an_update_whose_account_was_not_saved() {
     let adapter = Scripted::default();
     let mut saved_state = SavedState::default();
@@ -336,7 +336,7 @@ async fn repeats_an_update_whose_account_was_not_saved() {
     assert_eq!((outcomes(&finished), adapter.calls().len()), (vec!["unchanged"], 0));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_update_without_a_result_is_unconfirmed_and_repeated() {
     for does in [Does::Panics, Does::Forgets] {
         let adapter = Scripted::default();
@@ -356,7 +356,7 @@ async fn an_update_without_a_result_is_unconfirmed_and_repeated() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn sends_nothing_to_a_refused_account_until_its_settings_change() {
     let adapter = Scripted::default();
     let refused =
@@ -371,7 +371,7 @@ async fn sends_nothing_to_a_refused_account_until_its_settings_change() {
     assert_eq!(outcomes(&finished), ["changed", "changed"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn deletes_sent_addresses_on_shutdown_and_nothing_else() {
     let adapter = Scripted::default();
     let saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
@@ -388,7 +388,7 @@ async fn deletes_sent_addresses_on_shutdown_and_nothing_else() {
     assert_eq!((outcomes(&gone), adapter.calls().len()), (vec!["unchanged"], 0));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn deletes_both_families_together_if_only_one_was_sent_with_the_new_password() {
     let per_call = PushFamilyScope::BothFamilies;
     let adapter = Scripted { per_call, has_no_cooldown: true, ..Scripted::default() };
@@ -406,7 +406,7 @@ async fn deletes_both_families_together_if_only_one_was_sent_with_the_new_passwo
     assert_eq!(adapter.calls(), ["A=+2001:db8::7 AAAA=+203.0.113.7"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn blocks_flapping_addresses_for_write_only_providers_too() {
     let adapter = Scripted::default();
     let saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
@@ -426,7 +426,7 @@ async fn offline(adapter: &Scripted, saved_state: SavedState, now: u64) -> Saved
     offline.pushes(&home(), adapter.clone()).await.saved_state
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn sends_the_address_again_after_outages_at_most_once_an_hour() {
     let adapter = Scripted::default();
     let mut saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
@@ -443,7 +443,7 @@ async fn sends_the_address_again_after_outages_at_most_once_an_hour() {
     assert_eq!(sent, [(10, "changed"), (70, "changed"), (130, "changed")]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_interrupted_check_on_a_machine_with_one_family_is_no_outage() {
     let adapter = Scripted::default();
     let keys = both();
@@ -466,7 +466,7 @@ async fn an_interrupted_check_on_a_machine_with_one_family_is_no_outage() {
     assert_eq!(adapter.calls().len(), 0);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_outage_directly_after_an_update_is_no_failure() {
     let adapter = Scripted::default();
     let saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
@@ -511,7 +511,7 @@ pub(super) async fn name_servers(
     place.confirming().await
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn ignores_the_name_servers_for_a_name_that_they_do_not_publish() {
     let adapter = Scripted { is_outside_dns: true, ..Scripted::default() };
     let first = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
@@ -522,7 +522,7 @@ async fn ignores_the_name_servers_for_a_name_that_they_do_not_publish() {
     assert!(finished.records[0].notes.is_empty());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn sends_the_address_again_if_the_name_servers_return_another_one() {
     const HOUR: u64 = 3600;
     let adapter = Scripted::default();
@@ -609,7 +609,7 @@ fn with_dns_state(finished: FinishedRound) -> SavedState {
     saved_state
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_forced_round_sends_the_address_again_at_most_hourly_unless_dns_has_it() {
     for (in_dns, expected) in
         [(Some(&[NEW][..]), [0, 0, 0]), (Some(&[]), [1, 0, 1]), (None, [1, 0, 1])]
@@ -631,7 +631,7 @@ async fn a_forced_round_sends_the_address_again_at_most_hourly_unless_dns_has_it
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_refusal_without_an_end_promises_no_next_attempt() {
     let adapter = Scripted::default().doing(Does::RefusesTheAccount);
     let refused = round(&adapter, &home(), SavedState::default(), NOW).await;
@@ -641,7 +641,7 @@ async fn a_refusal_without_an_end_promises_no_next_attempt() {
     assert!(later.records[0].provider.is_suspended());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_silent_name_server_does_not_delay_a_changed_address() {
     let adapter = Scripted::default();
     let saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;

@@ -44,7 +44,7 @@ async fn without(account: &Account, saved_state: SavedState, now: u64) -> Finish
     .await
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn deletes_a_record_without_an_address_after_the_grace_period() {
     let account = Account::default();
     account.record("home.example.org", "203.0.113.1");
@@ -72,7 +72,7 @@ async fn deletes_a_record_without_an_address_after_the_grace_period() {
     assert_eq!(outcomes(&finished), ["grace"], "a new absence starts a new grace period");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn deletes_nothing_by_default_or_if_the_absence_is_not_certain() {
     for (v4, conditions) in [
         (Says::NoAddress, RecordPolicy::default()),
@@ -87,7 +87,7 @@ async fn deletes_nothing_by_default_or_if_the_absence_is_not_certain() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_unknown_address_restarts_the_grace_period() {
     let account = Account::default();
     account.record("home.example.org", "203.0.113.1");
@@ -108,7 +108,7 @@ async fn an_unknown_address_restarts_the_grace_period() {
     assert_eq!(account.contents("home.example.org"), ["203.0.113.1"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn plan_shows_a_pending_deletion_and_changes_no_state() {
     let account = Account::default();
     account.record("home.example.org", "203.0.113.1");
@@ -131,7 +131,7 @@ async fn plan_shows_a_pending_deletion_and_changes_no_state() {
     assert_eq!(account.contents("home.example.org"), ["203.0.113.1"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn does_not_delete_more_managed_records_than_the_template_creates() {
     let account = Account::default();
     account.record("home.example.org", "203.0.113.1");
@@ -163,7 +163,7 @@ fn set(values: &[&str]) -> RrSet {
     RrSet { key: home()[0].clone(), ttl: Some(300), values }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn deletes_managed_records_on_shutdown_without_detecting_an_address() {
     let account = Account::default();
     account.record("home.example.org", "203.0.113.1");
@@ -179,7 +179,7 @@ async fn deletes_managed_records_on_shutdown_without_detecting_an_address() {
     assert_eq!(outcomes(&finished), ["unchanged"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn keeps_a_marked_record_that_dynflare_may_not_have_created_and_explains_it() {
     let account = Account::default();
     account.record("home.example.org", "203.0.113.1");
@@ -203,7 +203,7 @@ async fn keeps_a_marked_record_that_dynflare_may_not_have_created_and_explains_i
     assert_eq!(account.contents("home.example.org"), ["203.0.113.7"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_created_record_stays_deletable_after_updates_and_lost_responses() {
     for write in [Write::Done, Write::DonePanic, Write::FirstUnclear] {
         let account = Account::default();
@@ -227,7 +227,7 @@ async fn a_created_record_stays_deletable_after_updates_and_lost_responses() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_second_record_blocks_no_update_if_the_managed_one_is_known() {
     let next = |account: &Account, saved_state| Play {
         v4: Says::Address("203.0.113.8"),
@@ -253,7 +253,7 @@ async fn a_second_record_blocks_no_update_if_the_managed_one_is_known() {
     assert_eq!(account.held().sets[&home()[0]].values, ["203.0.113.8", "203.0.113.99"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn deletes_only_managed_values_of_an_rrset_on_shutdown_and_forgets_them() {
     let account = Account::default();
     let wrote = Play::new(&account).sets(&home()).await;
@@ -265,7 +265,7 @@ async fn deletes_only_managed_values_of_an_rrset_on_shutdown_and_forgets_them() 
     assert_eq!(finished.saved_state.managed_values(&Play::place(&home()[0])), Vec::<String>::new());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn updates_an_rrset_that_was_taken_over_and_keeps_it_on_shutdown() {
     let account = Account::default();
     account.held().sets.insert(home()[0].clone(), set(&["203.0.113.1"]));
@@ -298,7 +298,7 @@ async fn updates_an_rrset_that_was_taken_over_and_keeps_it_on_shutdown() {
     assert!(account.held().sets.get(&home()[0]).is_none_or(|set| set.values.is_empty()));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn reports_a_failed_or_unconfirmed_deletion_on_shutdown() {
     let account = Account::default();
     account.record("home.example.org", "203.0.113.1");
@@ -309,7 +309,7 @@ async fn reports_a_failed_or_unconfirmed_deletion_on_shutdown() {
     assert_eq!(outcomes(&stopping().records(&home()).await), ["unconfirmed"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn rewrites_an_up_to_date_rrset_after_the_refresh_interval() {
     let account = Account::default();
     let play = |saved_state, now| Play {
@@ -349,7 +349,7 @@ async fn rewrites_an_up_to_date_rrset_after_the_refresh_interval() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn does_not_refresh_an_rrset_right_after_an_unconfirmed_change() {
     let account = Account::default();
     account.held().sets.insert(home()[0].clone(), set(&["203.0.113.1"]));

@@ -143,7 +143,7 @@ async fn start_all() -> Vec<Provider> {
     providers
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refused_second_name_stops_no_other_at_any_provider() {
     let has_several_names = |provider: &Provider| {
         matches!(
@@ -159,7 +159,7 @@ async fn a_refused_second_name_stops_no_other_at_any_provider() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refused_aaaa_record_does_not_stop_the_a_record_at_any_provider() {
     let has_both_families = |provider: &Provider| {
         provider.info.types.contains(&RecordType::Aaaa) && !provider.info.needs_account_per_record()

@@ -18,7 +18,7 @@ fn play(account: &Account, memory: SavedState) -> Play {
     Play { memory, ..Play::new(account) }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_record_of_others_is_not_taken_over_after_the_own_one_was_deleted() {
     let account = Account::default();
     account.record(HOME, OWN);
@@ -33,7 +33,7 @@ async fn the_record_of_others_is_not_taken_over_after_the_own_one_was_deleted() 
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_value_of_others_in_a_set_is_not_taken_over_after_the_own_one_was_deleted() {
     let account = Account::default();
     let set_values = |values: &[&str]| {
@@ -58,7 +58,7 @@ async fn the_value_of_others_in_a_set_is_not_taken_over_after_the_own_one_was_de
     assert_eq!(account.held().sets[&keys()[0]].values, [OWN]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_deleted_record_gets_its_proxy_back() {
     let (account, mut state) = (Account::default(), SavedState::default());
     state.details_mut(&Play::place(&keys()[0])).proxied = true;
@@ -67,7 +67,7 @@ async fn a_deleted_record_gets_its_proxy_back() {
     assert_eq!(account.held().records[0].attributes.proxied, Some(true));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn repeated_corrections_cause_a_warning_and_are_limited_but_do_not_delay_a_new_address() {
     let (account, mut state) = (Account::default(), SavedState::default());
     let (place, now) = (Play::place(&keys()[0]), Play::new(&account).now);

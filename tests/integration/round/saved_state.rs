@@ -49,7 +49,7 @@ fn play(account: &Account, noting: &Noting, (address, memory): (&'static str, Sa
     Play { v4: Says::Address(address), memory, keeper, ..Play::new(account) }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn saves_the_intended_values_before_a_write_and_the_published_ones_after_it() {
     let (account, keys) = (Account::default(), [key(HOME, RecordType::A)]);
     let noting = Noting::new(&account);
@@ -73,7 +73,7 @@ async fn saves_the_intended_values_before_a_write_and_the_published_ones_after_i
     assert_eq!(noting.states().len(), states, "a round without changes saves nothing");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn forgets_the_intended_values_of_a_refused_write() {
     let (account, keys) = (Account::default(), [key(HOME, RecordType::A)]);
     account.writing(HOME, &[Write::Denied]);
@@ -90,7 +90,7 @@ async fn forgets_the_intended_values_of_a_refused_write() {
     assert_eq!(noting.states().len(), 1);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn keeps_the_intended_values_of_an_unconfirmed_write() {
     let (account, keys) = (Account::default(), [key(HOME, RecordType::A)]);
     account.writing(HOME, &[Write::Forgotten]);
@@ -101,7 +101,7 @@ async fn keeps_the_intended_values_of_an_unconfirmed_write() {
     assert_eq!(finished.saved_state.managed_values(&place()), ["203.0.113.7"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn forgets_intended_values_that_are_not_in_the_rrset() {
     let (account, keys) = (Account::default(), [key(HOME, RecordType::A)]);
     let noting = Noting::new(&account);
@@ -115,7 +115,7 @@ async fn forgets_intended_values_that_are_not_in_the_rrset() {
     assert_eq!(finished.saved_state.managed_values(&place()), ["203.0.113.7"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn saves_the_new_value_of_a_record_without_a_mark_before_the_write() {
     let (account, keys) = (Account::default(), [key(HOME, RecordType::A)]);
     account.record(HOME, "203.0.113.1");
@@ -128,7 +128,7 @@ async fn saves_the_new_value_of_a_record_without_a_mark_before_the_write() {
     assert_eq!(noting.states(), [(0, managed.clone()), (1, managed)]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn records_with_an_owner_mark_need_no_saved_intention() {
     let (account, keys) = (Account::default(), [key(HOME, RecordType::A)]);
     let noting = Noting::new(&account);

@@ -209,7 +209,7 @@ fn record_key(record: &str) -> RrSetKey {
     )
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_new_name_with_other_credentials_only_holds_up_new_records_while_it_is_listed() {
     let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.provider.refusal = Some(("cloud", BADAUTH));
@@ -230,7 +230,7 @@ async fn a_new_name_with_other_credentials_only_holds_up_new_records_while_it_is
     assert_eq!(home.outcomes(), ["failed", "unchanged", "unchanged"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_revoked_password_with_twenty_new_names_causes_two_requests() {
     let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.provider.refusal = Some(("", BADAUTH));
@@ -247,7 +247,7 @@ async fn a_revoked_password_with_twenty_new_names_causes_two_requests() {
     assert_eq!(requests, ["app10 A", "home A"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_refused_aaaa_record_spares_the_a_records_and_names_the_way_out() {
     for per_call in
         [PushFamilyScope::OneFamily, PushFamilyScope::BothFamilies, PushFamilyScope::WholeName]
@@ -269,7 +269,7 @@ async fn a_refused_aaaa_record_spares_the_a_records_and_names_the_way_out() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_a_record_that_was_refused_together_with_its_aaaa_record_is_sent_alone() {
     for reply in [BADAUTH, BADIP] {
         let mut home = SpacedRounds::new(PushFamilyScope::WholeName).await;
@@ -303,7 +303,7 @@ async fn an_a_record_that_was_refused_together_with_its_aaaa_record_is_sent_alon
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn abuse_suspends_the_whole_name_and_its_records_fail_without_a_change() {
     let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.provider.refusal = Some(("home AAAA", ABUSE));
@@ -313,7 +313,7 @@ async fn abuse_suspends_the_whole_name_and_its_records_fail_without_a_change() {
     assert_eq!(home.outcomes(), ["failed", "changed"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_unknown_name_resumes_once_dns_has_lacked_it_and_has_it_again() {
     for has_been_missing in [true, false] {
         let mut home = SpacedRounds::new(PushFamilyScope::WholeName).await;
@@ -335,7 +335,7 @@ async fn an_unknown_name_resumes_once_dns_has_lacked_it_and_has_it_again() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_suspensions_of_an_earlier_version_follow_the_same_rules() {
     for (refused, reply, expected) in [
         ("nas A", BADAUTH, &["home A"][..]),
@@ -355,7 +355,7 @@ async fn the_suspensions_of_an_earlier_version_follow_the_same_rules() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_unclear_update_is_not_repeated_once_dns_has_its_address() {
     for reply in [TIMEOUT, UNKNOWN_TEXT, SERVER_ERROR] {
         let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
@@ -388,7 +388,7 @@ impl StateStore for ExpiredLease {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_former_writer_does_not_take_the_update_of_its_successor_for_its_own() {
     let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.provider.refusal = Some(("", SERVER_ERROR));
@@ -401,7 +401,7 @@ async fn a_former_writer_does_not_take_the_update_of_its_successor_for_its_own()
     assert_eq!(home.outcomes(), ["failed"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn dns_settles_no_first_update_no_refresh_and_no_other_address() {
     let mut first = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     first.state = SavedState::default();
@@ -425,7 +425,7 @@ async fn dns_settles_no_first_update_no_refresh_and_no_other_address() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_waiting_unclear_record_goes_along_with_the_next_request_for_its_name() {
     let both = ["home A", "home AAAA"];
     let mut home = SpacedRounds::new(PushFamilyScope::WholeName).await;
@@ -444,7 +444,7 @@ async fn a_waiting_unclear_record_goes_along_with_the_next_request_for_its_name(
     assert_eq!(home.run(&both).await, ["home A AAAA"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_paused_record_goes_along_with_the_other_family_unless_it_was_refused_itself() {
     let both = ["home A", "home AAAA"];
     for (reply, request) in [(BADAUTH, "home AAAA A"), (BADIP, "home AAAA")] {
@@ -462,7 +462,7 @@ async fn a_paused_record_goes_along_with_the_other_family_unless_it_was_refused_
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_unclear_correction_that_dns_shows_ends_the_difference() {
     let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.in_dns = Some(&[NEW]);
@@ -479,7 +479,7 @@ async fn an_unclear_correction_that_dns_shows_ends_the_difference() {
     assert_eq!(dns.finding(), Some(&DnsFinding::Agrees));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn names_that_always_fail_do_not_starve_the_others() {
     for reply in [SERVER_ERROR, TIMEOUT] {
         let all = ["bad1 A", "bad2 A", "home A"];
@@ -502,7 +502,7 @@ async fn names_that_always_fail_do_not_starve_the_others() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_refusal_of_the_account_holds_all_its_names_until_there_is_a_new_address() {
     let all = ["home A", "nas A"];
     let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
@@ -522,7 +522,7 @@ async fn a_refusal_of_the_account_holds_all_its_names_until_there_is_a_new_addre
     assert_eq!(home.run(&all).await, all);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn dns_does_not_settle_a_returning_address_before_it_can_show_the_one_in_between() {
     for (reply_in_between, outcome) in [(None, "changed"), (Some(("", TIMEOUT)), "unchanged")] {
         let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
@@ -548,7 +548,7 @@ async fn dns_does_not_settle_a_returning_address_before_it_can_show_the_one_in_b
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn dns_does_not_settle_an_address_that_it_may_have_from_an_earlier_unclear_update() {
     for reply_in_between in [None, Some(TIMEOUT)] {
         let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
@@ -563,7 +563,7 @@ async fn dns_does_not_settle_an_address_that_it_may_have_from_an_earlier_unclear
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn dns_does_not_settle_an_update_soon_after_one_whose_values_were_not_saved() {
     let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.now += HOUR;
@@ -575,7 +575,7 @@ async fn dns_does_not_settle_an_update_soon_after_one_whose_values_were_not_save
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn dns_settles_a_new_address_at_once_after_any_other_update() {
     for earlier_reply in [None, Some(TIMEOUT)] {
         let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
@@ -587,7 +587,7 @@ async fn dns_settles_a_new_address_at_once_after_any_other_update() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_only_server_that_answers_settles_a_new_address_but_not_a_returning_one() {
     for reply_in_between in [None, Some(TIMEOUT)] {
         for (address, requests) in [(&[NEW], 1), (&["203.0.113.9"], 0)] {
@@ -603,7 +603,7 @@ async fn the_only_server_that_answers_settles_a_new_address_but_not_a_returning_
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_returning_address_that_slow_dns_has_settled_is_corrected_at_once() {
     let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     home.in_dns = Some(&[NEW]);

@@ -38,7 +38,7 @@ async fn publish(
     )
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_permanent_address_is_published_unless_the_user_wants_the_temporary_one() {
     let both = [TEMPORARY, PERMANENT];
     assert_eq!(publish(&both, "2001:db8::7e57", false).await, ("2001:db8::50".to_owned(), None));
@@ -47,7 +47,7 @@ async fn the_permanent_address_is_published_unless_the_user_wants_the_temporary_
     assert_eq!(publish(&both, "2001:db8::1", false).await, ("2001:db8::1".to_owned(), None));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_temporary_address_without_a_permanent_one_is_published_with_a_warning() {
     let addresses = [TEMPORARY, ("2001:db8:1::50/64", 0, 1800)];
     let warning = "the IPv6 address is temporary, because the interface has no permanent one in \

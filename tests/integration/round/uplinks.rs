@@ -39,7 +39,7 @@ fn followed(saved_state: &SavedState) -> Option<&str> {
     saved_state.uplinks.selected_uplink("fibre,lte", Family::V4)
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn changes_to_the_next_uplink_if_one_has_no_connection() {
     // A source within the operator's own network still answers if the connection to the Internet is
     // lost.
@@ -57,7 +57,7 @@ async fn changes_to_the_next_uplink_if_one_has_no_connection() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_interrupted_detection_does_not_cause_a_change_of_the_uplink() {
     let (account, saved_state) = following_the_fibre().await;
     let interrupt = Interrupt::default();
@@ -77,7 +77,7 @@ async fn an_interrupted_detection_does_not_cause_a_change_of_the_uplink() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn neither_leaves_nor_selects_an_uplink_with_contradictory_answers() {
     let split = ["203.0.113.7", "203.0.113.8", "203.0.113.9"].map(Says::Address);
     let (account, saved_state) = following_the_fibre().await;

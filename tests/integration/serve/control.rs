@@ -44,7 +44,7 @@ async fn exchange(folder: &Folder, bytes: &[u8]) -> String {
     answer
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn returns_the_status_as_one_line() {
     let folder = Folder::new();
     let _daemon = daemon(folder.path()).expect("the socket can be bound");
@@ -54,7 +54,7 @@ async fn returns_the_status_as_one_line() {
     assert_eq!(exchange(&folder, b"status\n").await.matches('\n').count(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_kick_triggers_the_daemon_and_repeated_ones_are_merged() {
     let folder = Folder::new();
     let mut daemon = daemon(folder.path()).expect("the socket can be bound");
@@ -74,7 +74,7 @@ async fn a_kick_triggers_the_daemon_and_repeated_ones_are_merged() {
     assert!(matches!(refused, ControlRequestError::Refused(_)), "{refused}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_socket_is_only_accessible_to_its_owner_and_removed_with_the_daemon() {
     let folder = Folder::new();
     let daemon = daemon(folder.path()).expect("the socket can be bound");
@@ -87,7 +87,7 @@ async fn the_socket_is_only_accessible_to_its_owner_and_removed_with_the_daemon(
     assert!(matches!(unanswered, ControlRequestError::NoDaemon { .. }), "{unanswered}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_second_daemon_is_refused_with_the_process_id_of_the_first() {
     let folder = Folder::new();
     let _first = daemon(folder.path()).expect("the socket can be bound");
@@ -105,7 +105,7 @@ async fn a_second_daemon_is_refused_with_the_process_id_of_the_first() {
 }
 
 #[cfg(target_os = "linux")]
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_second_daemon_is_refused_if_the_first_one_could_not_write_to_the_directory() {
     let folder = Folder::new();
     let state = folder.path().join("state");
@@ -128,7 +128,7 @@ async fn a_second_daemon_is_refused_if_the_first_one_could_not_write_to_the_dire
     assert!(ask(&state, ControlRequest::Status).await.is_ok(), "the first daemon still answers");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn recreates_a_deleted_socket_and_reports_another_daemon_once() {
     let folder = Folder::new();
     let (status, seen) = watch::channel(Arc::new(snapshot(1_800_000_000)));
@@ -169,7 +169,7 @@ async fn recreates_a_deleted_socket_and_reports_another_daemon_once() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_lock_on_the_directory_by_another_user_does_not_prevent_the_start() {
     let folder = Folder::new();
     // Read access is enough to lock a directory.
@@ -196,7 +196,7 @@ fn leave_stale_socket(folder: &Folder) {
     socket.expect("a socket").bind(&address).expect("the path is unused");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn replaces_the_socket_of_a_killed_daemon() {
     let folder = Folder::new();
     leave_stale_socket(&folder);
@@ -205,7 +205,7 @@ async fn replaces_the_socket_of_a_killed_daemon() {
     assert!(ask(folder.path(), ControlRequest::Status).await.is_ok());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_one_of_several_daemons_that_start_at_the_same_time_runs() {
     for _ in 0..20 {
         let folder = Folder::new();
@@ -232,7 +232,7 @@ async fn only_one_of_several_daemons_that_start_at_the_same_time_runs() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_stopping_daemon_does_not_remove_the_socket_of_the_next_one() {
     let folder = Folder::new();
     let first = daemon(folder.path()).expect("the socket can be bound");
@@ -242,7 +242,7 @@ async fn a_stopping_daemon_does_not_remove_the_socket_of_the_next_one() {
     assert!(ask(folder.path(), ControlRequest::Status).await.is_ok());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_remove_a_file_that_is_not_a_socket() {
     let folder = Folder::new();
     fs::write(socket_path(&folder), "other data").expect("a file");
@@ -255,7 +255,7 @@ async fn does_not_remove_a_file_that_is_not_a_socket() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_path_that_is_too_long_for_a_socket() {
     let folder = Folder::new();
     let long = folder.path().join("x".repeat(120));
@@ -266,7 +266,7 @@ async fn reports_a_path_that_is_too_long_for_a_socket() {
     assert!(matches!(error, ControlRequestError::TooLong { .. }), "{error}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn answers_oversized_and_invalid_requests_briefly() {
     let folder = Folder::new();
     let mut daemon = daemon(folder.path()).expect("the socket can be bound");
@@ -279,7 +279,7 @@ async fn answers_oversized_and_invalid_requests_briefly() {
     assert!(ask(folder.path(), ControlRequest::Status).await.is_ok());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn disconnects_clients_that_send_nothing() {
     let folder = Folder::new();
     let _daemon = daemon(folder.path()).expect("the socket can be bound");

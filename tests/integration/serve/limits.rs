@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_path_returns_the_clients_address() {
     let server = serve(None, &[], ForwardingMethod::default()).await;
     let to = server.address();
@@ -32,7 +32,7 @@ async fn every_path_returns_the_clients_address() {
     assert!(head.starts_with("HTTP/1.1 200 ") && body(&head).is_empty(), "{head}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_ipv6_addresses_as_ipv6() {
     if !ipv6_loopback() {
         return;
@@ -42,7 +42,7 @@ async fn reports_ipv6_addresses_as_ipv6() {
     assert_eq!(body(&get(server.address(), "/json", "").await), r#"{"family":6,"ip":"::1"}"#);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ignores_forwarding_headers_without_a_trusted_proxy() {
     let server = serve(None, &[], ForwardingMethod::default()).await;
     let forged = "X-Forwarded-For: 203.0.113.9\r\n\
@@ -51,7 +51,7 @@ async fn ignores_forwarding_headers_without_a_trusted_proxy() {
     assert_eq!(body(&get(server.address(), "/", forged).await), "127.0.0.1");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_only_the_address_added_by_the_trusted_proxy() {
     let server = serve(None, &["127.0.0.1/32"], ForwardingMethod::XForwardedFor).await;
     let header = "X-Forwarded-For: 198.51.100.66, 203.0.113.7\r\nForwarded: for=198.51.100.66\r\n";
@@ -64,7 +64,7 @@ async fn uses_only_the_address_added_by_the_trusted_proxy() {
     assert_eq!(body(&get(server.address(), "/", header).await), "2001:db8::7");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn requires_a_proxy_header_from_trusted_proxies_only() {
     let request = "GET / HTTP/1.1\r\nHost: h\r\n\r\n";
     let with = format!("PROXY TCP4 203.0.113.7 192.0.2.1 4711 80\r\n{request}");
@@ -77,7 +77,7 @@ async fn requires_a_proxy_header_from_trusted_proxies_only() {
     assert_eq!(body(&exchange(server.address(), request.as_bytes()).await), "127.0.0.1");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_a_request_whose_head_is_too_large() {
     let server = serve(None, &[], ForwardingMethod::default()).await;
     let large = get(server.address(), "/", &format!("X: {}\r\n", "x".repeat(20_000))).await;
@@ -86,7 +86,7 @@ async fn refuses_a_request_whose_head_is_too_large() {
     assert!(!many.starts_with("HTTP/1.1 200"), "{many}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn disconnects_idle_and_slow_clients_in_favour_of_others() {
     let limits = HttpServerLimits {
         connections: 2,
@@ -108,7 +108,7 @@ async fn disconnects_idle_and_slow_clients_in_favour_of_others() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn serves_one_request_per_connection_by_default() {
     let server = serve(None, &[], ForwardingMethod::default()).await;
     let twice = "GET / HTTP/1.1\r\nHost: h\r\n\r\n".repeat(2);

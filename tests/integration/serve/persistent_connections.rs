@@ -44,7 +44,7 @@ async fn serve(limits: HttpServerLimits) -> (HttpServer, Arc<Parrot>) {
 
 const GET: &str = "GET / HTTP/1.1\r\nHost: h\r\n\r\n";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_connection_accepts_a_limited_number_of_requests() {
     let (server, _) =
         serve(HttpServerLimits { requests: 5, ..HttpServerLimits::for_public_listener() }).await;
@@ -53,7 +53,7 @@ async fn a_connection_accepts_a_limited_number_of_requests() {
     assert_eq!(answers.matches("connection: close").count(), 1, "{answers}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn closes_an_idle_connection() {
     let (server, _) = serve(HttpServerLimits {
         step_timeout: Duration::from_millis(100),
@@ -66,7 +66,7 @@ async fn closes_an_idle_connection() {
     assert!(!answers.contains("connection: close"), "{answers}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn closes_connections_after_one_request_while_slots_are_scarce() {
     let (server, _) =
         serve(HttpServerLimits { connections: 2, ..HttpServerLimits::for_public_listener() }).await;
@@ -76,7 +76,7 @@ async fn closes_connections_after_one_request_while_slots_are_scarce() {
     assert!(answers.contains("connection: close"), "{answers}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn limits_the_number_of_connections_per_address() {
     let (server, _) =
         serve(HttpServerLimits { per_address: 1, ..HttpServerLimits::for_public_listener() }).await;
@@ -92,7 +92,7 @@ async fn limits_the_number_of_connections_per_address() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn incomplete_forms_do_not_block_other_clients() {
     let (server, _) =
         serve(HttpServerLimits { connections: 4, ..HttpServerLimits::for_public_listener() }).await;
@@ -121,7 +121,7 @@ async fn incomplete_forms_do_not_block_other_clients() {
     assert!(answer.await.expect("another client is served at once").starts_with("HTTP/1.1 200"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_forms_only_at_their_paths_and_up_to_their_maximum_size() {
     let (server, _) = serve(HttpServerLimits::for_public_listener()).await;
     let to = server.address();
@@ -159,7 +159,7 @@ async fn reads_forms_only_at_their_paths_and_up_to_their_maximum_size() {
     assert!(put.starts_with("HTTP/1.1 405") && put.contains("allow: GET, POST"), "{put}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn answers_an_incomplete_form_after_a_timeout() {
     let (server, _) = serve(HttpServerLimits {
         step_timeout: Duration::from_millis(100),
@@ -174,7 +174,7 @@ async fn answers_an_incomplete_form_after_a_timeout() {
     assert!(answer.starts_with("HTTP/1.1 408"), "{answer}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn answers_503_if_a_response_takes_too_long() {
     let (server, _) = serve(HttpServerLimits {
         response_timeout: Duration::from_millis(100),
@@ -187,7 +187,7 @@ async fn answers_503_if_a_response_takes_too_long() {
     assert!(late.starts_with("HTTP/1.1 503"), "{late}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_stopping_server_finishes_open_requests_and_accepts_no_new_ones() {
     let (server, parrot) = serve(HttpServerLimits::for_public_listener()).await;
     let to = server.address();

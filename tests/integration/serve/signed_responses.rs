@@ -27,7 +27,7 @@ fn keys(scheme: SigningKeyKind) -> (EchoSigner, EchoVerifier, Secret) {
     (EchoSigner::parse(&server).expect("a key"), verifier.expect("a key"), client)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_a_signed_answer_over_plain_http_as_a_vote() {
     for scheme in [SigningKeyKind::HmacSha256, SigningKeyKind::Ed25519] {
         let (signer, verifier, _) = keys(scheme);
@@ -38,7 +38,7 @@ async fn accepts_a_signed_answer_over_plain_http_as_a_vote() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unsigned_server_over_plain_http_is_only_a_witness() {
     let server = serve(None, &[], ForwardingMethod::default()).await;
     let unsigned = source(&server, None);
@@ -50,7 +50,7 @@ async fn an_unsigned_server_over_plain_http_is_only_a_witness() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_a_public_key_in_the_source_specification() {
     let (signer, _, public) = keys(SigningKeyKind::Ed25519);
     let server = serve(Some(signer), &[], ForwardingMethod::default()).await;
@@ -59,7 +59,7 @@ async fn accepts_a_public_key_in_the_source_specification() {
     assert_eq!(ask(&source, Family::V4).await, Ok("127.0.0.1".to_owned()));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_an_answer_with_a_wrong_or_missing_signature() {
     let (_, verifier, _) = keys(SigningKeyKind::Ed25519);
     let other =
@@ -75,7 +75,7 @@ async fn rejects_an_answer_with_a_wrong_or_missing_signature() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_a_replayed_answer() {
     let (signer, verifier, _) = keys(SigningKeyKind::HmacSha256);
     let server = serve(Some(signer), &[], ForwardingMethod::default()).await;

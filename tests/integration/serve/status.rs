@@ -11,7 +11,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::TcpSocket;
 use tokio::sync::watch;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn healthz_returns_200_for_a_healthy_daemon_and_503_with_the_reason_otherwise() {
     let stage = Stage::new("127.0.0.1:0");
     let answer = stage.get("/healthz", "").await;
@@ -27,7 +27,7 @@ async fn healthz_returns_200_for_a_healthy_daemon_and_503_with_the_reason_otherw
     assert!(why.ends_with("; 1 hostname failing"), "{why}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn health_checks_are_answered_quickly_despite_many_slow_connections() {
     // Only Linux assigns all addresses in 127.0.0.0/8 to the loopback interface by default.
     let addresses: &[&str] =
@@ -56,7 +56,7 @@ async fn health_checks_are_answered_quickly_despite_many_slow_connections() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_that_resolves_to_another_address_is_still_healthy() {
     let stage = Stage::new("127.0.0.1:0");
     stage.status.send_modify(|status| {
@@ -71,7 +71,7 @@ async fn a_name_that_resolves_to_another_address_is_still_healthy() {
     assert!(stage.get("/healthz", "").await.starts_with("HTTP/1.1 200 "));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn returns_the_status_as_json() {
     if !ipv6_loopback() {
         return;
@@ -84,7 +84,7 @@ async fn returns_the_status_as_json() {
     assert!(stage.get("/else", "").await.starts_with("HTTP/1.1 404 "));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn metrics_have_the_format_that_the_client_accepts() {
     let stage = Stage::new("127.0.0.1:0");
     let plain = stage.get("/metrics", "").await;
@@ -138,7 +138,7 @@ fn metrics_are_sorted_and_their_names_contain_the_unit() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn on_loopback_accepts_only_host_names_that_cannot_be_rebound() {
     let stage = Stage::new("127.0.0.1:0");
     for host in ["Host: localhost:9000\r\n", "Host: 127.0.0.1\r\n", "Host: [::1]:9000\r\n"] {
@@ -158,7 +158,7 @@ async fn on_loopback_accepts_only_host_names_that_cannot_be_rebound() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn on_other_addresses_accepts_only_configured_host_names() {
     let (_status, seen) = watch::channel(Arc::new(snapshot(now())));
     let shown = page_data(seen);
@@ -182,7 +182,7 @@ async fn on_other_addresses_accepts_only_configured_host_names() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_post_requests_and_large_headers() {
     let stage = Stage::new("127.0.0.1:0");
     let to = stage.server.address();
@@ -194,7 +194,7 @@ async fn refuses_post_requests_and_large_headers() {
     assert!(!large.starts_with("HTTP/1.1 200"), "{large}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn serves_the_pages_on_an_inherited_listener() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("loopback has free ports");
     let (_status, seen) = watch::channel(Arc::new(snapshot(now())));

@@ -11,7 +11,7 @@ use std::net::TcpStream;
 
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn ends_its_session_at_the_provider_when_it_stops() {
     let pihole = PiHole::new().await;
     let folder = Folder::new();
@@ -30,7 +30,7 @@ async fn ends_its_session_at_the_provider_when_it_stops() {
     assert_eq!(pihole.take_sessions(), (0, 0));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn combines_simultaneous_updates_and_answers_unchanged_ones_without_a_request() {
     let cloudflare = FakeCloudflare::new();
     cloudflare.add_zone(FakeZone::new("example.org"));

@@ -49,7 +49,7 @@ fn answer(question: &[u8], address: [u8; 4]) -> Vec<u8> {
 const GOOD: [u8; 4] = [203, 0, 113, 7];
 const BAD: [u8; 4] = [198, 51, 100, 66];
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ignores_forged_datagrams_before_the_real_response() {
     let server = datagrams(|question| {
         let other_id = |octets: &mut Vec<u8>| octets[0] ^= 1;
@@ -74,7 +74,7 @@ async fn ignores_forged_datagrams_before_the_real_response() {
     assert_eq!(ask(&format!("dns:udp://{server}/myip.example.net")).await, TRUE);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ignores_responses_from_another_address() {
     let server = UdpSocket::bind("127.0.0.1:0").await.expect("loopback has free ports");
     let spoofer = UdpSocket::bind("127.0.0.1:0").await.expect("loopback has free ports");
@@ -90,7 +90,7 @@ async fn ignores_responses_from_another_address() {
     assert_eq!(ask(&format!("dns:udp://{address}/myip.example.net")).await, TRUE);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn repeats_a_lost_query_and_gives_up_after_the_timeout() {
     let count = std::sync::atomic::AtomicUsize::new(0);
     let lossy = datagrams(move |question| {
@@ -108,7 +108,7 @@ async fn repeats_a_lost_query_and_gives_up_after_the_timeout() {
     assert_eq!(began.elapsed().as_secs(), 5);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn repeats_a_truncated_query_over_tcp() {
     let address = &format!("127.0.0.1:{}", port::free().expect("loopback has free ports"));
     let tcp = tokio::net::TcpListener::bind(address).await.expect("the port is free for TCP");
@@ -131,7 +131,7 @@ async fn repeats_a_truncated_query_over_tcp() {
     assert_eq!(ask(&format!("dns:udp://{address}/myip.example.net")).await, TRUE);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_an_incomplete_or_endless_tcp_response() {
     for (sent, expected) in [
         (vec![], "closed the connection"),
@@ -153,7 +153,7 @@ async fn rejects_an_incomplete_or_endless_tcp_response() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_only_successful_dns_messages_over_https() {
     let authority = CertificateAuthority::new();
     let network = trusting(&authority);
@@ -192,7 +192,7 @@ async fn accepts_only_successful_dns_messages_over_https() {
     assert!(ask_over(&spec, Family::V4, &network).await.is_err());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn over_tls_the_letter_case_may_differ_but_not_the_id() {
     let authority = CertificateAuthority::new();
     let network = trusting(&authority);
@@ -222,7 +222,7 @@ async fn over_tls_the_letter_case_may_differ_but_not_the_id() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn detects_intercepted_dns_queries() {
     let truth = datagrams(|question| vec![answer(question, GOOD)]).await;
     let lie = datagrams(|question| vec![answer(question, BAD)]).await;

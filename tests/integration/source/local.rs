@@ -19,7 +19,7 @@ fn shell(script: &str) -> Source {
     command(&["sh", "-c", script])
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_static_source_knows_both_families() {
     let fixed = Source::parse_spec("static:203.0.113.7").expect("a source");
     assert_eq!(alone(fixed.clone()).await, Ok(opinion(TRUE)));
@@ -31,7 +31,7 @@ async fn a_static_source_knows_both_families() {
     assert_eq!(detection.verdict.outcome, QuorumOutcome::Agreed(Opinion::NoAddress));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_a_file_again_in_each_round() {
     let folder = Folder::new();
     let path = folder.file("reread", "203.0.113.7\n");
@@ -48,7 +48,7 @@ async fn reads_a_file_again_in_each_round() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unreadable_file_does_not_mean_that_there_is_no_address() {
     let missing = alone(Source::file("/nowhere/address")).await.expect_err("refused");
     assert_eq!(missing, "cannot read /nowhere/address: no such file or directory");
@@ -60,7 +60,7 @@ async fn an_unreadable_file_does_not_mean_that_there_is_no_address() {
     assert!(large.ends_with("it is larger than 4096 bytes"), "{large}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_a_single_address_from_a_program() {
     assert_eq!(alone(command(&["echo", TRUE])).await, Ok(opinion(TRUE)));
     assert_eq!(
@@ -72,13 +72,13 @@ async fn accepts_a_single_address_from_a_program() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn runs_a_program_without_a_shell() {
     let text = alone(command(&["echo", "203.0.113.7; true"])).await.expect_err("refused");
     assert_eq!(text, "the answer is not an IP address (\"203.0.113.7; true\")");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_failed_program_with_its_last_line_of_errors() {
     assert_eq!(
         alone(shell("echo 203.0.113.7; echo started >&2; echo no modem >&2; exit 3")).await,
@@ -90,14 +90,14 @@ async fn reports_a_failed_program_with_its_last_line_of_errors() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn stops_a_program_with_endless_output() {
     for script in ["while :; do echo 203.0.113.7; done", "while :; do echo 203.0.113.7 >&2; done"] {
         assert!(alone(shell(script)).await.is_err(), "{script}");
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn kills_a_program_after_the_timeout() {
     let folder = Folder::new();
     let pid = folder.file("pid", "");

@@ -109,7 +109,7 @@ fn honest(sources: usize) -> Vec<(Conduct, u64)> {
     vec![(Conduct::Says(TRUE), 50); sources]
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn ends_as_soon_as_three_sources_agree() {
     let field = Field::new(&honest(10));
     let detection = detect(&field.sources, &panel(5)).await;
@@ -118,7 +118,7 @@ async fn ends_as_soon_as_three_sources_agree() {
     assert!(detection.answers.iter().all(|answer| answer.duration.as_millis() == 50));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_panic_affects_only_its_source_and_another_one_is_asked() {
     let mut script = honest(3);
     script.extend([(Conduct::Panics, 10), (Conduct::Panics, 10)]);
@@ -131,7 +131,7 @@ async fn a_panic_affects_only_its_source_and_another_one_is_asked() {
     assert_eq!(fault.said.as_deref(), Some("the plug was pulled"));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn asks_another_source_if_one_is_slow_and_cancels_the_slow_request() {
     let mut script = honest(4);
     script.push((Conduct::Says(TRUE), NEVER));
@@ -157,7 +157,7 @@ async fn asks_another_source_if_one_is_slow_and_cancels_the_slow_request() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn without_answers_the_detection_ends_at_the_deadline_and_reports_each_source() {
     let field = Field::new(&vec![(Conduct::Says(TRUE), NEVER); 20]);
     let detection = detect(&field.sources, &panel(5)).await;
@@ -171,7 +171,7 @@ async fn without_answers_the_detection_ends_at_the_deadline_and_reports_each_sou
     assert_eq!(field.dropped(), field.asked());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn two_colluding_sources_of_five_cannot_change_the_result() {
     let mut script = vec![(Conduct::Says(LIE), 0), (Conduct::Says(LIE), 0)];
     script.extend(honest(3));
@@ -198,7 +198,7 @@ async fn two_colluding_sources_of_five_cannot_change_the_result() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn detects_a_missing_address_family_after_a_quorum_of_attempts() {
     let field = Field::new(&vec![(Conduct::NoRoute, 1); 12]);
     let detection = detect(&field.sources, &panel(5)).await;
@@ -207,7 +207,7 @@ async fn detects_a_missing_address_family_after_a_quorum_of_attempts() {
     assert!(field.asked() <= 5, "{} were asked to find the same", field.asked());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_single_answer_proves_that_there_is_a_connection() {
     let mut script = vec![(Conduct::NoRoute, 1); 2];
     script.extend(honest(3));
@@ -217,7 +217,7 @@ async fn a_single_answer_proves_that_there_is_a_connection() {
     assert!(!detection.has_no_route());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn identifies_sources_by_their_index_even_if_some_do_not_support_the_family() {
     let field = Field::new(&honest(2));
     let elsewhere = Source::parse_spec("url:http://[2001:db8::1]/ip").expect("a source");
@@ -229,7 +229,7 @@ async fn identifies_sources_by_their_index_even_if_some_do_not_support_the_famil
     assert_eq!(places, [1, 2]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn too_few_operators_for_a_family_are_an_error_with_both_numbers() {
     let v4_only = ["url:http://192.0.2.1/ip", "url:http://192.0.2.2/ip", "url:http://192.0.2.3/ip"];
     let sources = v4_only.map(|spec| Source::parse_spec(spec).expect("a source"));
@@ -241,7 +241,7 @@ async fn too_few_operators_for_a_family_are_an_error_with_both_numbers() {
     assert_eq!(refused, PoolError::TooFew { usable: 0, quorum: 3 });
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn ask_all_asks_every_source_and_counts_only_votes() {
     let script = [
         (Conduct::Says(TRUE), 10),

@@ -47,7 +47,7 @@ async fn serve(mut tcp: TcpStream, description: Vec<u8>) {
     let _ = tcp.write_all(&[head.as_bytes(), &body].concat()).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_the_address_from_routers_that_deviate_from_the_standard() {
     let replaced = |from: &str, to: &str| DESCRIPTION.replace(from, to).into_bytes();
     for (description, deviation) in [

@@ -19,7 +19,7 @@ fn success(request: &[u8], address: [u8; 4]) -> Vec<u8> {
 const GOOD: [u8; 4] = [203, 0, 113, 7];
 const BAD: [u8; 4] = [198, 51, 100, 66];
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ignores_forged_datagrams_before_the_real_response() {
     let server = datagrams(|request| {
         let mut sent = Vec::new();
@@ -37,7 +37,7 @@ async fn ignores_forged_datagrams_before_the_real_response() {
     assert_eq!(ask(&format!("stun:{server}")).await, TRUE);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn repeats_a_request_at_growing_intervals_until_the_timeout() {
     let times = std::sync::Arc::new(std::sync::Mutex::new(Vec::new()));
     let (taken, began) = (times.clone(), tokio::time::Instant::now());
@@ -58,7 +58,7 @@ async fn repeats_a_request_at_growing_intervals_until_the_timeout() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_an_error_response_and_an_address_of_the_wrong_family() {
     let refusing = datagrams(|request| {
         let mut octets = request.to_vec();
@@ -87,7 +87,7 @@ async fn reports_an_error_response_and_an_address_of_the_wrong_family() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_an_incomplete_or_invalid_tcp_response() {
     for (sent, expected) in [
         (vec![], "closed the connection"),
@@ -119,7 +119,7 @@ async fn rejects_an_incomplete_or_invalid_tcp_response() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_refused_connection_immediately() {
     let address = port::refusing_udp();
     assert_eq!(ask(&format!("stun:{address}")).await, format!("{address} refused the connection"));

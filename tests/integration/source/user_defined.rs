@@ -13,7 +13,7 @@ fn source(base: &str, settings: &SourceSettings) -> Source {
     Source::parse_with(&format!("url:{base}/ip"), settings).expect("a source")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_configured_headers_and_does_not_show_them() {
     let server = TestHttpServer::http(handler(|request| async move {
         let sent =
@@ -30,7 +30,7 @@ async fn sends_configured_headers_and_does_not_show_them() {
     assert!(alone(source(server.base(), &SourceSettings::default())).await.is_err());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_the_configured_line_and_the_url_for_the_family() {
     let page =
         FakeEcho::http(EchoAnswer::Text(format!("<html>\n<td>{TRUE}</td>\n<td>up</td>\n</html>")))
@@ -72,7 +72,7 @@ async fn connecting(status: &'static str) -> TestHttpServer {
     )
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_a_configured_proxy_and_reports_its_refusal() {
     let echo = FakeEcho::http(EchoAnswer::address(TRUE)).await;
     let through = |proxy: &TestHttpServer| SourceSettings {
@@ -99,7 +99,7 @@ async fn uses_a_configured_proxy_and_reports_its_refusal() {
     assert!(answer.expect_err("refused").ends_with("its answer is too long"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_socks_proxy_resolves_the_name() {
     let echo = FakeEcho::http(EchoAnswer::address(TRUE)).await;
     let port: u16 =

@@ -50,14 +50,14 @@ async fn raw(head: &'static str, more: Option<(&'static [u8], Duration)>) -> Tes
 
 const NOT_ONE: &str = "the answer is not an IP address";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_request_uses_one_connection() {
     let echo = echo(TRUE).await;
     assert_eq!(alone(source(echo.base())).await, Ok(opinion(TRUE)));
     assert_eq!((echo.request_count(), echo.connection_count()), (1, 1));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_the_page_of_a_captive_portal() {
     let page = format!("<!DOCTYPE html><html><p>Log in. Your address is {TRUE}</p></html>");
     let echo = FakeEcho::http(EchoAnswer::Text(page)).await;
@@ -72,7 +72,7 @@ async fn rejects_the_page_of_a_captive_portal() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_an_address_in_an_unsuccessful_response() {
     for (status, expected) in [
         (201, "answered with an unexpected status (HTTP 201)"),
@@ -90,7 +90,7 @@ async fn rejects_an_address_in_an_unsuccessful_response() {
     assert_eq!(alone(source(edge.base())).await, Err(format!("{NOT_ONE} ({page:?})")));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn masks_credentials_of_the_request_that_a_page_repeats() {
     let reply = "error /my?key=k+ey/se%2Fcret9: no key k ey/se/cret9, nor hunter2-hunter2";
     let server = FakeEcho::http(EchoAnswer::Reply(200, reply.into())).await;
@@ -104,7 +104,7 @@ async fn masks_credentials_of_the_request_that_a_page_repeats() {
     assert_eq!(alone(source).await, Err(expected));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_follow_redirects() {
     let elsewhere = echo(TRUE).await;
     let to = format!("{}/ip", elsewhere.base());
@@ -118,7 +118,7 @@ async fn does_not_follow_redirects() {
     assert_eq!(elsewhere.connection_count(), 0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_the_requested_waiting_time() {
     let server = TestHttpServer::http(handler(|_| async {
         let mut response = reply(429, "");
@@ -132,7 +132,7 @@ async fn reports_the_requested_waiting_time() {
     assert_eq!(failure.fault.retry_after, Some(Duration::from_secs(37)));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ignores_addresses_in_headers() {
     let server = TestHttpServer::http(handler(|_| async {
         let mut response = reply(200, "");
@@ -145,7 +145,7 @@ async fn ignores_addresses_in_headers() {
     assert_eq!(alone(source(server.base())).await, Err("the response is empty".to_owned()));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_an_address_of_cloudflares_network() {
     let trace =
         FakeEcho::http(EchoAnswer::Text("h=127.0.0.1\nip=104.18.0.0\nwarp=off\n".to_owned())).await;
@@ -161,7 +161,7 @@ async fn rejects_an_address_of_cloudflares_network() {
     assert_eq!(detection.verdict.ballots.len(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_addresses_that_are_not_public() {
     let v4 = ["10.20.10.22", "192.168.1.2", "100.64.0.9", "169.254.7.7", "127.0.0.1", "0.0.0.0"];
     for address in v4 {
@@ -195,7 +195,7 @@ async fn rejects_addresses_that_are_not_public() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn over_ipv6_accepts_only_public_ipv6_addresses() {
     let network = network();
     for (text, believed) in [
@@ -228,7 +228,7 @@ async fn over_ipv6_accepts_only_public_ipv6_addresses() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_an_address_of_the_other_family_and_uses_only_the_requested_one() {
     let echo = echo("2001:db8::7").await;
     assert_eq!(
@@ -248,7 +248,7 @@ async fn rejects_an_address_of_the_other_family_and_uses_only_the_requested_one(
     assert_eq!(echo.connection_count(), before);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_two_addresses() {
     for text in ["203.0.113.7\n203.0.113.8\n", "203.0.113.7203.0.113.8", "203.0.113.7, 203.0.113.8"]
     {
@@ -258,7 +258,7 @@ async fn rejects_two_addresses() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_a_response_that_is_too_long() {
     const ENDLESS: &str = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n";
     const CHUNK: &[u8] = b"10\r\n203.0.113.7     \r\n";
@@ -269,7 +269,7 @@ async fn refuses_a_response_that_is_too_long() {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_slow_response_ends_at_the_timeout_and_the_other_sources_decide() {
     const DRIP: &str = "HTTP/1.1 200 OK\r\ncontent-length: 4000\r\n\r\n";
     let slow = raw(DRIP, Some((b"2", Duration::from_secs(1)))).await;
@@ -286,7 +286,7 @@ async fn a_slow_response_ends_at_the_timeout_and_the_other_sources_decide() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_source_over_tls_uses_one_connection() {
     let authority = CertificateAuthority::new();
     let echo = FakeEcho::https(&authority.loopback(), EchoAnswer::address(TRUE)).await;
@@ -301,7 +301,7 @@ async fn a_source_over_tls_uses_one_connection() {
     assert_eq!((echo.request_count(), echo.connection_count()), (1, 1));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_built_in_source_supports_another_base_url() {
     let by_url = |row: &&BuiltInSource| matches!(row.kind, SourceKind::Web(_));
     for row in dynflare_source::SOURCES.iter().filter(by_url) {
@@ -331,7 +331,7 @@ async fn every_built_in_source_supports_another_base_url() {
     assert_eq!(alone(built_in("myip.com", myip.base())).await, Ok(opinion(TRUE)));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_fragment_of_a_custom_url_selects_a_json_field() {
     let echo = FakeEcho::http(EchoAnswer::Text(format!(r#"{{"wan":[{{"v4":"{TRUE}"}}]}}"#))).await;
     let spec = format!("url:{}/status?full=1#/wan/0/v4", echo.base());
@@ -341,7 +341,7 @@ async fn the_fragment_of_a_custom_url_selects_a_json_field() {
 /// Set in the child process of the following test. Its value is the URL of a proxy.
 const PROXY: &str = "DYNFLARE_TEST_PROXY";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[expect(
     clippy::disallowed_methods,
     reason = "the test starts itself in a child process with other variables"
@@ -366,7 +366,7 @@ async fn a_proxy_in_the_environment_is_not_used() {
     assert_eq!(proxy.connection_count(), 0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refused_connection_does_not_mean_that_there_is_no_route() {
     let gone = format!("http://{}", port::refusing_tcp());
     let detection = detect(&[source(&gone)], &panel(1)).await;
@@ -374,7 +374,7 @@ async fn a_refused_connection_does_not_mean_that_there_is_no_route() {
     assert!(!detection.has_no_route());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn asks_three_of_five_sources_and_a_fourth_only_if_one_does_not_answer() {
     let times = QuorumTimeouts { hedge: Duration::from_secs(1), ..QuorumTimeouts::default() };
     let rules = panel(5).with_timeouts(times).expect("rules");

@@ -23,7 +23,7 @@ async fn world() -> Lab {
     lab
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_command_reports_the_state_of_a_newer_version_and_keeps_it() {
     let lab = world().await;
     let state = lab.folder.path().join("state");
@@ -49,7 +49,7 @@ async fn every_command_reports_the_state_of_a_newer_version_and_keeps_it() {
 }
 
 /// A named pipe in place of the configuration keeps the daemon in the phase in which it reads it.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn signals_do_not_end_a_daemon_that_reads_its_configuration() {
     let lab = world().await;
     let config = lab.folder.path().join("dynflare.toml");
@@ -78,7 +78,7 @@ async fn signals_do_not_end_a_daemon_that_reads_its_configuration() {
 }
 
 #[cfg(target_os = "linux")]
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_is_healthy_without_a_writable_state_directory() {
     use crate::support::daemon::{Daemon, Start};
     let lab = world().await;
@@ -122,7 +122,7 @@ async fn the_daemon_is_healthy_without_a_writable_state_directory() {
 
 /// Cloudflare applies the change of one zone, but does not answer. The other zone is finished when
 /// the process is killed.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_history_contains_the_changes_of_a_killed_run() {
     let lab = world().await;
     lab.update(RECORDS, &[]).await.exits(0);
@@ -152,7 +152,7 @@ async fn the_history_contains_the_changes_of_a_killed_run() {
 }
 
 /// The clock was two years ahead during the first run.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn status_shows_the_last_address_even_if_the_clock_was_ahead() {
     fn move_ahead(value: &mut serde_json::Value) {
         match value {
@@ -181,7 +181,7 @@ async fn status_shows_the_last_address_even_if_the_clock_was_ahead() {
     assert!(shown.contains("203.0.113.8") && !shown.contains("203.0.113.7"), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_time_zone_that_the_system_does_not_know() {
     let text = "version = 1\nrecords = [\"duckdns:duckdns.org:A:home\"]\nschedule = \"0 5 * * *\"\n\
                 [providers.duckdns]\ntoken = \"a\"\n";

@@ -31,7 +31,7 @@ fn begin_outage(lab: &Lab) {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shows_what_fails_since_the_last_run_although_it_may_end_soon() {
     let lab = world().await;
     begin_outage(&lab);
@@ -47,7 +47,7 @@ async fn shows_what_fails_since_the_last_run_although_it_may_end_soon() {
     lab.run("", &["history", "--json"]).await.exits(0).says("").warns("");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shows_what_a_running_daemon_cannot_update() {
     let lab = world().await;
     begin_outage(&lab);
@@ -58,7 +58,7 @@ async fn shows_what_a_running_daemon_cannot_update() {
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_an_invalid_time() {
     let lab = world().await;
     let ran = lab.run("", &["history", "--since", "yesterday"]).await.exits(2).says("");
@@ -69,7 +69,7 @@ async fn rejects_an_invalid_time() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unwritable_history_does_not_fail_the_run() {
     let lab = world().await;
     // A directory in place of the file prevents writing even for root.
@@ -87,7 +87,7 @@ async fn an_unwritable_history_does_not_fail_the_run() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn removes_control_characters_from_the_stored_history() {
     let lab = world().await;
     let line = r#"{"at":1,"kind":"refused","cause":"\u001b[2Jgone\nerror: nothing"}"#;

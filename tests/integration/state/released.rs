@@ -51,7 +51,7 @@ fn reads_every_value_of_the_history() {
 }
 
 /// Write-only providers block clients that repeat unchanged addresses.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_send_an_address_again_that_the_earlier_version_has_sent() {
     let folder = Folder::new();
     let config = folder.file("dynflare.toml", CONFIG).display().to_string();
@@ -66,7 +66,7 @@ async fn does_not_send_an_address_again_that_the_earlier_version_has_sent() {
     assert!(ran.stdout.contains("box.example.org A: up to date (203.0.113.9)\n"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn commands_show_the_stored_records_and_events() {
     let folder = Folder::new();
     let config = folder.file("dynflare.toml", CONFIG).display().to_string();
@@ -125,7 +125,7 @@ fn uses_a_state_in_a_directory_named_tilde_unless_the_home_directory_has_one() {
 
 /// These files are from two runs with `pauses.toml`. In the second one, the address was new, and
 /// the providers refused all names but `healthy`.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_states_of_versions_0_3_and_0_4_lose_no_pause_and_gain_none() {
     const FINAL: [&str; 4] =
         ["revoked.example.org", "same-account.example.org", "expired.example.org", "example.net"];
@@ -161,7 +161,7 @@ async fn the_states_of_versions_0_3_and_0_4_lose_no_pause_and_gain_none() {
 
 /// Version 0.6.0 has paused one AAAA record, kept one with `set` and one with `remove`, and lost one
 /// from the file. No server has the port of the providers, so a request would fail.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_state_with_paused_kept_and_removed_records_opens_whole_and_causes_no_request() {
     let text = include_str!("released/families-0.6.json");
     let folder = Folder::new();

@@ -18,7 +18,7 @@ fn change_address(home: &ConfiguredUser) -> &'static str {
     "203.0.113.8"
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_address_that_the_user_has_dropped_is_not_sent_again() {
     let (home, server) = home_with_noip().await;
     let ipv4 = "\"noip:auto:A:router.example.com\"";
@@ -35,7 +35,7 @@ async fn an_address_that_the_user_has_dropped_is_not_sent_again() {
     assert!(requests.contains(new) && !requests.contains("fd00"), "{requests}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_move_from_a_write_only_provider_advises_no_command_that_would_fail() {
     let (home, _server) = home_with_noip().await;
     home.lab.cloudflare.add_zone(FakeZone::new("example.com"));
@@ -45,7 +45,7 @@ async fn a_move_from_a_write_only_provider_advises_no_command_that_would_fail() 
     assert_says(&ran.exits(0), "you can only delete them at No-IP");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unused_account_for_one_server_only_gets_a_name_on_request() {
     let server = FakeDyndns2::start("Basic bWU6bWFkZS11cA==", &[ROUTER]).await;
     let home = ConfiguredUser::new().await;
@@ -65,7 +65,7 @@ async fn an_unused_account_for_one_server_only_gets_a_name_on_request() {
     assert!(!home.read("dynflare.toml").contains("dyndns2-2"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unused_key_for_one_name_is_not_reused_silently() {
     let home = ConfiguredUser::new().await;
     let server = TestHttpServer::http(handler(|_| async { reply(200, "OK") })).await;
@@ -81,7 +81,7 @@ async fn an_unused_key_for_one_name_is_not_reused_silently() {
     assert_says(&added, "if that is another one, run `dynflare login myaddr --config ");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_task_says_what_to_do_if_the_provider_refuses_connections() {
     let home = ConfiguredUser::new().await;
     home.edit("base_url = ", "base_url = \"http://127.0.0.1:9\" # ");
@@ -90,7 +90,7 @@ async fn a_task_says_what_to_do_if_the_provider_refuses_connections() {
     assert_says(&failed, "hint: try again later");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_blocked_name_can_still_be_changed() {
     let (home, server) = home_with_noip().await;
     let ipv4 = "\"noip:auto:A:router.example.com\"";
@@ -103,7 +103,7 @@ async fn a_blocked_name_can_still_be_changed() {
     home.type_in("update").await.exits(1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refused_name_stops_no_other_and_can_be_added_later() {
     let (home, server) = home_with_noip().await;
     server.require_other_key("other.example.com");
@@ -123,7 +123,7 @@ async fn a_refused_name_stops_no_other_and_can_be_added_later() {
     assert_eq!([ROUTER, "nas.example.com"].map(|name| server.address(name)), [new, new]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_stop_only_ends_with_working_credentials_for_its_own_account() {
     let (home, server) = home_with_noip().await;
     server.admit("Basic bWU6cmVwbGFjZWQ=");
@@ -140,7 +140,7 @@ async fn a_stop_only_ends_with_working_credentials_for_its_own_account() {
     assert_eq!(server.address(ROUTER), new);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn saved_credentials_are_used_for_related_names_and_for_their_provider() {
     let (home, server) = home_with_noip().await;
     for (name, more) in [
@@ -157,7 +157,7 @@ async fn saved_credentials_are_used_for_related_names_and_for_their_provider() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_account_with_names_in_the_domain_comes_first() {
     let home = ConfiguredUser::new().await;
     home.edit("\"home.", "\"cloudflare:home.");
@@ -176,7 +176,7 @@ async fn the_account_with_names_in_the_domain_comes_first() {
     assert_says(&home.type_in("add nas.example.net").await.exits(0), "to the account `archive`");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn changes_of_options_do_not_hold_back_a_new_address() {
     let home = ConfiguredUser::new().await;
     home.edit("version = 1", "version = 1\nmax_changes_per_hour = 2");
@@ -189,7 +189,7 @@ async fn changes_of_options_do_not_hold_back_a_new_address() {
     assert_eq!(home.addresses("home.example.org"), [new]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_task_cannot_be_suspended_while_it_has_the_lock() {
     let home = ConfiguredUser::new().await;
     home.lab.cloudflare.clear_log();
@@ -206,7 +206,7 @@ async fn a_task_cannot_be_suspended_while_it_has_the_lock() {
     task.finish().await.exits(1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn init_and_import_wait_for_the_lock_before_they_replace_a_configuration() {
     let home = ConfiguredUser::new().await;
     let other = home
@@ -239,7 +239,7 @@ async fn init_and_import_wait_for_the_lock_before_they_replace_a_configuration()
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refusal_among_names_of_two_providers_names_the_refused_one() {
     let (home, server) = home_with_noip().await;
     server.require_other_key("typo.example.com");
@@ -251,7 +251,7 @@ async fn a_refusal_among_names_of_two_providers_names_the_refused_one() {
     assert!(home.record("nas.example.org").is_none());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_file_with_a_new_account_causes_no_warning() {
     use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
     use std::os::unix::fs::PermissionsExt;
@@ -272,7 +272,7 @@ async fn the_file_with_a_new_account_causes_no_warning() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn set_only_stops_sending_an_address_that_it_takes_out_of_the_file() {
     let (home, server) = home_with_noip().await;
     let sends_ipv6 = async |new_ipv4: &str| {
@@ -303,7 +303,7 @@ async fn set_only_stops_sending_an_address_that_it_takes_out_of_the_file() {
     assert!(!sends_ipv6("203.0.113.9").await);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn another_client_can_take_over_a_kept_family() {
     let (home, server) = home_with_noip().await;
     home.type_in("add noip:auto:AAAA:router.example.com source=fd00::7").await.exits(0);
@@ -318,7 +318,7 @@ async fn another_client_can_take_over_a_kept_family() {
     assert!(requests.contains("router") && !requests.contains("fd00"), "{requests}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn add_gives_the_other_type_its_own_entry_and_can_be_repeated() {
     let (home, server) = home_with_noip().await;
     for _ in 0..2 {
@@ -336,7 +336,7 @@ async fn add_gives_the_other_type_its_own_entry_and_can_be_repeated() {
     assert!(requests.contains(new) && requests.contains("fd00"), "{requests}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_entry_for_the_other_type_gets_the_options_of_a_table() {
     let inline = "records = [{ record = \"cloudflare:example.org:A:home\", ttl = 120 }]";
     let table = "[[records]]\nrecord = \"cloudflare:example.org:A:home\"\nttl = 120 # short";
@@ -353,7 +353,7 @@ async fn the_entry_for_the_other_type_gets_the_options_of_a_table() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn set_does_not_call_separate_entries_one_with_both_types() {
     let (home, _server) = home_with_noip().await;
     home.type_in("add router.example.com --type AAAA source=fd00::7").await.exits(0);
@@ -364,7 +364,7 @@ async fn set_does_not_call_separate_entries_one_with_both_types() {
     assert_eq!(home.read("dynflare.toml"), before);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn both_types_join_separate_entries_with_the_same_options() {
     for command in ["set home.example.org type=A+AAAA", "add home.example.org --type A+AAAA"] {
         let home = ConfiguredUser::new().await;
@@ -380,7 +380,7 @@ async fn both_types_join_separate_entries_with_the_same_options() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_write_only_provider_gets_no_command_that_would_delete_nothing() {
     let (home, _server) = home_with_noip().await;
     home.edit("noip:auto:A:router.example.com", "noip:auto:A+AAAA:router.example.com?source=lan");

@@ -10,7 +10,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::sync::atomic::Ordering;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_new_name_is_created_with_a_short_ttl_and_the_file_keeps_its_comments() {
     let home = ConfiguredUser::new().await;
     fs::set_permissions(home.path("dynflare.toml"), fs::Permissions::from_mode(0o640))
@@ -52,7 +52,7 @@ async fn a_new_name_is_created_with_a_short_ttl_and_the_file_keeps_its_comments(
     assert_eq!(home.everything(), before);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_script_confirms_with_an_option_and_keeps_the_ttl() {
     let home = ConfiguredUser::new().await;
     let ttl = home.record("www.example.org").expect("a record").ttl;
@@ -63,7 +63,7 @@ async fn a_script_confirms_with_an_option_and_keeps_the_ttl() {
     assert_eq!(home.record("www.example.org").expect("a record").ttl, ttl);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn nothing_is_saved_if_the_token_cannot_write() {
     let home = ConfiguredUser::new().await;
     let read_only = FakePermissions::all().read_only();
@@ -74,7 +74,7 @@ async fn nothing_is_saved_if_the_token_cannot_write() {
     assert_eq!((home.everything().0, home.record("nas.example.org").is_some()), (files, false));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn options_are_applied_at_once_and_a_paused_name_keeps_its_address() {
     let home = ConfiguredUser::new().await;
     // Also without a saved state, which shows what the user has changed.
@@ -106,7 +106,7 @@ async fn options_are_applied_at_once_and_a_paused_name_keeps_its_address() {
     assert_eq!(home.everything(), before);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn credentials_are_only_replaced_by_ones_that_can_update_all_names() {
     let home = ConfiguredUser::new().await;
     let before = home.everything();
@@ -132,7 +132,7 @@ async fn credentials_are_only_replaced_by_ones_that_can_update_all_names() {
     assert_eq!(home.read("token").trim(), ORG_TOKEN);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_notification_is_only_saved_if_its_test_message_is_accepted() {
     let (home, (server, count)) = (ConfiguredUser::new().await, ntfy().await);
     let url = format!("{}/secret-topic?scheme=http", server.base().replace("http:", "ntfy:"));
@@ -148,7 +148,7 @@ async fn a_notification_is_only_saved_if_its_test_message_is_accepted() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_configuration_that_cannot_be_written_gets_instructions() {
     let home = ConfiguredUser::new().await;
     let before = home.everything();
@@ -167,7 +167,7 @@ async fn a_configuration_that_cannot_be_written_gets_instructions() {
     assert_eq!(home.everything(), before);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_a_hash_of_the_password_is_saved() {
     let home = ConfiguredUser::new().await;
     let file = |text| home.lab.folder.file("given", text).display().to_string();
@@ -193,7 +193,7 @@ async fn only_a_hash_of_the_password_is_saved() {
     assert!(!home.read("dynflare.toml").contains("page_password"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_help_is_short_and_guesses_lead_to_the_right_command() {
     let run = async |line: &str| dynflare(line.split(' ')).run().await;
     let help = run("--help").await.exits(0).stdout;
@@ -223,7 +223,7 @@ async fn the_help_is_short_and_guesses_lead_to_the_right_command() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_dry_run_of_remove_asks_nothing() {
     let home = ConfiguredUser::new().await;
     home.run(&["add", "nas.example.org"]).await.exits(0);
@@ -237,7 +237,7 @@ async fn a_dry_run_of_remove_asks_nothing() {
     assert_eq!(home.everything(), before);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn remove_says_that_a_name_was_not_in_this_configuration() {
     let home = ConfiguredUser::new().await;
     let [missing, state] = ["typo.toml", "state"].map(|name| home.path(name).display().to_string());
@@ -251,7 +251,7 @@ async fn remove_says_that_a_name_was_not_in_this_configuration() {
     assert!(!home.path("typo.toml").exists());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_removal_of_one_type_does_not_claim_that_the_name_is_removed() {
     let home = ConfiguredUser::new().await;
     let entries =

@@ -6,7 +6,7 @@ use crate::support::program::{BINARY, dynflare};
 use dynflare_testkit::harness::TestCommand;
 use std::fs;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_the_argument_for_a_missing_answer_if_there_is_no_terminal() {
     let lab = world().await;
     let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
@@ -47,7 +47,7 @@ async fn names_the_argument_for_a_missing_answer_if_there_is_no_terminal() {
     assert!(!lab.folder.path().join("new").exists());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_no_secret_on_the_command_line_and_shows_none() {
     let lab = world().await;
     for given in [
@@ -65,7 +65,7 @@ async fn accepts_no_secret_on_the_command_line_and_shows_none() {
     assert!(!lab.folder.path().join("new").exists());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn takes_full_names_and_finds_their_zone() {
     let lab = world().await;
     let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
@@ -99,7 +99,7 @@ async fn takes_full_names_and_finds_their_zone() {
     assert!(ran.stderr.contains("error: cannot add home.example.org\n"), "{}", ran.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn creates_a_directory_with_all_files_for_the_selected_deployment() {
     for (kind, files, refers) in [
         ("systemd", ["dynflare.service", "dynflare.socket"], "file:cloudflare-token"),
@@ -128,7 +128,7 @@ async fn creates_a_directory_with_all_files_for_the_selected_deployment() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn generated_service_files_refer_to_the_new_configuration() {
     for (kind, file, names, next) in [
         ("cron", "crontab", " --config FILE\n", "crontab -e"),
@@ -162,7 +162,7 @@ async fn generated_service_files_refer_to_the_new_configuration() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_generated_crontab_line_updates_the_record() {
     let lab = world().await;
     let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
@@ -176,7 +176,7 @@ async fn the_generated_crontab_line_updates_the_record() {
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn writes_the_file_that_the_variable_names() {
     let lab = world().await;
     let mut words = of_world(&lab);
@@ -198,7 +198,7 @@ async fn writes_the_file_that_the_variable_names() {
     assert!(shown.contains("dynflare.toml") && !shown.contains("ddclient.conf"), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_the_proxy_that_later_runs_will_lack() {
     let lab = world().await;
     let variables =

@@ -12,7 +12,7 @@ use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::time::Duration;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_option_only_goes_to_the_records_that_can_have_it_and_other_options_stay() {
     let home = ConfiguredUser::new().await;
     home.edit(
@@ -55,7 +55,7 @@ async fn an_option_only_goes_to_the_records_that_can_have_it_and_other_options_s
     assert_eq!(options().map(|(proxied, _)| proxied), Some(true));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn all_of_several_simultaneous_tasks_are_saved() {
     let home = ConfiguredUser::new().await;
     let names: Vec<String> = (0..6).map(|number| format!("host{number}.example.org")).collect();
@@ -69,7 +69,7 @@ async fn all_of_several_simultaneous_tasks_are_saved() {
     assert_eq!(home.read("dynflare.toml").matches("paused=true").count(), names.len());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_signal_ends_a_task_whose_provider_does_not_answer_and_undoes_it() {
     let home = ConfiguredUser::new().await;
     let (files, writes) = home.everything();
@@ -83,7 +83,7 @@ async fn a_signal_ends_a_task_whose_provider_does_not_answer_and_undoes_it() {
     assert_eq!((home.everything().0, home.record("nas.example.org")), (files, None));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
     let home = ConfiguredUser::new().await;
     let daemon = home.start_daemon(&[]).await;
@@ -118,7 +118,7 @@ async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
     assert_eq!((home.record("nas.example.org"), home.read("token").as_str()), (None, ORG_TOKEN));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn each_task_is_in_the_history_once() {
     let home = ConfiguredUser::new().await;
     home.type_in("set home.example.org type=A --keep-records").await.exits(0);
@@ -146,7 +146,7 @@ async fn each_task_is_in_the_history_once() {
     assert!(!status.contains("nas.example.org A") && !status.contains("waiting"), "{status}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn files_keep_their_owner_mode_links_and_encoding() {
     let home = ConfiguredUser::new().await;
     let config = home.path("dynflare.toml");
@@ -172,7 +172,7 @@ async fn files_keep_their_owner_mode_links_and_encoding() {
     assert_eq!((metadata(), home.read("token").trim()), (before, NEW_TOKEN));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn login_refuses_a_token_that_can_only_read() {
     let home = ConfiguredUser::new().await;
     home.lab.cloudflare.add_token(NEW_TOKEN, FakePermissions::all().read_only());
@@ -189,7 +189,7 @@ async fn login_refuses_a_token_that_can_only_read() {
     assert_eq!(home.read("token"), ORG_TOKEN);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn login_keeps_the_kind_of_secret_or_asks() {
     let home = ConfiguredUser::new().await;
     let login = format!("login {}", home.token_option(NEW_TOKEN));
@@ -208,7 +208,7 @@ async fn login_keeps_the_kind_of_secret_or_asks() {
     assert_eq!(home.read("cloudflare-token").trim(), NEW_TOKEN);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn login_names_a_variable_that_would_override_the_new_token() {
     let home = ConfiguredUser::new().await;
     let ran = home
@@ -219,7 +219,7 @@ async fn login_names_a_variable_that_would_override_the_new_token() {
     assert_eq!(home.read("token"), ORG_TOKEN);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_requests_do_not_grow_with_the_number_of_names() {
     let home = ConfiguredUser::new().await;
     let names =
@@ -237,7 +237,7 @@ async fn the_requests_do_not_grow_with_the_number_of_names() {
     assert_eq!(home.lab.cloudflare.records("example.org").len(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_gains_and_loses_its_ipv6_address() {
     let home = ConfiguredUser::new().await;
     home.append("[sources.fixed]\nspec = \"static:203.0.113.9,2001:db8::9\"\n");
@@ -257,7 +257,7 @@ async fn a_name_gains_and_loses_its_ipv6_address() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn remove_deletes_records_that_were_taken_over_or_whose_name_was_removed_by_hand() {
     let home = ConfiguredUser::new().await;
     home.lab.cloudflare.add_record("example.org", FakeRecord::new("A", "nas.example.org", ADDRESS));
@@ -267,7 +267,7 @@ async fn remove_deletes_records_that_were_taken_over_or_whose_name_was_removed_b
     assert_eq!((home.record(HOME), home.record("nas.example.org")), (None, None));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notification_targets_are_listed_and_removed_and_not_added_twice() {
     let (home, (server, _)) = (ConfiguredUser::new().await, ntfy().await);
     let add = format!(
@@ -291,7 +291,7 @@ async fn notification_targets_are_listed_and_removed_and_not_added_twice() {
     assert!(!home.read("dynflare.toml").contains("notify"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_task_names_what_it_leaves_unfinished() {
     let home = ConfiguredUser::new().await;
     home.append(&format!(
@@ -326,7 +326,7 @@ async fn a_task_names_what_it_leaves_unfinished() {
     assert_says(&home.type_in(&page).await.exits(0), "the web UI may not start");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_that_another_account_still_updates_is_not_deleted() {
     let home = ConfiguredUser::new().await;
     let before = home.record(HOME);
@@ -346,7 +346,7 @@ async fn a_record_that_another_account_still_updates_is_not_deleted() {
     assert_eq!(home.record(HOME), before);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn remove_recognizes_a_value_that_the_provider_spells_differently() {
     let home = ConfiguredUser::new().await;
     home.type_in("add cloudflare:example.org:CNAME:alias content=Home.Example.org.").await.exits(0);
@@ -354,7 +354,7 @@ async fn remove_recognizes_a_value_that_the_provider_spells_differently() {
     assert_eq!(home.record("alias.example.org"), None);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
     let home = ConfiguredUser::new().await;
     let lock =
@@ -376,7 +376,7 @@ async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_single_run_takes_a_configured_name_with_one_of_its_types() {
     let home = ConfiguredUser::new().await;
     home.edit("records = [", "records = [\"cloudflare:example.org:A+AAAA:nas?ttl=120\", ");

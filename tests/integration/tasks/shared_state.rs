@@ -10,7 +10,7 @@ async fn status(home: &ConfiguredUser) -> String {
     home.run(&["status"]).await.exits(0).stdout
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_of_another_configuration_gets_no_note() {
     let home = ConfiguredUser::new().await;
     let text = home.read("dynflare.toml").replace("home.example.org", "nas.example.org");
@@ -24,7 +24,7 @@ async fn a_record_of_another_configuration_gets_no_note() {
     assert!(shown.contains("not configured") && !shown.contains(NOTE), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_paused_record_of_another_configuration_gets_no_note() {
     let home = ConfiguredUser::new().await;
     let before = home.read("dynflare.toml");
@@ -39,7 +39,7 @@ async fn a_paused_record_of_another_configuration_gets_no_note() {
     assert!(!status(&home).await.contains(NOTE));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_kept_record_gets_no_note_while_another_job_with_variables_updates_it() {
     let home = ConfiguredUser::new().await;
     let own = [("RECORDS", "home.example.org")];
@@ -57,7 +57,7 @@ async fn a_kept_record_gets_no_note_while_another_job_with_variables_updates_it(
     assert!(!shown.contains(NOTE), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_a_name_that_this_configuration_has_had_gets_a_note() {
     let home = ConfiguredUser::new().await;
     let before = home.read("dynflare.toml");
@@ -80,7 +80,7 @@ async fn only_a_name_that_this_configuration_has_had_gets_a_note() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_family_that_the_user_keeps_gets_no_advice_to_delete_it() {
     let home = ConfiguredUser::new().await;
     let ran = home.run(&["set", "home.example.org", "type=A", "--keep-records"]).await.exits(0);
@@ -88,7 +88,7 @@ async fn a_family_that_the_user_keeps_gets_no_advice_to_delete_it() {
     assert_eq!(ran.stderr.matches("note:").count(), 1, "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_removal_that_only_changes_the_state_fails_if_that_cannot_be_saved() {
     let home = ConfiguredUser::new().await;
     home.run(&["update", "nas.example.org"]).await.exits(0);
@@ -100,7 +100,7 @@ async fn a_removal_that_only_changes_the_state_fails_if_that_cannot_be_saved() {
     assert!(output.stderr.contains("cannot save the state file"), "{output:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_task_that_also_changes_the_file_says_once_that_the_state_cannot_be_saved() {
     let home = ConfiguredUser::new().await;
     let config = home.path("dynflare.toml").display().to_string();
@@ -113,7 +113,7 @@ async fn a_task_that_also_changes_the_file_says_once_that_the_state_cannot_be_sa
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_kept_record_gets_a_note_after_the_configuration_has_had_it_again() {
     let home = ConfiguredUser::new().await;
     home.run(&["add", "nas.example.org"]).await.exits(0);
@@ -127,7 +127,7 @@ async fn a_kept_record_gets_a_note_after_the_configuration_has_had_it_again() {
     assert!(status(&home).await.contains(NOTE));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn remove_uses_the_given_source_to_recognize_a_value_that_the_state_lacks() {
     let home = ConfiguredUser::new().await;
     home.edit("\"home.example.org\"", "\"home.example.org\", \"www.example.org\"");

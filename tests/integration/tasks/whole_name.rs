@@ -7,7 +7,7 @@ use crate::support::web_ui::{log_in, start_with_password};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::nameserver::ZONE;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_keeps_its_proxy_if_it_loses_the_type_that_had_it() {
     for task in
         ["set shop.example.org type=AAAA --yes", "remove shop.example.org:A --delete-records"]
@@ -31,7 +31,7 @@ pub(crate) fn question_id(page: &Response) -> String {
     format!("id={}", rest.split('"').next().expect("a value"))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_page_asks_the_same_questions_and_only_applies_what_it_has_shown() {
     let wildcard = FakeRecord::new("A", "*.example.org", ADDRESS).proxied();
     let home = home_with([wildcard, FakeRecord::new("AAAA", SHOP, WEB_HOST).ttl(60)]).await;

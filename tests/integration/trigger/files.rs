@@ -63,7 +63,7 @@ impl Watched {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_file_that_is_written_replaced_deleted_or_gets_other_permissions() {
     let folder = Folder::new();
     let file = folder.file("dynflare.toml", "a");
@@ -85,7 +85,7 @@ async fn reports_a_file_that_is_written_replaced_deleted_or_gets_other_permissio
     watched.changed("a file with a secret").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_an_updated_kubernetes_config_map() {
     let folder = Folder::new();
     for version in ["..1", "..2"] {
@@ -106,7 +106,7 @@ async fn reports_an_updated_kubernetes_config_map() {
     watched.changed("in the new folder").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn watches_a_directory_that_does_not_exist_yet() {
     let folder = Folder::new();
     let mut watched = Watched::start(&[folder.path().join("one/two/dynflare.toml")]).await;
@@ -115,7 +115,7 @@ async fn watches_a_directory_that_does_not_exist_yet() {
     watched.changed("a file in new folders").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn watches_the_new_files_after_a_reload() {
     let folder = Folder::new();
     let (one, other) = (folder.file("one.toml", "a"), folder.file("other.toml", "a"));
@@ -134,7 +134,7 @@ async fn watches_the_new_files_after_a_reload() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_that_there_are_no_files_to_watch() {
     let (sender, _noticed) = mpsc::channel(1);
     let triggers = TriggerWatchers::start(subjects(&[]), sender);

@@ -61,7 +61,7 @@ fn by(client: ForwardingMethod) -> SourceSettings {
     SourceSettings { client: Some(client), ..SourceSettings::default() }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_the_clients_address_from_four_kinds_of_headers() {
     let seven = Ok("203.0.113.7".to_owned());
     assert_eq!(
@@ -84,7 +84,7 @@ async fn reads_the_clients_address_from_four_kinds_of_headers() {
     assert_eq!(through(v2, "", by(ForwardingMethod::ProxyProtocol)).await, seven);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_only_the_hop_that_the_trusted_proxy_added() {
     let forged = "X-Forwarded-For: 198.51.100.66, 203.0.113.7\r\n";
     assert_eq!(through(b"", forged, SourceSettings::default()).await, Ok("203.0.113.7".to_owned()));
@@ -103,7 +103,7 @@ async fn uses_only_the_hop_that_the_trusted_proxy_added() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_a_missing_or_invalid_address_and_the_wrong_family() {
     for (lines, client, expected) in [
         (
@@ -134,7 +134,7 @@ async fn rejects_a_missing_or_invalid_address_and_the_wrong_family() {
     assert!(refused.contains("closed the connection"), "{refused}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_a_request_without_the_random_path() {
     let port = free_port();
     // This server answers requests but forwards a different one to the port.
@@ -160,7 +160,7 @@ async fn rejects_a_request_without_the_random_path() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_port_that_is_in_use() {
     let taken = loopback().await;
     let port = taken.local_addr().expect("bound").port();
@@ -169,7 +169,7 @@ async fn reports_a_port_that_is_in_use() {
     assert_eq!(answer, Err(format!("cannot listen on 127.0.0.1:{port}: address already in use")));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_the_url_and_port_of_the_tunnel_from_ngroks_agent() {
     let port = free_port();
     let authority = CertificateAuthority::new();
@@ -216,7 +216,7 @@ async fn reads_the_url_and_port_of_the_tunnel_from_ngroks_agent() {
     assert!(said.ends_with("refused the connection"), "{said}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn simultaneous_requests_share_one_listener() {
     let port = free_port();
     let edge = edge(loopback().await, port, b"", "X-Forwarded-For: 203.0.113.7\r\n");
@@ -234,7 +234,7 @@ fn alive(pid: &str) -> bool {
     is_running(pid.trim().parse().expect("a process ID"))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_the_url_from_a_commands_output_and_ends_all_its_processes() {
     let port = free_port();
     let edge = edge(loopback().await, port, b"", "X-Forwarded-For: 203.0.113.7\r\n");

@@ -14,7 +14,7 @@ async fn world() -> Lab {
     lab
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_only_the_content_and_keeps_all_other_fields() {
     let lab = world().await;
     let settings = json!({ "ipv4_only": true });
@@ -37,7 +37,7 @@ async fn sends_only_the_content_and_keeps_all_other_fields() {
     assert_eq!(after, before);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn never_writes_a_proxied_record_whose_address_is_correct() {
     let lab = world().await;
     lab.cloudflare.add_record(
@@ -50,7 +50,7 @@ async fn never_writes_a_proxied_record_whose_address_is_correct() {
     assert!(lab.cloudflare.writes().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn dry_run_and_plan_only_read() {
     let lab = world().await;
     lab.cloudflare
@@ -73,7 +73,7 @@ async fn dry_run_and_plan_only_read() {
         .says("no changes pending · 2 records up to date\n");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_failing_record_does_not_affect_the_others() {
     let lab = world().await;
     let records = ["cloudflare:nowhere.example:A:home", "cloudflare:example.org:A:home"];
@@ -89,7 +89,7 @@ async fn a_failing_record_does_not_affect_the_others() {
     assert!(ran.stderr.ends_with("\nthe record was not changed\n"), "{}", ran.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn writes_records_at_the_apex_a_wildcard_and_a_template_in_one_batch() {
     let lab = world().await;
     let records = [
@@ -111,7 +111,7 @@ async fn writes_records_at_the_apex_a_wildcard_and_a_template_in_one_batch() {
         .says("no changes pending · 3 records up to date\n");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn different_spellings_of_a_name_are_the_same_record() {
     let lab = world().await;
     lab.cloudflare.add_zone(FakeZone::new("xn--bcher-kva.example"));
@@ -122,7 +122,7 @@ async fn different_spellings_of_a_name_are_the_same_record() {
     assert_eq!(apex, ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn json_output_contains_the_same_results() {
     let lab = world().await;
     let ran = lab.update(&["cloudflare:example.org:A:home"], &["--json"]).await.exits(0).warns("");
@@ -134,7 +134,7 @@ async fn json_output_contains_the_same_results() {
     assert_eq!(value["detections"][0]["quorum"], 3);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn no_command_prints_the_token() {
     let lab = world().await;
     lab.cloudflare.add_record(

@@ -83,7 +83,7 @@ impl CronJob {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notifies_once_per_change_and_incident_and_pings_on_every_run() {
     let world = CronJob::new().await;
     assert_eq!(world.tells(TOKEN, 0).await, ["/news/changed", "/ping", "/ping/start"]);
@@ -97,7 +97,7 @@ async fn notifies_once_per_change_and_incident_and_pings_on_every_run() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notifies_about_each_record_if_many_fail_in_one_run() {
     let world = CronJob::new().await;
     let records: Vec<String> =
@@ -115,7 +115,7 @@ async fn notifies_about_each_record_if_many_fail_in_one_run() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn status_lists_records_that_never_needed_an_update() {
     let world = CronJob::new().await;
     let ours = FakeRecord::new("A", "home.example.org", "203.0.113.7").comment("dynflare");
@@ -132,7 +132,7 @@ async fn status_lists_records_that_never_needed_an_update() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notifies_about_a_temporary_failure_after_enough_failed_runs() {
     let world = CronJob::new().await;
     let base = world.server.base();
@@ -152,7 +152,7 @@ async fn notifies_about_a_temporary_failure_after_enough_failed_runs() {
     assert_eq!(history.stdout.lines().count(), 1, "{history:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn history_shows_each_answer_that_led_to_an_incident() {
     let world = CronJob::new().await;
     let said = ["203.0.113.1", "203.0.113.1", "203.0.113.2", "203.0.113.2", "203.0.113.3"];
@@ -172,7 +172,7 @@ async fn history_shows_each_answer_that_led_to_an_incident() {
     assert_eq!(shown.stdout.matches(" (IPv4): 203.0.113.").count(), said.len(), "{shown:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn history_and_status_show_failed_runs_until_one_succeeds() {
     let world = CronJob::new().await;
     world.run("", TOKEN, &[]).await.exits(0);
@@ -209,7 +209,7 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
     assert!(told[3].starts_with("up to date again after "), "{history:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_an_unreachable_notification_target_and_still_updates_the_records() {
     let world = CronJob::new().await;
     let tables =
@@ -224,7 +224,7 @@ async fn names_an_unreachable_notification_target_and_still_updates_the_records(
     world.run(&tables, TOKEN, &[]).await.exits(0).says("").warns("");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_a_notification_target_with_an_unreadable_secret_and_still_updates_the_records() {
     let world = CronJob::new().await;
     let tables = "[notify.healthchecks]\nping_url = \"env:HEALTHCHECKS_URL\"\n";
@@ -241,7 +241,7 @@ async fn names_a_notification_target_with_an_unreadable_secret_and_still_updates
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shows_a_notice_once_in_unattended_runs_and_always_on_request() {
     let world = CronJob::new().await;
     let token = world.lab.folder.file("token", &format!("'{TOKEN}'"));
@@ -269,7 +269,7 @@ async fn shows_a_notice_once_in_unattended_runs_and_always_on_request() {
     run(&[]).await.says("").warns("");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn simultaneous_runs_do_not_lose_each_others_state() {
     let world = CronJob::new().await;
     let config =
@@ -290,7 +290,7 @@ async fn simultaneous_runs_do_not_lose_each_others_state() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_daemon_continues_with_the_state_of_single_runs() {
     let world = CronJob::new().await;
     let state = Daemon::state(&world.lab);

@@ -3,7 +3,7 @@
 use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::FakeZone;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn creates_a_record_and_then_leaves_it_alone() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

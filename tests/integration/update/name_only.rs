@@ -38,7 +38,7 @@ fn addresses(lab: &Lab, name: &str) -> [Vec<String>; 2] {
     ["A", "AAAA"].map(|rtype| lab.cloudflare.contents("example.org", name, rtype))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_updates_both_address_types_if_the_machine_has_both() {
     let lab = world().await;
     lab.cloudflare
@@ -66,7 +66,7 @@ async fn a_name_updates_both_address_types_if_the_machine_has_both() {
     assert_eq!(addresses(&lab, "home.example.org"), published);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_needs_no_ipv6() {
     let lab = world().await;
     for _ in 0..2 {
@@ -78,7 +78,7 @@ async fn a_name_needs_no_ipv6() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_several_names_with_options_wildcards_and_other_scripts() {
     let lab = world().await;
     let names =
@@ -96,7 +96,7 @@ async fn accepts_several_names_with_options_wildcards_and_other_scripts() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_command_with_records_accepts_a_name() {
     let lab = world().await;
     for (command, code) in
@@ -112,7 +112,7 @@ async fn every_command_with_records_accepts_a_name() {
     assert!(rows == 1 && !ran.stdout.contains("auto"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_outside_the_zones_of_the_account_is_an_error() {
     let lab = world().await;
     let ran = lab.run("", &["home.example.com"]).await.exits(1);
@@ -120,7 +120,7 @@ async fn a_name_outside_the_zones_of_the_account_is_an_error() {
     assert!(lab.cloudflare.writes().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn explains_in_two_lines_how_to_set_credentials() {
     let ran = dynflare(["home.example.org"]).run().await.exits(2).says("");
     assert_eq!(

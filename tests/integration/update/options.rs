@@ -35,7 +35,7 @@ fn edit_in_dashboard(lab: &Lab, edit: impl FnOnce(FakeRecord) -> FakeRecord) {
     lab.cloudflare.add_record("example.org", edit(record));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn applies_each_option_that_the_user_changes_and_lists_it_in_the_history() {
     let lab = lab_with(record(ADDRESS).ttl(600)).await;
     run(&lab, &[], "").await.exits(0).says("");
@@ -69,7 +69,7 @@ async fn applies_each_option_that_the_user_changes_and_lists_it_in_the_history()
     assert_eq!((current(&lab).ttl, lab.cloudflare.writes().len()), (120, 4));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn applies_changed_tags() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org").paid());
@@ -79,7 +79,7 @@ async fn applies_changed_tags() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_a_change_in_the_dashboard_and_shows_it_everywhere_in_the_same_words() {
     let lab = lab_with(record(ADDRESS)).await;
     run(&lab, &[], "proxied=true").await.exits(0);
@@ -114,7 +114,7 @@ async fn keeps_a_change_in_the_dashboard_and_shows_it_everywhere_in_the_same_wor
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn without_a_saved_state_the_proxy_is_turned_on_but_never_off() {
     for content in [ADDRESS, "198.51.100.4"] {
         let lab = lab_with(record(content).proxied()).await;
@@ -131,7 +131,7 @@ async fn without_a_saved_state_the_proxy_is_turned_on_but_never_off() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn without_a_saved_state_other_options_are_only_applied_when_the_record_is_taken_over() {
     for (existing, ttl) in [
         (record("198.51.100.4"), 120),
@@ -145,7 +145,7 @@ async fn without_a_saved_state_other_options_are_only_applied_when_the_record_is
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_run_without_options_does_not_let_the_next_one_turn_the_proxy_off() {
     let lab = lab_with(record(ADDRESS)).await;
     run(&lab, &[], "proxied=false").await.exits(0);
@@ -155,7 +155,7 @@ async fn a_run_without_options_does_not_let_the_next_one_turn_the_proxy_off() {
     assert!(current(&lab).proxied);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_upgrade_changes_no_record_but_later_changes_are_applied() {
     let lab = lab_with(record(ADDRESS).ttl(600)).await;
     std::fs::create_dir(lab.folder.path().join("state")).expect("a folder");
@@ -170,7 +170,7 @@ async fn an_upgrade_changes_no_record_but_later_changes_are_applied() {
     assert_eq!(current(&lab).ttl, 120);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_option_that_the_provider_rejects_does_not_stop_later_updates() {
     let lab = lab_with(record(ADDRESS)).await;
     run(&lab, &[], "").await.exits(0);

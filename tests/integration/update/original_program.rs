@@ -27,7 +27,7 @@ async fn run(lab: &Lab, variables: &[(&str, &str)], arguments: &[&str]) -> TestO
     dynflare(arguments).envs(&all).run().await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_original_crontab_line_works_unchanged() {
     let lab = world().await;
     let variables = [("CLOUDFLARE_API_KEY", EMAIL), ("CLOUDFLARE_API_SECRET", KEY)];
@@ -46,7 +46,7 @@ async fn the_original_crontab_line_works_unchanged() {
         .warns("");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_original_arguments_and_variables_work() {
     let lab = world().await;
     let records =

@@ -17,7 +17,7 @@ fn two_hostnames(source: &str) -> String {
     format!("records = [\"home.example.org?{source}\", \"www.example.org?{source}\"]")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn set_is_not_recommended_for_a_hostname_on_the_command_line() {
     let lab = world().await;
     for source in [BOTH, ONLY_IPV4] {
@@ -30,7 +30,7 @@ async fn set_is_not_recommended_for_a_hostname_on_the_command_line() {
     assert!(!history.stdout.contains("type=A"), "{history:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn hostnames_in_the_file_share_one_warning_that_recommends_set() {
     let lab = world().await;
     lab.run(&two_hostnames(BOTH), &[]).await.exits(0);
@@ -45,7 +45,7 @@ async fn hostnames_in_the_file_share_one_warning_that_recommends_set() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_router_is_not_blamed_for_a_fixed_address() {
     let lab = world().await;
     for source in [BOTH, ONLY_IPV4] {

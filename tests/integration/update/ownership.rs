@@ -18,7 +18,7 @@ fn a(content: &str) -> FakeRecord {
     FakeRecord::new("A", "home.example.org", content)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_records_of_other_types_at_the_same_name() {
     let neighbours = vec![
         FakeRecord::new("TXT", "home.example.org", "\"v=spf1 -all\""),
@@ -38,7 +38,7 @@ async fn keeps_records_of_other_types_at_the_same_name() {
     assert_eq!(contents(&left), contents(&neighbours));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn two_owners_share_a_name_and_change_only_their_own_records() {
     let lab = world(vec![]).await;
     lab.update(&["cloudflare:example.org:A:home"], &["--owner", "x"]).await.exits(0);
@@ -56,7 +56,7 @@ async fn two_owners_share_a_name_and_change_only_their_own_records() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_the_first_owner_takes_over_an_existing_record() {
     let lab = world(vec![a("198.51.100.4").comment("web server")]).await;
     let turn = async |owner: &str, address: &str| {
@@ -78,7 +78,7 @@ async fn only_the_first_owner_takes_over_an_existing_record() {
     assert_eq!(held, expected);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_to_create_a_second_spf_record_next_to_an_unmanaged_one() {
     let lab = world(vec![]).await;
     let google = "\"v=spf1 include:_spf.google.com ~all\"";
@@ -103,7 +103,7 @@ async fn refuses_to_create_a_second_spf_record_next_to_an_unmanaged_one() {
     assert_eq!(all, ["\"v=spf1 ip4:203.0.113.7 include:_spf.google.com ~all\""]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_a_comment_without_the_mark_of_dynflare() {
     let lab = world(vec![]).await;
     let ran = lab.update(&["cloudflare:example.org:A:home?comment=my%20house"], &[]).await.exits(2);
@@ -111,7 +111,7 @@ async fn rejects_a_comment_without_the_mark_of_dynflare() {
     assert!(lab.cloudflare.log().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_one_stale_record_deletes_the_one_that_it_created_and_keeps_the_rest() {
     let lab = world(vec![]).await;
     lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0);
@@ -126,7 +126,7 @@ async fn updates_one_stale_record_deletes_the_one_that_it_created_and_keeps_the_
     assert!(ran.stderr.contains("198.51.100.3"), "the other record is mentioned: {}", ran.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_marked_records_without_proof_that_it_created_them() {
     let lab =
         world(vec![a("198.51.100.1").comment("dynflare"), a("198.51.100.2").comment("dynflare")])
@@ -140,7 +140,7 @@ async fn keeps_marked_records_without_proof_that_it_created_them() {
     lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0).says("");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_the_record_that_it_took_over_although_a_second_one_was_added() {
     let lab = world(vec![a("198.51.100.4").comment("web server").proxied()]).await;
     lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0);
@@ -158,7 +158,7 @@ async fn updates_the_record_that_it_took_over_although_a_second_one_was_added() 
     assert_eq!(found, [("198.51.100.5", None, false), ("203.0.113.8", Some("web server"), true)]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_to_choose_between_several_unmanaged_records_and_lists_them() {
     let lab = world(vec![a("198.51.100.1"), a("198.51.100.2")]).await;
     let ran = lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(1);
@@ -171,7 +171,7 @@ async fn refuses_to_choose_between_several_unmanaged_records_and_lists_them() {
     assert!(lab.cloudflare.writes().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_cname_at_the_name_and_updates_the_other_names() {
     let lab =
         world(vec![FakeRecord::new("CNAME", "home.example.org", "elsewhere.example.net")]).await;
@@ -190,7 +190,7 @@ async fn reports_a_cname_at_the_name_and_updates_the_other_names() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn restores_a_deleted_or_edited_record_on_the_next_run() {
     let lab = world(vec![]).await;
     lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0);
@@ -206,7 +206,7 @@ async fn restores_a_deleted_or_edited_record_on_the_next_run() {
 }
 
 #[cfg(unix)]
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn deletes_only_created_records_on_shutdown_and_names_the_others() {
     let lab = world(vec![a("198.51.100.4").comment("dynflare")]).await;
     let records = "records = [\"cloudflare:example.org:A:home\", \"cloudflare:example.org:A:new\"]";

@@ -28,7 +28,7 @@ fn parse(text: &str) -> Value {
     serde_json::from_str(text).expect("the output is JSON")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_paused_record_is_shown_but_not_updated() {
     let lab = lab().await;
     lab.update(&[HOME, WWW], &[]).await.exits(0);
@@ -60,7 +60,7 @@ async fn a_paused_record_is_shown_but_not_updated() {
     assert_eq!((&check["records"], &check["paused"]), (&json!(2), &json!(1)));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_paused_records_need_no_request_and_do_not_fail() {
     let lab = lab().await;
     lab.cloudflare.fail_next(RequestFilter::Any, ScriptedFailure::json(403, "{}".to_owned()));
@@ -72,13 +72,13 @@ async fn only_paused_records_need_no_request_and_do_not_fail() {
     assert!(status.starts_with("1 hostname paused") && !status.contains("failing"), "{status}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_cannot_be_listed_as_paused_and_as_active() {
     let refused = lab().await.update(&[HOME, PAUSED], &["check"]).await.exits(2);
     assert!(refused.stderr.contains("is listed twice with different settings"), "{refused:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_paused_record_outlasts_the_daemon_and_is_still_managed_afterwards() {
     let lab = lab().await;
     let config =

@@ -79,7 +79,7 @@ fn assert_warns(ran: &TestOutput, text: &str) {
     assert!(ran.stderr.contains(text), "{text}: {ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_abuse_at_strato_is_tried_again() {
     for (id, refusal, is_retried) in
         [("strato", "abuse", true), ("strato", "badauth", false), ("noip", "abuse", false)]
@@ -101,7 +101,7 @@ async fn only_abuse_at_strato_is_tried_again() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_token_for_another_name_stops_even_if_it_has_worked() {
     let both = format!(
         "Updated vps.mooo.com from 192.0.2.9 to {IPV4}\n\
@@ -119,7 +119,7 @@ async fn a_token_for_another_name_stops_even_if_it_has_worked() {
     assert_eq!(machine.take_queries().len(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ipv64_only_gets_the_changed_address() {
     let machine =
         Machine::new("ipv64", &["ipv64:auto:A+AAAA:home.ipv64.net"], r#"{"info":"good"}"#).await;
@@ -135,7 +135,7 @@ async fn ipv64_only_gets_the_changed_address() {
     assert_eq!(machine.take_queries(), ["domain=home.ipv64.net&ip=203.0.113.8"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_below_a_duck_dns_name_are_explained_and_stop_no_other() {
     const CAUSE: &str = "subdomains of home.duckdns.org get its IP address automatically";
     let records = ["duckdns:auto:A:*.home.duckdns.org", "duckdns:auto:A:home.duckdns.org"];
@@ -156,7 +156,7 @@ async fn names_below_a_duck_dns_name_are_explained_and_stop_no_other() {
     machine.run("update").await.exits(0).warns("");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_ipv6_at_inwx_dyndns_recommends_the_other_provider() {
     const ADVICE: &str = "127.0.0.1; use the provider `inwx`";
     let machine =
@@ -176,7 +176,7 @@ async fn with_both_families(id: &str) -> Machine {
     machine
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn set_only_warns_about_the_loopback_address_if_inwx_gets_no_other() {
     for (option, warns) in [("--yes", true), ("--keep-records", false)] {
         let machine = with_both_families("inwx-dyndns").await;
@@ -192,7 +192,7 @@ async fn set_only_warns_about_the_loopback_address_if_inwx_gets_no_other() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn set_still_repeats_a_kept_address_after_a_new_password() {
     let machine = with_both_families("inwx-dyndns").await;
     let password = machine.folder.file("password", "n3w-s3cr3t");
@@ -203,7 +203,7 @@ async fn set_still_repeats_a_kept_address_after_a_new_password() {
     assert!(machine.take_queries().iter().all(|query| query.contains(IPV4)));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn login_sends_a_kept_ipv4_address_to_inwx_and_counts_nochg_as_a_test() {
     let machine = with_both_families("inwx-dyndns").await;
     machine.run("set home.example.org type=AAAA --keep-records").await.exits(0);
@@ -217,7 +217,7 @@ async fn login_sends_a_kept_ipv4_address_to_inwx_and_counts_nochg_as_a_test() {
     assert!(!ran.stderr.contains("not tested"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn set_only_ends_the_repeat_that_it_has_started_at_inwx() {
     const KEEP: &str = "set home.example.org type=A --keep-records";
     const SET: &str = "set home.example.org type=A";
@@ -248,7 +248,7 @@ async fn set_only_ends_the_repeat_that_it_has_started_at_inwx() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_failed_change_of_the_type_does_not_lose_the_configured_family() {
     for (id, is_at_risk) in [("noip", true), ("inwx-dyndns", false), ("joker", false)] {
         let machine = Machine::new(id, &[&format!("{id}:auto:A:home.example.org")], "good").await;
@@ -270,7 +270,7 @@ async fn a_failed_change_of_the_type_does_not_lose_the_configured_family() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_kept_family_is_sent_once_when_it_returns() {
     let machine = with_both_families("inwx-dyndns").await;
     machine.run("set home.example.org type=A --keep-records").await.exits(0);
@@ -287,7 +287,7 @@ async fn a_kept_family_is_sent_once_when_it_returns() {
     assert_eq!(machine.take_queries().concat(), "");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_hint_about_a_removed_family_says_if_a_deletion_cannot_last() {
     for (id, staying, expected) in [
         ("inwx-dyndns", "AAAA", "restores a deleted A record with each update"),
@@ -304,7 +304,7 @@ async fn the_hint_about_a_removed_family_says_if_a_deletion_cannot_last() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ipv6_from_reports_is_only_sent_for_records_that_ask_for_it() {
     const IPV6: &str = "2001:db8::7";
     for (id, name, success) in [
@@ -325,7 +325,7 @@ async fn ipv6_from_reports_is_only_sent_for_records_that_ask_for_it() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn wildcards_that_other_clients_send_are_sent() {
     let success = format!(r#"good {IPV4} record updated "success":true"#);
     for id in ["dondominio", "dyn", "gigahostno", "njalla-dyndns"] {
@@ -337,7 +337,7 @@ async fn wildcards_that_other_clients_send_are_sent() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_evidence_leads_to_does_not_support() {
     for (id, record, expected) in [
         ("loopia", "AAAA:home", "is not known to support records of type AAAA"),
@@ -350,7 +350,7 @@ async fn only_evidence_leads_to_does_not_support() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn no_ip_gets_a_request_for_each_name() {
     let records = ["noip:example.org:A:home", "noip:example.org:A:nas"];
     let machine = Machine::new("noip", &records, &format!("good {IPV4}")).await;
@@ -358,7 +358,7 @@ async fn no_ip_gets_a_request_for_each_name() {
     assert_eq!(machine.take_queries().len(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refusal_says_what_to_change_at_the_provider() {
     let inactive = "<r><ErrCount>1</ErrCount><Err1>Domain name not active</Err1></r>";
     for (id, refusal, expected) in [
@@ -372,14 +372,14 @@ async fn a_refusal_says_what_to_change_at_the_provider() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn one_name_is_enough_at_mydns() {
     let records = ["mydns-jp:example.org:A:home", "mydns-jp:example.org:A:nas"];
     let machine = Machine::new("mydns-jp", &records, "").await;
     assert_warns(&machine.run("check").await.exits(2), "list only one hostname");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_port_without_tls_leads_to_base_url() {
     let records = ["technitium-dyndns:example.org:A:home"];
     let machine = Machine::new("technitium-dyndns", &records, "").await;
@@ -388,7 +388,7 @@ async fn a_port_without_tls_leads_to_base_url() {
     assert_warns(&machine.run("update").await, "set `base_url` to http://");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn namik_gets_an_ipv6_address_in_its_own_parameter() {
     let record = "namik-ddns:example.org:AAAA:home?source=2001:db8::7";
     let machine = Machine::new("namik-ddns", &[record], "OK\nUPDATED").await;
@@ -398,7 +398,7 @@ async fn namik_gets_an_ipv6_address_in_its_own_parameter() {
     assert_eq!(machine.take_queries(), [expected]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn namik_keeps_a_record_that_the_configuration_wants_to_delete() {
     for option in ["on_stop", "on_no_address"] {
         let record = format!("namik-ddns:example.org:A:home?{option}=delete");

@@ -20,7 +20,7 @@ async fn lab_with(records: impl IntoIterator<Item = FakeRecord>) -> Lab {
     lab
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn plan_and_update_warn_until_the_name_exists() {
     let lab = lab_with([address_of("*.example.org").proxied()]).await;
     for ran in [lab.update(&[SHOP], &["plan"]).await, lab.update(&[SHOP], &[]).await.exits(0)] {
@@ -34,7 +34,7 @@ async fn plan_and_update_warn_until_the_name_exists() {
     assert_eq!(lab.cloudflare.log().len(), 1, "the wildcard is not read again");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn no_warning_appears_if_the_proxy_was_chosen_or_has_not_answered() {
     let wildcard = || address_of("*.example.org");
     for (existing, options) in [

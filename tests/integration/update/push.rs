@@ -72,7 +72,7 @@ impl WriteOnlyLab {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_two_names_and_does_not_repeat_them() {
     let world = WriteOnlyLab::new().await;
     let ran = world.run(BOTH).await.exits(0).warns("");
@@ -94,7 +94,7 @@ async fn sends_two_names_and_does_not_repeat_them() {
     assert!(past.stdout.contains("home.example.org A at noip: set to 203.0.113.7\n"), "{past:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_update_with_a_new_password_still_has_a_paused_family() {
     let world = WriteOnlyLab::new().await;
     let records = |option: &str| {
@@ -115,7 +115,7 @@ async fn an_update_with_a_new_password_still_has_a_paused_family() {
     assert!(requests.contains("db8"), "{requests}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_new_address_is_in_the_history_even_if_the_router_has_sent_it_first() {
     let world = WriteOnlyLab::new().await;
     for address in ["203.0.113.7", "203.0.113.8"] {
@@ -131,7 +131,7 @@ async fn a_new_address_is_in_the_history_even_if_the_router_has_sent_it_first() 
     assert_eq!(history.lines().count(), 1, "{history}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_what_an_update_removes_before_it_is_sent() {
     let world = WriteOnlyLab::new().await;
     let (base, config) =
@@ -147,7 +147,7 @@ async fn names_what_an_update_removes_before_it_is_sent() {
     assert!(place(note) < place("rejected the credentials"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn includes_the_other_familys_address_if_the_server_would_delete_it() {
     let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
@@ -167,7 +167,7 @@ async fn includes_the_other_familys_address_if_the_server_would_delete_it() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_an_unchanged_response_if_the_saved_state_is_missing() {
     let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
@@ -179,7 +179,7 @@ async fn accepts_an_unchanged_response_if_the_saved_state_is_missing() {
     assert!(world.targets().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_the_address_again_after_the_account_moved_to_another_server() {
     let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
@@ -192,7 +192,7 @@ async fn sends_the_address_again_after_the_account_moved_to_another_server() {
     assert!(moved.targets().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refused_credentials_suspend_the_account_until_they_change() {
     let world = WriteOnlyLab::new().await;
     world.server.admit(CHANGED_BASIC);
@@ -220,7 +220,7 @@ async fn refused_credentials_suspend_the_account_until_they_change() {
     assert_eq!(world.server.address("home.example.org"), "203.0.113.9");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn one_unknown_reply_causes_no_alarm_in_the_runs_that_wait_after_it() {
     let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
@@ -237,7 +237,7 @@ async fn one_unknown_reply_causes_no_alarm_in_the_runs_that_wait_after_it() {
     assert!(!history.stdout.contains("failing"), "{history:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn force_in_a_crontab_repeats_a_final_refusal_at_most_hourly() {
     for reply in ["badauth", "abuse"] {
         let world = WriteOnlyLab::new().await;
@@ -257,7 +257,7 @@ async fn force_in_a_crontab_repeats_a_final_refusal_at_most_hourly() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn status_without_a_daemon_says_until_when_a_record_waits() {
     for (reply, text, waits_for_user) in [
         ("911", "tries again in 30 minutes", false),
@@ -285,7 +285,7 @@ async fn status_without_a_daemon_says_until_when_a_record_waits() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn retry_stopped_tries_a_suspended_account_once() {
     let retry = ["update", "--retry-stopped"];
     let world = WriteOnlyLab::new().await;
@@ -313,7 +313,7 @@ async fn retry_stopped_tries_a_suspended_account_once() {
     world.run(BOTH).await.exits(0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_on_the_command_line_limit_which_records_are_released() {
     for option in ["--retry-stopped", "--force"] {
         let world = WriteOnlyLab::new().await;
@@ -330,7 +330,7 @@ async fn names_on_the_command_line_limit_which_records_are_released() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn one_name_on_the_command_line_releases_the_account_that_holds_it() {
     let world = WriteOnlyLab::new().await;
     world.run(BOTH).await.exits(0);
@@ -345,7 +345,7 @@ async fn one_name_on_the_command_line_releases_the_account_that_holds_it() {
     world.run(BOTH).await.exits(0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn retry_stopped_reports_no_recovery_without_a_request() {
     let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
@@ -365,7 +365,7 @@ async fn retry_stopped_reports_no_recovery_without_a_request() {
     assert_eq!(world.targets().len(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn evaluates_each_name_separately_and_does_not_resend_a_refused_one() {
     let world = WriteOnlyLab::new().await;
     let records = "records = [\"noip:example.org:A:home\", \"noip:example.org:A:nobody\"]";
@@ -382,7 +382,7 @@ async fn evaluates_each_name_separately_and_does_not_resend_a_refused_one() {
     assert_eq!(world.targets(), ["/nic/update?hostname=home.example.org&myip=203.0.113.8"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn waits_after_a_server_error_even_in_the_next_process() {
     let passed_over = "good 127.0.0.1";
     for (reply, wait) in
@@ -406,7 +406,7 @@ async fn waits_after_a_server_error_even_in_the_next_process() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unknown_response_is_not_a_success_and_the_update_is_repeated() {
     for (status, reply, words) in [
         (200, "", "returned an empty response"),
@@ -439,7 +439,7 @@ async fn an_unknown_response_is_not_a_success_and_the_update_is_repeated() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_update_without_a_response_is_unconfirmed_and_repeated_by_the_next_run() {
     let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);
@@ -463,7 +463,7 @@ async fn an_update_without_a_response_is_unconfirmed_and_repeated_by_the_next_ru
     assert!(world.targets().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_the_providers_minimum_interval_between_updates() {
     let world = WriteOnlyLab::new().await;
     let records = "records = [\"strato:example.org:A:home\"]";
@@ -481,7 +481,7 @@ async fn keeps_the_providers_minimum_interval_between_updates() {
     assert_eq!(world.targets().len(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn resends_an_unchanged_address_before_it_expires() {
     let world = WriteOnlyLab::new().await;
     let records = "records = [\"noip:example.org:A:home?refresh_after=25d\"]";
@@ -495,7 +495,7 @@ async fn resends_an_unchanged_address_before_it_expires() {
     assert_eq!(world.targets().len(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn masks_a_password_that_the_server_repeats() {
     let world = WriteOnlyLab::new().await;
     world.server.set_behaviour(Dyndns2Behaviour::Repeat);
@@ -513,7 +513,7 @@ async fn masks_a_password_that_the_server_repeats() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn plan_shows_what_would_be_sent_and_sends_nothing() {
     let world = WriteOnlyLab::new().await;
     let ran = world.run_as(HOME, PASSWORD, &["plan"]).await.exits(4);
@@ -555,7 +555,7 @@ async fn run_mine(world: &WriteOnlyLab, more: &str, arguments: &[&str]) -> TestO
     dynflare(all).envs(&variables).run().await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_provider_can_be_defined_in_the_configuration() {
     let world = WriteOnlyLab::new().await;
     let ran = run_mine(&world, "limits = { refresh = \"30d\" }", &["-v"]).await.exits(0);
@@ -575,7 +575,7 @@ async fn a_provider_can_be_defined_in_the_configuration() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn masks_a_credential_written_into_the_provider_definition() {
     let world = WriteOnlyLab::new().await;
     world.server.set_behaviour(Dyndns2Behaviour::Reply(500, "who is written-out?".to_owned()));
@@ -583,7 +583,7 @@ async fn masks_a_credential_written_into_the_provider_definition() {
     assert!(ran.stderr.contains("\"who is ***?\""), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_an_invalid_key_of_a_provider_definition_before_sending_a_request() {
     let world = WriteOnlyLab::new().await;
     for (more, expected) in [
@@ -605,7 +605,7 @@ async fn names_an_invalid_key_of_a_provider_definition_before_sending_a_request(
     assert!(world.targets().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn supports_any_dyndns2_server() {
     let world = WriteOnlyLab::new().await;
     let base = world.server.base();
@@ -634,7 +634,7 @@ async fn supports_any_dyndns2_server() {
 }
 
 /// While this machine was offline, another one could have taken over the name.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_the_address_again_after_an_outage() {
     let world = WriteOnlyLab::new().await;
     world.run(HOME).await.exits(0);

@@ -13,7 +13,7 @@ fn contents(lab: &Lab) -> Vec<String> {
     lab.cloudflare.contents("example.org", "home.example.org", "A")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn deletes_a_record_without_an_address_after_the_grace_period_if_configured() {
     let lab = world().await;
     let delete = format!("{RECORD}on_no_address = \"delete\"");
@@ -39,7 +39,7 @@ async fn deletes_a_record_without_an_address_after_the_grace_period_if_configure
     assert_eq!(contents(&lab), ["203.0.113.8"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_published_address_that_no_longer_exists_once_and_keeps_it_in_status() {
     let lab = world().await;
     let both = "records = [\"cloudflare:example.org:A+AAAA:home\"]\nno_address_grace = \"0s\"";
@@ -71,7 +71,7 @@ async fn reports_a_published_address_that_no_longer_exists_once_and_keeps_it_in_
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn status_and_doctor_both_explain_an_address_that_has_just_disappeared() {
     let lab = world().await;
     let both = "records = [\"cloudflare:example.org:A+AAAA:home\"]";
@@ -90,7 +90,7 @@ async fn status_and_doctor_both_explain_an_address_that_has_just_disappeared() {
     assert!(doctor.stdout.contains("still points to 2001:db8::7"), "{doctor:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_an_existing_record_that_was_taken_over() {
     let lab = world().await;
     lab.cloudflare
@@ -103,7 +103,7 @@ async fn keeps_an_existing_record_that_was_taken_over() {
     assert!(kept.stderr.contains("someone else may have created it"), "{}", kept.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_can_override_on_no_address() {
     let lab = world().await;
     let more = "records = [\"cloudflare:example.org:A:home?on_no_address=keep\", \
@@ -116,7 +116,7 @@ async fn a_record_can_override_on_no_address() {
     assert!(lab.cloudflare.contents("example.org", "other.example.org", "A").is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_invalid_policies_before_sending_any_request() {
     for (more, message) in [
         (
@@ -164,7 +164,7 @@ async fn rejects_invalid_policies_before_sending_any_request() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notes_that_on_no_address_has_no_effect_with_web_sources_only() {
     let lab = world().await;
     let ran = lab.run(&format!("{RECORD}on_no_address = \"delete\""), &[]).await.exits(0);

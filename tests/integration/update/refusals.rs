@@ -118,7 +118,7 @@ async fn after_change() -> (Lab, Provider) {
     (lab, provider)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_deleted_name_does_not_stop_the_others() {
     let (lab, provider) = after_change().await;
     provider.account().refused = &["home"];
@@ -135,7 +135,7 @@ async fn a_deleted_name_does_not_stop_the_others() {
     assert!(provider.take_requests().is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unexplained_refusal_is_retried_soon_and_then_hourly() {
     let (lab, provider) = after_change().await;
     let settings = provider.duck_dns();
@@ -153,7 +153,7 @@ async fn an_unexplained_refusal_is_retried_soon_and_then_hourly() {
     update(&lab, &settings).await.exits(0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unexplained_refusal_of_new_credentials_is_retried_rarely() {
     let (lab, provider) = (Lab::new().await, Provider::start().await);
     let settings = provider.duck_dns();
@@ -162,7 +162,7 @@ async fn an_unexplained_refusal_of_new_credentials_is_retried_rarely() {
     assert_eq!(retry_times(&lab, &provider, &settings, (1_000, 4)).await, [4_000]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_explained_refusal_is_only_retried_if_the_credentials_have_worked() {
     let (lab, provider) = (Lab::new().await, Provider::start().await);
     let settings = |token: &str| {
@@ -191,7 +191,7 @@ async fn an_explained_refusal_is_only_retried_if_the_credentials_have_worked() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_errors_of_dyndns2_are_not_retried_although_the_credentials_have_worked() {
     for error in ["abuse", "badagent", "badauth", "nohost"] {
         let (lab, provider) = (Lab::new().await, Provider::start().await);
@@ -211,7 +211,7 @@ async fn the_errors_of_dyndns2_are_not_retried_although_the_credentials_have_wor
 }
 
 /// Version 0.1.0 suspended the whole account after `KO`.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_suspension_of_an_earlier_version_is_retried() {
     let (lab, provider) = after_change().await;
     let state = lab.folder.path().join("state");
@@ -243,7 +243,7 @@ async fn seconds_until_next_attempt(daemon: &Daemon) -> u64 {
     next - status["at"].as_u64().expect("a time")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_continues_the_wait_of_an_earlier_run_and_retries_at_its_end() {
     let (lab, provider) = after_change().await;
     provider.account().response = Some((200, "KO"));
@@ -271,14 +271,14 @@ async fn daemon_after(failure: ScriptedFailure) -> Daemon {
     Daemon::start_in(lab, &Start { config: &config, ..Start::default() })
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_block_at_the_start_of_the_daemon_has_an_end() {
     let daemon = daemon_after(ScriptedFailure::html(403, "error code: 1006")).await;
     assert!((1..=120).contains(&seconds_until_next_attempt(&daemon).await));
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_kick_sends_nothing_while_the_provider_has_asked_to_wait() {
     let limit = ScriptedFailure::RateLimited { retry_after: Some(1_800) };
     let mut daemon = Daemon::start(&[]).await;
@@ -297,7 +297,7 @@ async fn a_kick_sends_nothing_while_the_provider_has_asked_to_wait() {
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_soon_repeats_a_single_refused_request_of_a_token_that_has_worked() {
     let mut daemon = Daemon::start(&["--json"]).await;
     daemon.says("\"outcome\":\"changed\"").await;
@@ -315,7 +315,7 @@ async fn the_daemon_soon_repeats_a_single_refused_request_of_a_token_that_has_wo
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_tries_again_after_a_block_of_its_address() {
     let mut daemon = Daemon::start(&["--json"]).await;
     daemon.says("\"outcome\":\"changed\"").await;

@@ -17,7 +17,7 @@ fn contents(lab: &Lab) -> Vec<String> {
     lab.cloudflare.contents("example.org", "home.example.org", "A")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn finds_a_created_record_by_listing_again_if_the_response_was_lost() {
     let lab = world().await;
     lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenCut);
@@ -26,7 +26,7 @@ async fn finds_a_created_record_by_listing_again_if_the_response_was_lost() {
     assert_eq!(lab.cloudflare.writes().len(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn retries_a_write_once_if_the_connection_closed_before_it_took_effect() {
     let lab = world().await;
     lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::Cut);
@@ -35,7 +35,7 @@ async fn retries_a_write_once_if_the_connection_closed_before_it_took_effect() {
     assert_eq!(lab.cloudflare.writes().len(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_write_with_an_unknown_result_as_unconfirmed() {
     let lab = world().await;
     lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::Cut);
@@ -49,7 +49,7 @@ async fn reports_a_write_with_an_unknown_result_as_unconfirmed() {
     assert!(contents(&lab).is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn lists_the_records_again_if_the_new_one_already_exists() {
     let lab = world().await;
     lab.cloudflare.fail_next(
@@ -60,7 +60,7 @@ async fn lists_the_records_again_if_the_new_one_already_exists() {
     assert_eq!(contents(&lab), ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn creates_a_record_again_that_was_deleted_meanwhile() {
     let lab = world().await;
     let old_id = lab
@@ -90,7 +90,7 @@ async fn creates_a_record_again_that_was_deleted_meanwhile() {
     assert_ne!(lab.cloudflare.records("example.org")[0].id, old_id, "the record is a new one");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn resends_a_refused_partial_update_once_with_all_fields() {
     let lab = world().await;
     let record =
@@ -104,7 +104,7 @@ async fn resends_a_refused_partial_update_once_with_all_fields() {
     assert_eq!(lab.cloudflare.writes().len(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_temporary_write_error_leaves_no_second_record() {
     let lab = world().await;
     lab.cloudflare
@@ -119,7 +119,7 @@ async fn a_temporary_write_error_leaves_no_second_record() {
     assert_eq!(contents(&lab), ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_rate_limit_and_sends_no_further_request() {
     let lab = world().await;
     lab.cloudflare
@@ -129,7 +129,7 @@ async fn reports_a_rate_limit_and_sends_no_further_request() {
     assert_eq!(lab.cloudflare.log().len(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_refused_token_with_a_hint() {
     let lab = world().await;
     lab.cloudflare
@@ -139,7 +139,7 @@ async fn reports_a_refused_token_with_a_hint() {
     assert!(ran.stderr.contains("\n  hint: "), "{}", ran.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn moves_corrupt_state_aside_and_warns_about_an_unwritable_state_directory() {
     let lab = world().await;
     let state = lab.folder.path().join("state");
@@ -160,7 +160,7 @@ async fn moves_corrupt_state_aside_and_warns_about_an_unwritable_state_directory
     assert_eq!(lab.cloudflare.contents("example.org", "other.example.org", "A"), ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn masks_a_token_repeated_by_the_provider() {
     let lab = world().await;
     lab.cloudflare.fail_next(
@@ -171,7 +171,7 @@ async fn masks_a_token_repeated_by_the_provider() {
     assert!(ran.stderr.contains("Invalid access token ***"), "{}", ran.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unclear_write_stays_unconfirmed_if_the_configuration_is_replaced_meanwhile() {
     use ScriptedFailure::{AppliedThenCut, Cut};
 

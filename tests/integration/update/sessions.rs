@@ -5,7 +5,7 @@ use crate::support::lab::Lab;
 use crate::support::pi_hole::PiHole;
 use crate::support::program::dynflare;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_command_ends_its_session() {
     let (lab, pihole) = (Lab::new().await, PiHole::new().await);
     let config = lab.folder.file("dynflare.toml", &pihole.config(&lab)).display().to_string();
@@ -18,7 +18,7 @@ async fn every_command_ends_its_session() {
 }
 
 #[cfg(unix)]
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_ends_its_session_when_it_stops() {
     let (lab, pihole) = (Lab::new().await, PiHole::new().await);
     let config = pihole.config(&lab);

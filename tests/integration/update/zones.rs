@@ -10,7 +10,7 @@ fn lookups(lab: &Lab) -> usize {
 }
 
 /// Cloudflare allows 1,200 requests in five minutes, and a zone needs a read and a write request.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn two_runs_update_one_thousand_zones() {
     let lab = Lab::new().await;
     let zones: Vec<String> = (0..1_000).map(|number| format!("zone-{number}.example")).collect();
@@ -36,7 +36,7 @@ async fn two_runs_update_one_thousand_zones() {
     assert_eq!((count_updated(), lookups(&lab)), (1_000, 0));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_remembered_zone_needs_no_lookup_until_it_is_recreated() {
     for zone in ["example.org", "auto"] {
         let lab = Lab::new().await;
@@ -64,7 +64,7 @@ async fn a_remembered_zone_needs_no_lookup_until_it_is_recreated() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn explains_that_a_subdomain_is_not_a_zone() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
@@ -83,7 +83,7 @@ async fn explains_that_a_subdomain_is_not_a_zone() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn many_unknown_zones_cause_only_a_few_searches_for_the_correct_ones() {
     let lab = Lab::new().await;
     (0..60).for_each(|number| {

@@ -12,7 +12,7 @@ async fn with_hand_made_record(zone: HostedZone) -> Homelab {
     lab
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_adopted_record_gets_no_options_no_mark_and_no_further_family() {
     let mut lab = with_hand_made_record(HostedZone::at_cloudflare().await).await;
     lab.domains.push_str("?source=wan&proxied=true&enforce=true");
@@ -35,7 +35,7 @@ async fn an_adopted_record_gets_no_options_no_mark_and_no_further_family() {
     assert_eq!(lab.zone.visit("app"), format!("{SECOND} 2001:db8::2 proxied"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_plan_saves_no_adoption() {
     let lab = with_hand_made_record(HostedZone::at_cloudflare().await).await;
     assert!(
@@ -47,7 +47,7 @@ async fn a_plan_saves_no_adoption() {
     assert_eq!(lab.zone.visit("app"), FIRST);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_new_source_label_does_not_redirect_an_adopted_record() {
     let lab = with_hand_made_record(HostedZone::at("pihole").await).await;
     lab.run("update", 0).await;
@@ -59,7 +59,7 @@ async fn a_new_source_label_does_not_redirect_an_adopted_record() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_previous_client_may_write_first_and_the_state_may_get_lost() {
     let lab = with_hand_made_record(HostedZone::at("pihole").await).await;
     lab.run("update", 0).await;
@@ -76,7 +76,7 @@ async fn the_previous_client_may_write_first_and_the_state_may_get_lost() {
     assert_eq!(lab.zone.visit("always"), SECOND);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_record_of_another_owner_is_not_adopted() {
     let lab = Homelab::new(HostedZone::at_cloudflare().await).await;
     let record = FakeRecord::new("A", "app.example.org", FIRST).comment("dynflare:other");
@@ -87,7 +87,7 @@ async fn the_record_of_another_owner_is_not_adopted() {
     assert!(error.contains("hint: to leave it as it is, add `cloudflare:app.example.org` to"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_a_change_of_source_deletes_the_family_that_is_missing() {
     for zone in [HostedZone::at_cloudflare().await, HostedZone::at("netlify").await] {
         let lab = Homelab::new(zone).await;

@@ -4,7 +4,7 @@ use super::homelab::{FIRST, Homelab};
 use super::zone::{HostedZone, PROXIED};
 use crate::store::FakeRecord;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_wildcard_protects_its_sites_in_the_run_that_writes_it() {
     let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
     lab.zone.set(&format!("*.direct A {FIRST}"));
@@ -28,7 +28,7 @@ async fn a_wildcard_protects_its_sites_in_the_run_that_writes_it() {
     assert_eq!(lab.run("update", 0).await, "");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_alias_of_route_53_is_left_alone_for_both_families() {
     let mut lab = Homelab::new(HostedZone::at("route53").await).await;
     lab.domains.push_str("?source=wan");

@@ -80,7 +80,7 @@ fn add_apps(lab: &mut Homelab, random: &mut Random) -> Vec<App> {
     apps
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn no_record_is_deleted_revealed_or_redirected() {
     for seed in 0..6 {
         let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;

@@ -18,7 +18,7 @@ async fn with_thirty_aliases() -> Homelab {
     lab
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn thirty_aliases_make_one_line_that_cron_does_not_repeat() {
     let lab = with_thirty_aliases().await;
     assert!(lab.run("update --dry-run", 0).await.contains(GROUP));
@@ -33,7 +33,7 @@ async fn thirty_aliases_make_one_line_that_cron_does_not_repeat() {
     assert!(history.contains("always.example.org") && !history.contains("app10"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_logs_aliases_once_and_notices_when_one_is_deleted() {
     let lab = with_thirty_aliases().await;
     let mut daemon = lab.command("run").spawn();
@@ -48,7 +48,7 @@ async fn the_daemon_logs_aliases_once_and_notices_when_one_is_deleted() {
     assert_eq!(daemon.finish().await.stdout.matches("left alone").count(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_hints_for_a_conflict_keep_the_other_records() {
     let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
     let pihole = HostedZone::at("pihole").await;
@@ -73,7 +73,7 @@ async fn the_hints_for_a_conflict_keep_the_other_records() {
     assert!(lab.run("status", 0).await.starts_with("up to date"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_check_of_200_apps_needs_no_request_for_each() {
     // Pi-hole needs a login, its two lists, and a logout.
     for (zone, expected) in
@@ -93,7 +93,7 @@ async fn a_check_of_200_apps_needs_no_request_for_each() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_note_about_https_records_counts_every_kind_of_proxy() {
     let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
     let pihole = HostedZone::at("pihole").await;

@@ -7,7 +7,7 @@ use dynflare_testkit::cloudflare::FakeRecord;
 use serde_json::Value;
 use std::fs;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_state_of_an_earlier_version_is_kept_and_causes_no_write() {
     let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
     let pihole = HostedZone::at("pihole").await;

@@ -213,22 +213,22 @@ async fn check_tables(mut zone: HostedZone) {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn existing_setups_keep_working_at_cloudflare() {
     check_tables(HostedZone::at_cloudflare().await).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn existing_setups_keep_working_at_a_provider_without_comments() {
     check_tables(HostedZone::at("netlify").await).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn existing_setups_keep_working_at_pihole() {
     check_tables(HostedZone::at("pihole").await).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs BIND"]
 async fn existing_setups_keep_working_at_bind() {
     let Some(server) = TestNameServer::start(NameServerKind::Bind) else { return };

@@ -131,7 +131,7 @@ impl Fake for AutoDns {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn never_changes_the_main_address_of_a_zone() {
     let world = RunningFake::filled(&AutoDns, |store| {
         let name = "example.org".to_owned();

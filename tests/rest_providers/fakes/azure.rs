@@ -181,7 +181,7 @@ impl Fake for Azure {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn never_changes_an_alias() {
     let world = RunningFake::filled(&Azure, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("192.0.2.1") });
@@ -191,7 +191,7 @@ async fn never_changes_an_alias() {
     assert_eq!(fault.expect_err("the name is an alias").class, FaultClass::Invalid);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn fills_an_empty_rrset_and_keeps_its_attributes() {
     for enforced_ttl in [None, Some(60)] {
         let extra = json!({ "owner": "kept" });

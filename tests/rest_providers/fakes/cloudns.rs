@@ -136,7 +136,7 @@ impl Fake for Cloudns {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn too_many_requests_are_a_reason_to_wait() {
     let text = "Request blocked. 192.0.2.1 is sending more than 20 requests per second.";
     let block = move |asked: &Asked| Cloudns.writes(asked).then(|| said("Failed", text));

@@ -183,7 +183,7 @@ impl Fake for SharedCPanel {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_change_is_repeated_if_another_program_has_changed_the_zone() {
     static SHARED: SharedCPanel = SharedCPanel { is_changed: AtomicBool::new(false) };
     let world =

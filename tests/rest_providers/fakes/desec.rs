@@ -193,7 +193,7 @@ impl Fake for Desec {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_shorter_ttls_below_dedyn_io() {
     const DYNAMIC: &str = "example.dedyn.io";
     let world = RunningFake::filled(&Desec, |store| store.add_zone(DYNAMIC)).await;

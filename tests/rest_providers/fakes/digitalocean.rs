@@ -129,7 +129,7 @@ impl Fake for DigitalOcean {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn waits_until_requests_are_allowed_again() {
     let world = RunningFake::new(&DigitalOcean).await;
     world.trouble(With::Everything, Trouble::Busy);

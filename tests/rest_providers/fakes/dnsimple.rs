@@ -127,7 +127,7 @@ impl Fake for DnSimple {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn waits_until_requests_are_allowed_again() {
     let world = RunningFake::new(&DnSimple).await;
     world.trouble(With::Everything, Trouble::Busy);

@@ -143,7 +143,7 @@ impl Fake for OutdatedDreamHost {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_old_record_stays_until_the_new_one_is_confirmed() {
     let world = RunningFake::filled(&OutdatedDreamHost, |store| {
         store.add(NAME, "A", "192.0.2.1", 14_400);

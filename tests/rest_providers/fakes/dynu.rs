@@ -131,7 +131,7 @@ impl Fake for Dynu {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_the_provider_that_can_update_the_domain_itself() {
     let world = RunningFake::new(&Dynu).await;
     let fault = world

@@ -232,7 +232,7 @@ impl Fake for Externaldns {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn says_that_the_resource_definition_is_missing() {
     let server =
         TestHttpServer::http(handler(|_| async { reply(404, "404 page not found\n") })).await;

@@ -131,7 +131,7 @@ impl Fake for Gcore {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn fills_an_empty_rrset() {
     let world =
         RunningFake::filled(&Gcore, |store| drop(store.insert(FakeRecord::address("")))).await;

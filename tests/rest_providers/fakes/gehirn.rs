@@ -118,7 +118,7 @@ impl Fake for Gehirn {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn always_uses_the_current_version_of_the_zone() {
     let world = RunningFake::new(&Gehirn).await;
     let zone = world.zone().await;
@@ -134,7 +134,7 @@ async fn always_uses_the_current_version_of_the_zone() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn never_changes_an_alias() {
     let world = RunningFake::filled(&Gehirn, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("192.0.2.1") });

@@ -207,7 +207,7 @@ impl Fake for Googleclouddns {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn never_changes_a_name_with_a_routing_policy() {
     let world = RunningFake::filled(&Googleclouddns, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("192.0.2.1") });

@@ -172,7 +172,7 @@ impl Fake for HetznerCloud {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn explains_how_to_change_a_protected_record() {
     let world = RunningFake::filled(&HetznerCloud, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("192.0.2.1") });

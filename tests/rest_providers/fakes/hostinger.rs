@@ -126,7 +126,7 @@ impl Fake for Hostinger {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_with_a_disabled_record_is_not_changed() {
     let world = RunningFake::filled(&Hostinger, |store| {
         store.insert(FakeRecord { is_disabled: true, ..FakeRecord::address("192.0.2.1") });

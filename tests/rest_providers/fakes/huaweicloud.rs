@@ -190,7 +190,7 @@ impl Fake for Huaweicloud {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn never_changes_an_alias() {
     let world = RunningFake::filled(&Huaweicloud, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("waf.example.net") });

@@ -148,7 +148,7 @@ fn accepting(code: &'static str) -> &'static dyn Fake {
     })
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn waits_for_the_next_one_time_password_if_the_current_one_was_used() {
     // The password at 1780000020, computed with another program.
     let (world, start) = (RunningFake::new(accepting("482658")).await, Instant::now());
@@ -159,7 +159,7 @@ async fn waits_for_the_next_one_time_password_if_the_current_one_was_used() {
     assert!(start.elapsed() >= Duration::from_secs(20));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn waits_only_once_with_a_wrong_secret() {
     let world = RunningFake::new(accepting("000000")).await;
     for _ in 0..3 {

@@ -127,7 +127,7 @@ impl Fake for Lightsail {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_to_change_an_alias_of_a_load_balancer() {
     let world = RunningFake::filled(&Lightsail, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("lb.example.net") });

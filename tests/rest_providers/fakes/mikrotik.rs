@@ -143,7 +143,7 @@ impl Fake for MikroTik {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_missing_policy_is_no_outage() {
     for (detail, class) in [
         ("std failure: not allowed (9)", FaultClass::Denied),

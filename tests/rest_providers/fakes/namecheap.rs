@@ -176,7 +176,7 @@ impl Fake for Namecheap {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_turn_off_the_dynamic_dns_of_other_hosts() {
     let vpn = FakeRecord { name: "vpn.example.org".to_owned(), ..FakeRecord::address("192.0.2.5") };
     let world = RunningFake::filled(&Namecheap, |store| {
@@ -191,7 +191,7 @@ async fn does_not_turn_off_the_dynamic_dns_of_other_hosts() {
     assert!(fault.what.ends_with(": vpn"), "{fault}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn explains_that_a_new_address_is_not_allowed() {
     let refuse = |_: &Asked| Some(error("1011150", "Invalid request IP: 192.0.2.2"));
     let world = RunningFake::new(intercepted(&Namecheap, refuse)).await;
@@ -203,7 +203,7 @@ async fn explains_that_a_new_address_is_not_allowed() {
     assert!(fault.hint.is_some_and(|hint| hint.contains("`namecheap-dynamic`")));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_write_without_success_is_an_error_despite_its_status() {
     let failed = || {
         xml("OK", "", "", "<DomainDNSSetHostsResult Domain=\"example.org\" IsSuccess=\"false\" />")
@@ -219,7 +219,7 @@ async fn a_write_without_success_is_an_error_despite_its_status() {
     assert_eq!(fault.class, FaultClass::Unconfirmed, "{fault}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn explains_that_the_domain_uses_other_name_servers() {
     for is_error in [true, false] {
         let refuse = move |_: &Asked| {

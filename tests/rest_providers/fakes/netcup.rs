@@ -162,7 +162,7 @@ impl Fake for Netcup {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_the_right_provider_for_a_zone_at_cloud_dns() {
     let world = RunningFake::filled(&Netcup, |store| store.add_zone(CLOUD_DNS_ZONE)).await;
     let at = key("home.cloud.example", RecordType::A);

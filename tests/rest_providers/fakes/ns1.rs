@@ -144,7 +144,7 @@ impl Fake for Ns1 {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn fills_an_empty_rrset() {
     let world =
         RunningFake::filled(&Ns1, |store| drop(store.insert(FakeRecord::address("")))).await;

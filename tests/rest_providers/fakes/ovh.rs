@@ -137,7 +137,7 @@ impl Fake for Ovh {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn signs_with_the_time_of_the_api_if_the_own_clock_is_wrong() {
     let world = RunningFake::new(intercepted(&Ovh, |asked| {
         let mut reply =

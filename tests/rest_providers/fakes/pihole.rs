@@ -156,7 +156,7 @@ impl Fake for DefaultPiHole {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_the_setting_that_app_passwords_need() {
     let world = RunningFake::new(&DefaultPiHole).await;
     let fault = world
@@ -170,7 +170,7 @@ async fn names_the_setting_that_app_passwords_need() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ends_its_session() {
     let world = RunningFake::new(&PiHole).await;
     world.get(&key(NAME, A)).await;
@@ -182,7 +182,7 @@ async fn ends_its_session() {
 }
 
 /// The replies are those of Pi-hole FTL 6.4.1.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refusals_name_their_cause_and_remedy() {
     const NO_CODE: &str = "No 2FA token found in JSON payload";
     const FIXED: &str = "Config items set via environment variables cannot be changed via the API";
@@ -206,7 +206,7 @@ async fn refusals_name_their_cause_and_remedy() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_last_name_of_an_alias_entry_is_its_target() {
     for end in ["other.example.org", "other.example.org,300"] {
         let world = RunningFake::filled(&PiHole, |store| {
@@ -223,7 +223,7 @@ async fn the_last_name_of_an_alias_entry_is_its_target() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_entry_with_several_names_must_be_split() {
     let world = RunningFake::filled(&PiHole, |store| {
         store.add("home.example.org nas.example.org", "A", "192.0.2.1", 0);
@@ -235,7 +235,7 @@ async fn an_entry_with_several_names_must_be_split() {
     assert!(fault.hint.is_some_and(|hint| hint.starts_with("split the entry")));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_a_pihole_with_a_password_needs_one() {
     let without_password = rewritten(&PiHole, |reply| reply);
     for (fake, expected) in [(without_password, &["192.168.1.2"][..]), (&PiHole, &[])] {

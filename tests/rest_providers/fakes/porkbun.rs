@@ -112,7 +112,7 @@ impl Fake for Porkbun {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_the_alias_of_a_parked_domain() {
     let world = RunningFake::filled(&Porkbun, |store| {
         store.add(ZONE, "ALIAS", "pixie.porkbun.com", 600);
@@ -132,7 +132,7 @@ async fn names_the_alias_of_a_parked_domain() {
         .expect("other names are possible");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_a_warning_about_other_name_servers_is_an_error() {
     for (warnings, is_error) in [
         (json!(["Something else.", "This domain uses other nameservers."]), true),

@@ -131,7 +131,7 @@ impl Fake for RcodeZero {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_failure_with_status_200_is_no_success() {
     let body = json!({ "status": "failed", "message": "RRset is invalid" });
     let refuse = move |asked: &Asked| RcodeZero.writes(asked).then(|| with(200, &body));

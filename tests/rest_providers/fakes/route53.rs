@@ -321,7 +321,7 @@ impl Fake for Route53 {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn never_changes_an_alias() {
     let alias = |line: &str| FakeRecord {
         is_foreign: true,
@@ -345,7 +345,7 @@ async fn never_changes_an_alias() {
     assert_eq!(world.values(NAME, "A"), ["192.0.2.2", "lb.example.net"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_key_for_one_zone_finds_the_zone_of_a_name() {
     let mut store = Store::default();
     store.add_zone(ZONE);

@@ -104,7 +104,7 @@ impl Fake for SafeDns {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn requests_large_pages() {
     let world = RunningFake::filled(&SafeDns, |store| {
         for number in 0..90 {

@@ -188,7 +188,7 @@ impl Fake for Tencentcloud {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_that_is_not_listed_yet_is_no_permanent_error() {
     let exists = || failed("InvalidParameter.DomainRecordExist", "The record already exists.");
     let world = RunningFake::new(intercepted(&Tencentcloud, move |asked| {

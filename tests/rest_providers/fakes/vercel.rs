@@ -113,7 +113,7 @@ impl Fake for Vercel {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn its_own_wildcard_is_no_alias_that_prevents_records() {
     let world = RunningFake::filled(&Vercel, |store| {
         let id = store.add("*.example.org", "CNAME", "cname.vercel-dns.com.", 60);

@@ -135,7 +135,7 @@ fn replacing(
     })
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_changed_api_shows_in_the_entries_and_its_error_mentions_the_option() {
     let page = "<html><title>Maintenance</title><script>var key = 1</script>Back soon</html>";
     for (id, change, evidence) in [
@@ -159,7 +159,7 @@ async fn a_changed_api_shows_in_the_entries_and_its_error_mentions_the_option() 
 }
 
 /// Faults also reach the history and notifications, which only know the configured secrets.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_session_that_an_error_repeats_is_masked_in_the_fault() {
     for id in WITH_SESSIONS {
         let fake = find_fake(id);

@@ -141,14 +141,14 @@ async fn fits(described: &Described) {
     assert!(tap.passed() > 20 && tap.passed() == asked - logins, "{} of {asked}", tap.passed());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Prism"]
 async fn requests_and_responses_of_digitalocean_match_the_published_schema() {
     let Some(described) = Described::digitalocean() else { return };
     fits(&described).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Prism"]
 async fn requests_and_responses_of_azure_match_the_published_schema() {
     let Some(described) = Described::azure() else { return };
@@ -173,7 +173,7 @@ async fn replaced(
     before
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Prism"]
 async fn the_adapter_understands_the_examples_of_digitalocean() {
     let Some(described) = Described::digitalocean() else { return };
@@ -190,7 +190,7 @@ async fn the_adapter_understands_the_examples_of_digitalocean() {
     assert_eq!(tap.take_objections(), NOTHING);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Prism"]
 async fn the_adapter_understands_the_examples_of_azure() {
     let Some(described) = Described::azure() else { return };
@@ -230,7 +230,7 @@ async fn is_noticed(described: &Described, wrong: &[(Method, &str, &str)]) {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Prism"]
 async fn detects_invalid_requests_to_digitalocean() {
     let Some(described) = Described::digitalocean() else { return };
@@ -247,7 +247,7 @@ async fn detects_invalid_requests_to_digitalocean() {
     is_noticed(&described, &wrong).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Prism"]
 async fn detects_invalid_requests_to_azure() {
     let Some(described) = Described::azure() else { return };
@@ -303,7 +303,7 @@ impl Fake for Lying {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Prism"]
 async fn detects_invalid_responses_of_a_fake() {
     let both = [

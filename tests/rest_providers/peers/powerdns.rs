@@ -11,7 +11,7 @@ use dynflare_net::{ConnectionRoute, Network, NetworkSettings};
 use dynflare_testkit::nameserver::{PdnsHttpApi, TestNameServer, ZONE};
 use std::time::Duration;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PowerDNS"]
 async fn the_name_server_returns_the_written_records() {
     let Some((server, api)) = TestNameServer::start_with_api() else { return };
@@ -50,7 +50,7 @@ async fn the_name_server_returns_the_written_records() {
     assert_eq!(server.read("home.example.org", "AAAA"), ["2001:db8::1"], "other sets stay");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PowerDNS"]
 async fn keeps_comments_and_disabled_records() {
     let Some((server, api)) = TestNameServer::start_with_api() else { return };
@@ -87,7 +87,7 @@ async fn raw(api: &PdnsHttpApi, method: Method, body: Option<&str>) -> String {
     body
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PowerDNS"]
 async fn reports_the_reason_of_a_refusal() {
     let Some((server, api)) = TestNameServer::start_with_api() else { return };

@@ -7,7 +7,7 @@ use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Aaaa, Mx, Txt};
 use dynflare_testkit::moto::Moto;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs moto"]
 async fn changes_records_with_signed_requests() {
     let Some(moto) = Moto::start() else { return };
@@ -54,7 +54,7 @@ async fn changes_records_with_signed_requests() {
     assert_eq!(get(adapter, "*.example.org", A).await.values, ["192.0.2.3"], "other names stay");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs moto"]
 async fn reports_a_wrong_secret_and_a_concurrent_change() {
     let Some(moto) = Moto::start() else { return };

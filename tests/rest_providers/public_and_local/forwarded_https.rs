@@ -7,7 +7,7 @@ const NOTE: &str = "browsers at home may be unable to open";
 const RULE: &str = r"`(^|\.)example\.org$;querytype=AAAA,HTTPS;reply=nodata`";
 const DIRECT: &str = "cloudflare:example.org,pihole:example.org?source=lan";
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn plan_always_has_the_note_and_cron_only_when_it_creates_a_record() {
     let home = PublicAndLocalDns::new().await;
     for (command, domains, notes) in [
@@ -29,14 +29,14 @@ async fn plan_always_has_the_note_and_cron_only_when_it_creates_a_record() {
     assert!(!update.contains(NOTE), "{update}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_rule_does_not_hide_local_ipv6_addresses() {
     let home = PublicAndLocalDns::new().await;
     let plan = home.run("plan", &BOTH.replace("=lan", "=fd00::2")).await;
     assert!(plan.contains("$;querytype=HTTPS;reply=nodata`"), "{plan}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_proxied_wildcard_counts_for_hostnames_without_a_public_record() {
     let home = PublicAndLocalDns::new().await;
     home.set_records(&["cloudflare:*.example.org?proxied=true", "cloudflare:admin.example.org"]);
@@ -44,7 +44,7 @@ async fn a_proxied_wildcard_counts_for_hostnames_without_a_public_record() {
     assert!(plan.contains(&format!("{NOTE} cloud.example.org, because")), "{plan}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_task_gives_the_note_for_either_record() {
     let home = PublicAndLocalDns::new().await;
     home.set_records(&[
@@ -63,7 +63,7 @@ async fn a_task_gives_the_note_for_either_record() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_daemon_logs_the_note_once_and_stays_healthy() {
     let home = PublicAndLocalDns::new().await;
     let daemon = home.start("");

@@ -10,7 +10,7 @@ fn advised_entry<'o>(output: &'o str, list: &str) -> &'o str {
     before.rsplit('`').next().expect(output)
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_advice_for_removing_a_wildcard_leaves_the_other_sites_alone() {
     let home = PublicAndLocalDns::new().await;
     home.run("update", BOTH).await;
@@ -27,7 +27,7 @@ async fn the_advice_for_removing_a_wildcard_leaves_the_other_sites_alone() {
     assert_eq!(home.addresses("cloud"), ["203.0.113.2", "192.168.1.2"], "{update}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_task_only_advises_excluding_what_the_user_wants_to_remove() {
     let home = PublicAndLocalDns::new().await;
     home.run("update", BOTH).await;
@@ -39,7 +39,7 @@ async fn a_task_only_advises_excluding_what_the_user_wants_to_remove() {
     assert!(refusal.contains("in `domains`") && !refusal.contains("`exclude`"), "{refusal}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn plan_names_the_local_entry_for_a_site_that_is_in_records() {
     const PUBLIC: &str = "cloudflare:cloud.example.org";
     const PRIVATE: &str = "pihole:example.org:A:admin?source=lan";
@@ -57,7 +57,7 @@ async fn plan_names_the_local_entry_for_a_site_that_is_in_records() {
     assert!(!plan.contains("gets no record"), "{plan}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_local_domain_can_have_one_label() {
     let home = PublicAndLocalDns::new().await;
     home.pihole.state.lock().expect("the mutex is not poisoned").store.add_zone("lan");
@@ -66,7 +66,7 @@ async fn a_local_domain_can_have_one_label() {
     assert_eq!(home.pihole.values("nas.lan", "A"), ["192.168.1.2"], "{update}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_wrong_domain_is_explained_except_to_cron() {
     const WRONG: &str = "cloudflare:example.net";
     const NOTE: &str = "have no hostname in example.net";
@@ -82,7 +82,7 @@ async fn a_wrong_domain_is_explained_except_to_cron() {
     assert!(!update.contains(NOTE), "{update}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_command_in_a_file_name_does_not_look_like_advice() {
     let home = PublicAndLocalDns::new().await;
     home.folder.file("nginx/run `dynflare remove a`.conf", "server {");
@@ -90,7 +90,7 @@ async fn a_command_in_a_file_name_does_not_look_like_advice() {
     assert!(plan.contains("run 'dynflare remove a'.conf: a block lacks its `}`"), "{plan}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_deletion_is_only_announced_for_records_that_dynflare_has_created() {
     const MIXED: &str = "unless the app comes back, Dynflare deletes A at pihole in 2 s, and \
                          stops updating A at cloudflare";

@@ -15,7 +15,7 @@ async fn with_rewrites(rewrites: &[FakeRecord]) -> Lan {
     lan
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_without_effect_is_not_created() {
     for (domain, answer) in [(WILDCARD, "proxy.lan"), (HOST, "A"), (HOST, HOST)] {
         let lan = with_rewrites(&[rewrite(domain, answer)]).await;
@@ -25,7 +25,7 @@ async fn a_record_without_effect_is_not_created() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_that_loses_its_effect_is_reported_and_can_be_deleted() {
     let lan = with_rewrites(&[]).await;
     lan.assert_succeeds("update").await;
@@ -38,7 +38,7 @@ async fn a_record_that_loses_its_effect_is_reported_and_can_be_deleted() {
     assert_eq!(lan.names(), [WILDCARD]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn other_rewrites_do_not_matter() {
     let lan = with_rewrites(&[
         rewrite(WILDCARD, OLD),

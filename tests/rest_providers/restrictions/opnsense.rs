@@ -38,7 +38,7 @@ fn set_app(lan: &Lan, hostname: &str) {
     lan.folder.file("nginx/app.conf", &format!("server {{ server_name {hostname}; }}"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_existing_half_follows_the_address_and_the_other_is_refused() {
     let deeper = [[WILDCARD, "a.b.example.org"], ["a.b.example.org", WILDCARD]];
     for [first, second] in ORDERS.into_iter().chain(deeper) {
@@ -54,7 +54,7 @@ async fn the_existing_half_follows_the_address_and_the_other_is_refused() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_hostname_wins_if_both_are_new() {
     for names in ORDERS {
         let lan = firewall(&[]).await;
@@ -66,7 +66,7 @@ async fn the_hostname_wins_if_both_are_new() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn add_refuses_the_pair_and_its_second_half() {
     for names in ORDERS {
         let lan = firewall(&[]).await;
@@ -82,7 +82,7 @@ async fn add_refuses_the_pair_and_its_second_half() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_app_below_an_existing_wildcard_gets_no_override() {
     for (address, configured) in [(NEW, &[][..]), (OLD, &[]), (OLD, &[WILDCARD])] {
         let lan = firewall(&[FakeRecord { value: address.to_owned(), ..existing(WILDCARD) }]).await;
@@ -95,7 +95,7 @@ async fn an_app_below_an_existing_wildcard_gets_no_override() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_new_or_existing_app_wins_over_a_new_wildcard() {
     let lan = firewall(&[]).await;
     configure_with_app(&lan, &[WILDCARD]);
@@ -106,7 +106,7 @@ async fn a_new_or_existing_app_wins_over_a_new_wildcard() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_write_test_only_runs_before_the_wildcard_exists() {
     let lan = firewall(&[]).await;
     lan.configure(&[WILDCARD]);
@@ -122,7 +122,7 @@ async fn the_write_test_only_runs_before_the_wildcard_exists() {
     assert_eq!(hosts, ["dynflare-write-test", "*"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_one_of_two_simultaneous_writes_is_sent_even_for_different_types() {
     for [first, second] in ORDERS {
         let lan = firewall(&[]).await;
@@ -137,7 +137,7 @@ async fn only_one_of_two_simultaneous_writes_is_sent_even_for_different_types() 
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn enabled_aliases_count_like_overrides() {
     for (alias, new) in [("nas", WILDCARD), ("", WILDCARD), ("*", HOST)] {
         for enabled in ["0", "1"] {
@@ -151,7 +151,7 @@ async fn enabled_aliases_count_like_overrides() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn overrides_that_unbound_accepts_are_created() {
     let disabled = |name| FakeRecord { is_disabled: true, ..existing(name) };
     let ipv6 = FakeRecord { rtype: "AAAA".into(), value: "fd00::1".into(), ..existing(WILDCARD) };
@@ -179,7 +179,7 @@ async fn overrides_that_unbound_accepts_are_created() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_last_override_of_an_inner_wildcard_stays_while_the_host_at_its_top_needs_it() {
     let lan = firewall(&[WILDCARD, INNER_WILDCARD, HOST].map(existing)).await;
     let [ipv4, ipv6] = [A, Aaaa].map(|rtype| key(INNER_WILDCARD, rtype));
@@ -196,7 +196,7 @@ async fn the_last_override_of_an_inner_wildcard_stays_while_the_host_at_its_top_
     assert_eq!(lan.names(), [WILDCARD]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_top_of_an_inner_wildcard_does_not_prove_that_its_neighbours_are_allowed() {
     let lan = firewall(&[WILDCARD, "*.a.b.example.org", "a.b.example.org"].map(existing)).await;
     lan.configure(&["c.b.example.org"]);
@@ -204,7 +204,7 @@ async fn the_top_of_an_inner_wildcard_does_not_prove_that_its_neighbours_are_all
     lan.assert_fails("update", STOPS_UNBOUND).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn nested_wildcards_and_the_top_of_the_inner_one_are_added_and_removed_in_every_order() {
     for [first, second] in ORDERS {
         for position in 0..3 {
@@ -226,7 +226,7 @@ async fn nested_wildcards_and_the_top_of_the_inner_one_are_added_and_removed_in_
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn remove_foresees_that_an_inner_wildcard_with_both_families_must_stay() {
     let lan = firewall(&[existing(WILDCARD)]).await;
     let ipv6 = format!("opnsense:example.org:AAAA:{INNER_WILDCARD}?source=fd00::2");
@@ -244,7 +244,7 @@ async fn remove_foresees_that_an_inner_wildcard_with_both_families_must_stay() {
     assert_eq!(lan.world.writes(), writes);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_inner_wildcard_can_change_from_ipv4_to_ipv6() {
     let lan = firewall(&[WILDCARD, INNER_WILDCARD, HOST].map(existing)).await;
     lan.write_config(&format!(
@@ -258,7 +258,7 @@ async fn an_inner_wildcard_can_change_from_ipv4_to_ipv6() {
     assert_eq!(lan.world.values(INNER_WILDCARD, "A"), [""; 0]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_app_that_is_left_to_an_outer_wildcard_does_not_prevent_an_inner_one() {
     let lan = firewall(&[existing(WILDCARD)]).await;
     configure_with_app(&lan, &["*.apps.example.org"]);
@@ -268,7 +268,7 @@ async fn an_app_that_is_left_to_an_outer_wildcard_does_not_prevent_an_inner_one(
     assert_eq!(lan.names(), [WILDCARD, "*.apps.example.org"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_write_that_depends_on_a_failed_one_reports_the_servers_error() {
     let lan = firewall(&[existing(WILDCARD)]).await;
     lan.configure(&[INNER_WILDCARD, HOST]);
@@ -287,7 +287,7 @@ async fn a_write_that_depends_on_a_failed_one_reports_the_servers_error() {
     assert_eq!(lan.names(), [WILDCARD, INNER_WILDCARD, HOST]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn wildcards_in_the_firewalls_own_domain_follow_the_same_rules() {
     for (records, name) in [
         (vec![], "*.lan.example.org"),
@@ -302,7 +302,7 @@ async fn wildcards_in_the_firewalls_own_domain_follow_the_same_rules() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_override_named_localhost_is_not_taken_for_the_firewalls_own_domain() {
     let localhost = FakeRecord { value: "127.0.0.1".into(), ..existing("localhost.a.example.org") };
     let lan = firewall(&[localhost]).await;
@@ -313,7 +313,7 @@ async fn an_override_named_localhost_is_not_taken_for_the_firewalls_own_domain()
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_host_from_dhcp_counts_like_an_override() {
     let lan = Lan::new(&Firewall::WithDhcpHost("cam.iot.example.org"), &[]).await;
     lan.configure(&["*.iot.example.org", "*.apps.example.org"]);
@@ -325,7 +325,7 @@ async fn a_host_from_dhcp_counts_like_an_override() {
     assert_eq!(lan.names(), ["*.apps.example.org"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_new_records_wait_for_the_end_of_an_outage_of_the_diagnostics() {
     let records = [WILDCARD, INNER_WILDCARD, HOST].map(existing);
     let lan = firewall(&records).await;
@@ -337,7 +337,7 @@ async fn only_new_records_wait_for_the_end_of_an_outage_of_the_diagnostics() {
     assert_eq!(lan.world.values(INNER_WILDCARD, "A"), [NEW]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_existing_record_follows_the_address_while_the_diagnostics_hang() {
     let lan = firewall(&[existing(HOST)]).await;
     lan.world.trouble(DIAGNOSTICS, Trouble::SilenceUntilWrite);
@@ -347,7 +347,7 @@ async fn an_existing_record_follows_the_address_while_the_diagnostics_hang() {
     assert_eq!(lan.names(), [HOST, "*.apps.example.org"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn new_apps_without_a_wildcard_and_existing_wildcards_need_no_diagnostics() {
     let nested = [WILDCARD, INNER_WILDCARD, HOST];
     for names in [&[][..], &nested] {
@@ -367,7 +367,7 @@ async fn new_apps_without_a_wildcard_and_existing_wildcards_need_no_diagnostics(
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_app_in_the_firewalls_own_domain_gets_an_override_next_to_an_outer_wildcard() {
     let lan = firewall(&[FakeRecord { value: NEW.to_owned(), ..existing(WILDCARD) }]).await;
     configure_with_app(&lan, &[]);
@@ -384,7 +384,7 @@ async fn an_app_in_the_firewalls_own_domain_gets_an_override_next_to_an_outer_wi
     assert_eq!(lan.names(), [WILDCARD, "tv.lan.example.org"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_app_replaces_its_wildcard_with_a_hostname_or_the_reverse_in_one_run() {
     let names = ["*.apps.example.org", "tv.apps.example.org"];
     for [first, second] in [names, [names[1], names[0]]] {
@@ -402,7 +402,7 @@ async fn an_app_replaces_its_wildcard_with_a_hostname_or_the_reverse_in_one_run(
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn one_run_is_enough_if_the_inner_wildcard_has_a_slower_source() {
     for [first, second] in ORDERS {
         let lan = firewall(&[existing(first)]).await;
@@ -421,7 +421,7 @@ async fn one_run_is_enough_if_the_inner_wildcard_has_a_slower_source() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_overrides_alone_decide_if_the_diagnostics_are_forbidden() {
     let lan = firewall(&[]).await;
     lan.world.trouble(DIAGNOSTICS, Trouble::Status(403));

@@ -7,7 +7,7 @@ use crate::interrupted::find_fake;
 use crate::running_fake::{RunningFake, name};
 use serde_json::Value;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_disabled_zone_is_reported_and_not_written() {
     let disabled = rewritten(find_fake("technitium"), |reply| {
         let mut body: Value = serde_json::from_slice(reply.body()).expect("JSON");
@@ -23,7 +23,7 @@ async fn a_disabled_zone_is_reported_and_not_written() {
     assert_eq!(lan.world.writes(), 0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn built_in_zones_are_not_offered() {
     let world = RunningFake::new(find_fake("technitium")).await;
     let result = world.adapter.find_zone(None, &name("nas.example.net")).await;

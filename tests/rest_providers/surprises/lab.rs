@@ -18,8 +18,7 @@ use dynflare_provider::{ProviderAccount, RequestBudgets, registry, rest};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 /// The addresses of a run.
 pub(super) type Addresses = [&'static str; 2];
@@ -117,13 +116,6 @@ impl SurpriseLab {
         if fake.id() != "easydns" {
             tokio::time::pause();
         }
-        // A paused clock jumps to the next timer while a socket is idle, which must not be the time
-        // limit of a request.
-        tokio::spawn(async {
-            loop {
-                sleep(Duration::from_millis(10)).await;
-            }
-        });
 
         let mut store = Store::default();
         store.add_zone(ZONE);

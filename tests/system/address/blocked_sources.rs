@@ -20,7 +20,7 @@ fn has_ipv6() -> bool {
 
 /// The names of the services have no AAAA records, like with a resolver that filters them, and one
 /// service fails.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_missing_aaaa_record_is_no_failure_on_a_machine_without_ipv6() {
     if has_ipv6() {
         return skip(MachineLimit::HasIpv6);

@@ -23,7 +23,7 @@ fn held(lab: &Lab) -> usize {
     counted.unwrap_or_else(|| panic!("a rule that counts: {rules}"))
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn follows_an_ipv6_address_that_changes_during_a_round() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     lab.set_wan(BEFORE.parse().expect("an address"));

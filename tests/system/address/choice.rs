@@ -4,7 +4,7 @@ use crate::daemon::networks::{DaemonNetwork, SOURCES, v4, v6};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::lab::{LabHost, echo};
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn host_id_does_not_guess_between_the_prefixes_of_two_interfaces() {
     let Some(world) = DaemonNetwork::new() else { return };
     let _services = SOURCES
@@ -38,7 +38,7 @@ async fn host_id_does_not_guess_between_the_prefixes_of_two_interfaces() {
     assert_eq!(published(), ["2001:db8:e3::1234"]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_record_stays_on_one_of_two_lines_until_that_one_fails() {
     let Some(world) = DaemonNetwork::new() else { return };
     let config = world.usual_config();

@@ -28,7 +28,7 @@ fn output(site: &Site, command: &str, records: &str, uplinks: &str, code: i32) -
     text
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn all_commands_blame_the_line_and_not_this_machine() {
     let Some(site) = Site::new() else { return };
     output(&site, "update", HOME, "", 0);
@@ -58,7 +58,7 @@ async fn all_commands_blame_the_line_and_not_this_machine() {
     assert_eq!(site.contents("home"), ["203.0.113.5"]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_address_is_not_called_gone_if_the_router_only_rejects_its_family() {
     let Some(site) = Site::new() else { return };
     output(&site, "update", HOME, "", 0);
@@ -74,7 +74,7 @@ async fn an_address_is_not_called_gone_if_the_router_only_rejects_its_family() {
 }
 
 /// It fails before it needs an address, because it must look up the zone.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_first_run_blames_the_line_too() {
     let Some(site) = Site::new() else { return };
     reject(&site, LabHost::ROUTER, "iifname lan0");
@@ -83,7 +83,7 @@ async fn a_first_run_blames_the_line_too() {
     assert!(text.contains("cause: this machine cannot reach the Internet over IPv4"), "{text}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_machine_without_a_route_still_lacks_the_family() {
     let Some(site) = Site::new() else { return };
     site.lab.ip(
@@ -95,7 +95,7 @@ async fn a_machine_without_a_route_still_lacks_the_family() {
     assert!(text.contains("cause: this machine has no IPv4 connection"), "{text}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_unique_local_address_without_ipv6_internet_is_no_dead_line() {
     let Some(site) = Site::new() else { return };
     site.lab.ip(LabHost::ROUTER, "addr add fd00::1/64 dev lan0 nodad");
@@ -116,7 +116,7 @@ async fn a_unique_local_address_without_ipv6_internet_is_no_dead_line() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_line_without_ipv6_is_no_error_while_ipv4_works() {
     let Some(site) = Site::new() else { return };
     reject(&site, LabHost::ROUTER, "meta nfproto ipv6");
@@ -125,7 +125,7 @@ async fn a_line_without_ipv6_is_no_error_while_ipv4_works() {
     assert!(text.contains("skipped (this machine cannot reach the Internet over IPv6)"), "{text}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_address_that_the_machine_still_has_is_not_called_outdated() {
     let Some(site) = Site::new() else { return };
     output(&site, "update", HOME, "", 0);
@@ -137,7 +137,7 @@ async fn an_address_that_the_machine_still_has_is_not_called_outdated() {
     assert!(text.contains(cause), "{text}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_failed_uplink_is_named_with_its_interface() {
     let Some(site) = Site::new() else { return };
     let direct_calls = BOTH.replace("provider_calls = true", "");

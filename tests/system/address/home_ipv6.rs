@@ -131,7 +131,7 @@ impl Ipv6Home {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn publishes_the_stable_address_once_although_advertisements_renew_it() {
     let Some(home) = Ipv6Home::new() else { return };
     let _router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
@@ -145,7 +145,7 @@ async fn publishes_the_stable_address_once_although_advertisements_renew_it() {
     assert_eq!(home.world.fake.writes().len(), 1, "{}", daemon.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn publishes_the_stable_address_although_services_see_the_temporary_one() {
     let Some(home) = Ipv6Home::new() else { return };
     let world = &home.world;
@@ -185,7 +185,7 @@ async fn publishes_the_stable_address_although_services_see_the_temporary_one() 
     assert!(home.addresses().contains(&temporary), "{temporary}: {}", home.addresses());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn publishes_the_new_address_when_the_router_deprecates_the_old_prefix() {
     let Some(home) = Ipv6Home::new() else { return };
     let router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
@@ -197,7 +197,7 @@ async fn publishes_the_new_address_when_the_router_deprecates_the_old_prefix() {
     assert_eq!(home.world.fake.writes().len(), 2, "{}", daemon.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn publishes_the_new_address_after_the_router_has_forgotten_the_old_prefix() {
     let Some(home) = Ipv6Home::new() else { return };
     let router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
@@ -220,7 +220,7 @@ async fn publishes_the_new_address_after_the_router_has_forgotten_the_old_prefix
     );
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn keeps_the_published_address_if_one_of_two_routers_is_silent() {
     let Some(mut home) = Ipv6Home::new() else { return };
     let lab = &mut home.world.lab;
@@ -258,7 +258,7 @@ BOUND6 | RENEW6 | REBIND6)
 esac
 ";
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_dhcpv6_address_stays_published_until_its_prefix_is_no_longer_advertised() {
     if !installed(&["dhclient", "dnsmasq"]) {
         return;

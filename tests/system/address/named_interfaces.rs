@@ -19,7 +19,7 @@ fn addresses(world: &DaemonNetwork, host: &str) -> Vec<String> {
         .concat()
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn each_name_follows_its_own_interface() {
     let Some(world) = DaemonNetwork::new() else { return };
     let daemon = world.run_with(LabHost::HOME, &config(&world));
@@ -46,7 +46,7 @@ async fn each_name_follows_its_own_interface() {
     assert_eq!(world.contents(), [world.lab.wan().to_string()]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_private_address_is_only_used_if_the_interface_has_no_public_one() {
     let Some(world) = DaemonNetwork::new() else { return };
     let config = config(&world).replace("interface:mesh0", "interface:lan0?prefix=fd00::/8");

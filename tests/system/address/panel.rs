@@ -123,7 +123,7 @@ fn subsets(size: u32) -> Vec<Vec<u8>> {
         .collect()
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn any_two_of_five_operators_can_fail_without_effect_on_the_result() {
     let Some(world) = FiveOperators::new() else { return };
     let truths = ["203.0.113.6", "203.0.113.5"];
@@ -143,7 +143,7 @@ async fn any_two_of_five_operators_can_fail_without_effect_on_the_result() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn writes_nothing_if_three_of_five_operators_are_down_or_disagree() {
     let Some(world) = FiveOperators::new() else { return };
     world.lab.set_wan("203.0.113.6".parse().expect("an address"));

@@ -14,7 +14,7 @@ async fn world() -> Lab {
     lab
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn mentions_the_unused_proxy_if_no_source_can_be_reached() {
     let lab = world().await;
     let config = lab.folder.file("dynflare.toml", &lab.config("")).display().to_string();

@@ -7,7 +7,7 @@ use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
 /// The address of a name server that never answers.
 const SILENT: &str = "198.51.100.50";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_command_names_the_name_servers_that_do_not_answer() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     let _silent = lab.udp(LabHost::INTERNET, &format!("{SILENT}:53"));

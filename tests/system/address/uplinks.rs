@@ -151,7 +151,7 @@ pub(super) const BOTH: &str = "[uplink.fibre]\n\
                     interface = \"lan1\"\n\
                     provider_calls = true\n";
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn detects_the_addresses_of_two_uplinks_in_both_families() {
     let Some(site) = Site::new() else { return };
     let records = ["default", "fibre?uplink=fibre", "lte?uplink=lte", "all?uplink=all"]
@@ -177,7 +177,7 @@ async fn detects_the_addresses_of_two_uplinks_in_both_families() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn contacts_the_provider_over_the_uplink_only_if_configured() {
     let Some(site) = Site::new() else { return };
     // Blocks the provider at the first router.
@@ -190,7 +190,7 @@ async fn contacts_the_provider_over_the_uplink_only_if_configured() {
     assert_eq!(site.contents("lte"), [LTE]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_uplink_can_be_selected_by_interface_address_or_mark() {
     let Some(site) = Site::new() else { return };
     for binding in [
@@ -212,7 +212,7 @@ async fn an_uplink_can_be_selected_by_interface_address_or_mark() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_unavailable_uplink_fails_and_does_not_use_another_one() {
     let Some(site) = Site::new() else { return };
     for binding in ["interface = \"gone0\"", "address = \"192.168.99.9\""] {
@@ -237,7 +237,7 @@ async fn an_unavailable_uplink_fails_and_does_not_use_another_one() {
     assert_eq!(site.contents("lte"), [LTE]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_record_with_a_list_of_uplinks_fails_over_and_returns_after_the_hold_down() {
     let Some(site) = Site::new() else { return };
     let held = |hold_down: &str| {

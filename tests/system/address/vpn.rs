@@ -21,7 +21,7 @@ fn with_vpn() -> Option<DaemonNetwork> {
     Some(world)
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
     let Some(world) = with_vpn() else { return };
     let config = format!("failing_after = 1\n{}", world.usual_config());
@@ -47,7 +47,7 @@ async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
     assert_eq!(world.contents(), [EXIT]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_vpn_that_was_always_there_is_published_with_a_warning_that_stays() {
     let Some(world) = with_vpn() else { return };
     let config = world.usual_config();
@@ -70,7 +70,7 @@ async fn a_vpn_that_was_always_there_is_published_with_a_warning_that_stays() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_daemon_keeps_the_address_until_the_vpn_ends() {
     let Some(world) = with_vpn() else { return };
     let config =
@@ -95,7 +95,7 @@ async fn the_daemon_keeps_the_address_until_the_vpn_ends() {
     assert_eq!(world.fake.writes().len(), 2, "{}", daemon.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn five_minutes_of_a_hold_are_no_reason_to_ping_a_failure() {
     let Some(world) = with_vpn() else { return };
     let config = world.usual_config();
@@ -123,7 +123,7 @@ async fn five_minutes_of_a_hold_are_no_reason_to_ping_a_failure() {
     assert_eq!(pings.find(|path| path != "/ping/start").as_deref(), Some("/ping"));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
     let Some(world) = DaemonNetwork::new() else { return };
     // No program reads from the tunnel, so only the source address of the connections is in it.
@@ -142,7 +142,7 @@ async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn only_the_connections_to_the_services_decide_whether_a_vpn_is_in_the_way() {
     let Some(world) = with_vpn() else { return };
     let config = world.usual_config();
@@ -160,7 +160,7 @@ async fn only_the_connections_to_the_services_decide_whether_a_vpn_is_in_the_way
     assert_eq!(world.contents(), ["203.0.113.6"]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_address_of_a_transparent_proxy_is_not_published() {
     let Some(world) = DaemonNetwork::new() else { return };
     let names = ["a.example.net", "b.example.org", "c.example.com"];
@@ -186,7 +186,7 @@ async fn the_address_of_a_transparent_proxy_is_not_published() {
     assert_eq!(world.contents(), [OWN]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_source_that_was_reached_is_not_said_to_be_blocked() {
     let Some(world) = DaemonNetwork::new() else { return };
     for (source, hint) in [

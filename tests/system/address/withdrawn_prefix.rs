@@ -70,7 +70,7 @@ impl RenumberedHost {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_dhcpv6_address_with_a_deprecated_prefix_is_published_until_there_is_a_new_prefix() {
     for record in RECORDS {
         let Some(home) = RenumberedHost::new() else { return };

@@ -6,7 +6,7 @@ use serde_json::Value;
 use std::fs::{self, File};
 use std::time::{Duration, SystemTime};
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_error_comes_first_and_nothing_claims_a_success() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     user.set_records(&[HOME, "cloudflare:exmaple.org:A:nas"]);
@@ -28,7 +28,7 @@ async fn the_error_comes_first_and_nothing_claims_a_success() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn what_only_the_crontab_has_is_no_error() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     user.edit(TOKEN, "env:OF_CRON");
@@ -47,7 +47,7 @@ async fn what_only_the_crontab_has_is_no_error() {
     assert_has(&user.read("status").await, "warning: the changed configuration only works with");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_file_that_cannot_be_opened_and_the_own_variables_are_no_error() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     for line in ["dynflare status --config missing.toml", "DYNFLARE_PANEL=many dynflare status"] {
@@ -56,7 +56,7 @@ async fn a_file_that_cannot_be_opened_and_the_own_variables_are_no_error() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_missing_token_file_is_reported_without_reading_any_secret() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     let key = user.file().with_file_name("my-key.txt");

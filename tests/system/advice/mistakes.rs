@@ -6,7 +6,7 @@ use crate::tasks::init::talk;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_mistake_in_the_file_gets_the_way_that_works() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     let webhook = "[notify.webhook]\nurl = \"https://example.org/\"\n[providers";
@@ -22,7 +22,7 @@ async fn a_mistake_in_the_file_gets_the_way_that_works() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_token_after_file_is_hidden_but_a_path_is_shown() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     for token in
@@ -43,7 +43,7 @@ async fn a_token_after_file_is_hidden_but_a_path_is_shown() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_command_says_what_its_result_still_needs() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     assert_lacks(&user.read("generate cron").await, "warning:");
@@ -71,7 +71,7 @@ async fn answer(user: &User, line: &str, steps: &[(&str, &str)]) -> (String, i64
     (unwrapped(&shown), code)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_update_url_leads_to_the_guide_and_is_not_repeated() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     let url = "https://dyn.example.net/u/s3cret";
@@ -85,7 +85,7 @@ async fn an_update_url_leads_to_the_guide_and_is_not_repeated() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_same_token_for_a_name_that_was_missing_creates_no_second_account() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     let token = "a7c4d0ad-114e-40ef-ba1d-d217904a50f2";
@@ -116,7 +116,7 @@ async fn the_same_token_for_a_name_that_was_missing_creates_no_second_account() 
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn badauth_at_dynu_shows_the_spelling_with_a_zone() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     let dynu = TestHttpServer::http(handler(|_| async { reply(200, "badauth") })).await;
@@ -127,7 +127,7 @@ async fn badauth_at_dynu_shows_the_spelling_with_a_zone() {
     assert_has(&user.read("update").await, "`dynu-dyndns:example.org:A:home`");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notify_add_saves_the_events_of_a_url() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     let ntfy = TestHttpServer::http(handler(|_| async { reply(200, "{}") })).await;

@@ -5,7 +5,7 @@ use dynflare_testkit::cloudflare::{FakeRecord, RequestFilter, ScriptedFailure};
 
 const ADVICE: &str = "run `dynflare remove home.example.org`";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_command_in_a_reply_is_not_completed_and_json_keeps_it() {
     let Some(user) = User::new(Files::Chosen, &[HOME]).await else { return };
     let refuse = || {
@@ -22,7 +22,7 @@ async fn a_command_in_a_reply_is_not_completed_and_json_keeps_it() {
     assert_has(&user.read("plan --json").await, &format!("\"said\": \"{ADVICE}\""));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_command_in_a_comment_is_not_completed() {
     let Some(user) = User::new(Files::Chosen, &[HOME]).await else { return };
     user.create(FakeRecord::new("A", "nas.example.org", ADDRESS).comment(ADVICE));

@@ -16,7 +16,7 @@ async fn with_both_files(situation: impl AsyncFn(&User)) {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shortens_the_ttl_of_a_new_name() {
     with_both_files(async |user| {
         user.create(FakeRecord::new("A", "*.nas.example.org", ADDRESS).ttl(3600));
@@ -26,7 +26,7 @@ async fn shortens_the_ttl_of_a_new_name() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shortens_the_ttl_that_doctor_has_found() {
     with_both_files(async |user| {
         user.run("set '*.example.org' ttl=3600").await;
@@ -37,7 +37,7 @@ async fn shortens_the_ttl_that_doctor_has_found() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn resumes_a_paused_name() {
     with_both_files(async |user| {
         user.follow("set '*.example.org' paused=true", "paused=false").await;
@@ -46,7 +46,7 @@ async fn resumes_a_paused_name() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn adds_ipv6_to_a_new_name() {
     with_both_files(async |user| {
         user.follow("add '*.nas.example.org'", "type=A+AAAA").await;
@@ -55,7 +55,7 @@ async fn adds_ipv6_to_a_new_name() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn adds_a_name_that_the_status_lacks() {
     with_both_files(async |user| {
         user.follow("status '*.photos.example.org'", "add").await;
@@ -64,7 +64,7 @@ async fn adds_a_name_that_the_status_lacks() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn lists_the_names() {
     with_both_files(async |user| {
         assert_has(&user.follow("status photos", "status").await, "up to date: 2 hostnames");
@@ -72,7 +72,7 @@ async fn lists_the_names() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_a_name_up_to_date_after_a_single_update() {
     with_both_files(async |user| {
         user.follow("update 'cloudflare:example.org:A:*.nas?ttl=120'", "add").await;
@@ -81,7 +81,7 @@ async fn keeps_a_name_up_to_date_after_a_single_update() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn deletes_a_removed_record() {
     with_both_files(async |user| {
         user.set_records(&[HOME]);
@@ -91,7 +91,7 @@ async fn deletes_a_removed_record() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_a_removed_record() {
     with_both_files(async |user| {
         user.set_records(&[HOME]);
@@ -102,7 +102,7 @@ async fn keeps_a_removed_record() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ends_the_note_about_a_deleted_record() {
     with_both_files(async |user| {
         user.set_records(&[HOME]);
@@ -113,7 +113,7 @@ async fn ends_the_note_about_a_deleted_record() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_the_other_family() {
     with_both_files(async |user| {
         user.create(FakeRecord::new("AAAA", "*.example.org", "2001:db8::1"));
@@ -124,7 +124,7 @@ async fn keeps_the_other_family() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn adds_the_other_names_with_the_same_address() {
     with_both_files(async |user| {
         user.create(FakeRecord::new("A", "*.cloud.example.org", ADDRESS));
@@ -135,7 +135,7 @@ async fn adds_the_other_names_with_the_same_address() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn removes_an_account_without_names() {
     with_both_files(async |user| {
         user.follow("remove home.example.org '*.example.org' --keep-records", "remove").await;
@@ -144,7 +144,7 @@ async fn removes_an_account_without_names() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shows_the_errors_of_the_file() {
     with_both_files(async |user| {
         user.edit(":home", ":home?proxyed=true");
@@ -153,7 +153,7 @@ async fn shows_the_errors_of_the_file() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shows_all_findings() {
     with_both_files(async |user| {
         assert_has(&user.follow("doctor", "doctor -v").await, "2 hostnames");
@@ -161,7 +161,7 @@ async fn shows_all_findings() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn applies_a_pending_change() {
     with_both_files(async |user| {
         user.lab.cloudflare.remove_record(&user.records("*")[0].id);
@@ -171,7 +171,7 @@ async fn applies_a_pending_change() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn checks_once_without_a_daemon() {
     with_both_files(async |user| {
         user.lab.cloudflare.remove_record(&user.records("*")[0].id);
@@ -181,7 +181,7 @@ async fn checks_once_without_a_daemon() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn restores_an_option_that_was_changed_at_the_provider() {
     with_both_files(async |user| {
         user.run("set '*.example.org' ttl=120").await;
@@ -193,7 +193,7 @@ async fn restores_an_option_that_was_changed_at_the_provider() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn replaces_a_command_that_does_not_exist() {
     with_both_files(async |user| {
         assert_has(&user.follow("list", "status").await, "up to date: 2 hostnames");
@@ -201,7 +201,7 @@ async fn replaces_a_command_that_does_not_exist() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_a_program_that_the_shell_does_not_find() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     let line = format!("PATH=/bin '{BINARY}' status photos");
@@ -211,7 +211,7 @@ async fn names_a_program_that_the_shell_does_not_find() {
     assert_has(&shown, "up to date: 1 hostname");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn default_paths_are_left_out_unless_another_file_hides_them() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     let line =
@@ -223,7 +223,7 @@ async fn default_paths_are_left_out_unless_another_file_hides_them() {
     assert_eq!(copy_command(&user.type_in(&hidden).await.0, "update"), expected);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn plain_status_names_the_file_of_the_last_run() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     user.lab.cloudflare.remove_token(TOKEN);
@@ -234,7 +234,7 @@ async fn plain_status_names_the_file_of_the_last_run() {
     assert_eq!(copy_command(&user.run("status").await.0, "login"), expected);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn plain_status_names_the_file_of_the_daemon() {
     let mut daemon = Daemon::start(&[]).await;
     daemon.says("created").await;

@@ -28,7 +28,7 @@ async fn start_page(user: &User) -> (TestProcess, Visitor) {
     (daemon, visitor)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn both_families_share_one_note_and_one_command() {
     let Some(user) = user_with(&[HOME]).await else { return };
 
@@ -45,7 +45,7 @@ async fn both_families_share_one_note_and_one_command() {
     assert!(user.records("nas").is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_button_never_removes_a_configured_record() {
     let Some(user) = user_with(&[HOME, IPV4]).await else { return };
     assert_has(&user.read("status").await, "up to date; 1 record is no longer updated");
@@ -60,7 +60,7 @@ async fn the_button_never_removes_a_configured_record() {
     assert_eq!(user.config(), before);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_button_ends_the_note_and_keeps_the_records() {
     let Some(mut browser) = Browser::start() else { return };
     for width in [PHONE, 1280] {

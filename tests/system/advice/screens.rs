@@ -39,7 +39,7 @@ impl User {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_ordinary_day() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     user.check_screen("update-unchanged", "update").await;
@@ -52,7 +52,7 @@ async fn an_ordinary_day() {
     user.check_screen("history", "history").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_revoked_token() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     user.lab.cloudflare.remove_token(TOKEN);
@@ -65,7 +65,7 @@ async fn a_revoked_token() {
     user.check_screen("doctor", "doctor").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn typing_errors() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     user.check_screen("unknown-command", "stauts").await;

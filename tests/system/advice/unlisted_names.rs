@@ -10,7 +10,7 @@ fn record(label: &str) -> FakeRecord {
     FakeRecord::new("A", &format!("{label}.example.org"), ADDRESS)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_names_without_an_owner_are_listed_and_at_most_five() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     let (_, usual_code) = user.run("doctor").await;
@@ -32,7 +32,7 @@ async fn only_names_without_an_owner_are_listed_and_at_most_five() {
     assert_eq!(user.run("doctor").await.1, usual_code);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_doctor_lists_the_zone_and_it_says_nothing_without_an_answer() {
     let Some(user) = User::new(Files::Default, &[HOME, "cloudflare:example.org:A:nas"]).await
     else {

@@ -25,7 +25,7 @@ async fn daemon_with_source(source: &str) -> (Daemon, Vec<String>) {
     (daemon, add.map(str::to_owned).to_vec())
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_daemon_with_other_sources_that_has_not_noticed_a_new_address_causes_no_warning() {
     for answer in ["203.0.113.8", "no address"] {
         let (daemon, add) = daemon_with_source(OPERATED[0]).await;
@@ -37,7 +37,7 @@ async fn a_daemon_with_other_sources_that_has_not_noticed_a_new_address_causes_n
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_command_asks_if_the_daemon_certainly_has_another_address() {
     let (_daemon, add) = daemon_with_source("static:203.0.113.9").await;
 
@@ -45,7 +45,7 @@ async fn a_command_asks_if_the_daemon_certainly_has_another_address() {
     assert!(code == 1 && shown.contains("it sees 203.0.113.9"), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_script_that_was_started_at_a_terminal_gets_the_warning_without_a_question() {
     for script in [r#""$@" --json"#, r#""$@" > /dev/null"#, r#"timeout 60 "$@"; exit $?"#] {
         let (_daemon, add) = daemon_with_source("static:203.0.113.9").await;
@@ -57,7 +57,7 @@ async fn a_script_that_was_started_at_a_terminal_gets_the_warning_without_a_ques
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_command_does_not_ask_about_an_option_that_an_earlier_daemon_may_have() {
     let home = ConfiguredUser::new().await;
     let file = home.path("dynflare.toml");

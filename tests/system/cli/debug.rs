@@ -11,7 +11,7 @@ use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer};
 use dynflare_testkit::proxy::forward::{self, ForwardProxy, NAME_AT_PROXY, TunnelPorts};
 use dynflare_testkit::tls::CertificateAuthority;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_kind_of_notification_target_only_gets_a_line() {
     let lab = lab().await;
     let server = TestHttpServer::http(handler(|request| async move {
@@ -69,7 +69,7 @@ async fn every_kind_of_notification_target_only_gets_a_line() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_password_of_a_proxy_stays_hidden() {
     let Some(squid) = ForwardProxy::squid(TunnelPorts::All, None) else { return };
     let lab = lab().await;
@@ -91,7 +91,7 @@ async fn the_password_of_a_proxy_stays_hidden() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_daemon_follows_an_address_at_bind_with_and_without_the_option() {
     for arguments in [&[][..], &["--debug"]] {
         let Some(bind) = TestNameServer::start(NameServerKind::Bind) else { return };

@@ -138,7 +138,7 @@ fn is_shell(block: &Block) {
     );
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn every_documented_command_runs() {
     let (mut run, mut left, mut wrong) = (0, 0, Vec::new());
     for (page, text) in pages() {
@@ -210,7 +210,7 @@ fn every_row_of_the_tables_matches_a_documented_command() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_code_block_is_valid_in_its_language() {
     let (mut configurations, mut wrong) = (0, Vec::new());
     for (page, text) in pages() {

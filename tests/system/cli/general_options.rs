@@ -8,7 +8,7 @@ use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::tls::CertificateAuthority;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unused_option_gets_a_note_at_a_terminal_or_with_verbose_and_the_command_runs() {
     let note = "`--owner` has no effect on `providers`";
     let words = ["providers", "desec", "--owner", "office"];
@@ -24,7 +24,7 @@ async fn an_unused_option_gets_a_note_at_a_terminal_or_with_verbose_and_the_comm
     assert_eq!((shown.matches(note).count(), code), (1, 0), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_script_at_a_terminal_that_reads_the_output_gets_no_note() {
     let script = "text=$(\"$0\" --config a.toml completions bash)";
     let line = ["/bin/sh", "-c", script, BINARY];
@@ -32,7 +32,7 @@ async fn a_script_at_a_terminal_that_reads_the_output_gets_no_note() {
     assert_eq!(result, (String::new(), 0));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_owner_is_not_used_at_a_provider_without_comments() {
     let home = ConfiguredUser::new().await;
     let duckdns =
@@ -44,7 +44,7 @@ async fn the_owner_is_not_used_at_a_provider_without_comments() {
     assert!(!ran.stderr.contains("not saved"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_hint_for_another_command_repeats_what_decides_the_records() {
     let home = ConfiguredUser::new().await;
     let record = FakeRecord::new("AAAA", "home.example.org", "2001:db8::1");
@@ -63,7 +63,7 @@ async fn a_hint_for_another_command_repeats_what_decides_the_records() {
     assert!(shown.contains("` with the same `--owner`"), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn at_a_terminal_add_asks_before_it_uses_an_option_that_is_not_saved() {
     let home = ConfiguredUser::new().await;
     let question = "Continue anyway? [y/N]: ";
@@ -80,7 +80,7 @@ async fn at_a_terminal_add_asks_before_it_uses_an_option_that_is_not_saved() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn certificates_that_may_not_be_needed_get_a_warning_without_a_question() {
     let home = ConfiguredUser::new().await;
     let authority = CertificateAuthority::new();

@@ -59,7 +59,7 @@ fn largest_config() -> String {
     filled_up(&(text + end))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn configurations_may_have_4_mib() {
     let folder = Folder::new();
     let large = sparse_file(&folder, "large.toml", 4 * MIB + 1);
@@ -71,7 +71,7 @@ async fn configurations_may_have_4_mib() {
     assert!(accepted.stdout.starts_with("the configuration is valid"), "{accepted:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn imported_files_may_have_4_mib() {
     let folder = Folder::new();
     let large = sparse_file(&folder, "large.conf", 4 * MIB + 1);
@@ -90,7 +90,7 @@ async fn imported_files_may_have_4_mib() {
     assert!(imported.stdout.contains("duckdns:auto:A:host-0"), "{}", imported.stderr);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_saved_state_and_the_history_may_have_256_mib() {
     let folder = Folder::new();
     let config = folder.file("dynflare.toml", "version = 1\n").display().to_string();
@@ -114,7 +114,7 @@ fn fill(lab: &Lab, zone: &str, size: usize) {
 }
 
 /// With three names in a zone, the program reads the whole zone.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn responses_of_a_provider_may_have_24_mib() {
     let lab = Lab::new().await;
     fill(&lab, "example.org", 25 * MIB);

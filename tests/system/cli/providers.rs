@@ -5,7 +5,7 @@ use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_below_a_domain_at_dynu_gets_its_zone() {
     let dynu = TestHttpServer::http(handler(|request| {
         let query = request.uri().query().unwrap_or_default();
@@ -35,7 +35,7 @@ async fn a_name_below_a_domain_at_dynu_gets_its_zone() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn init_says_that_the_credentials_of_a_write_only_provider_are_not_tested() {
     let folder = Folder::new();
     let config = folder.path().join("dynflare.toml").display().to_string();

@@ -146,7 +146,7 @@ fn contacted(ran: &TestOutput) -> BTreeSet<String> {
     ran.stderr.lines().filter_map(|line| line.strip_prefix(HOST_LINE)).map(str::to_owned).collect()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_single_run_cannot_read_the_home_directory_write_outside_its_state_or_start_a_program() {
     let (Some(probe), lab) = (probe(), lab().await) else { return };
     let home = SandboxedUser::new(&lab.folder, &lab.config(RECORD));
@@ -183,7 +183,7 @@ async fn a_single_run_cannot_read_the_home_directory_write_outside_its_state_or_
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_restart() {
     let (Some(probe), lab, settings) = (probe(), lab().await, Folder::new()) else { return };
     let home = SandboxedUser::new(&lab.folder, &lab.config(RECORD));
@@ -227,7 +227,7 @@ async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_
     assert!(status.stdout.contains(reason), "{status:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_setting_and_a_configured_program_turn_the_sandbox_off_and_check_says_so() {
     let Some(probe) = probe() else { return };
     let program = "sandbox = true\nnotify.log = { type = \"program\", command = [\"/usr/bin/env\", \
@@ -255,7 +255,7 @@ async fn the_setting_and_a_configured_program_turn_the_sandbox_off_and_check_say
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_confined_run_uses_a_named_file_a_program_for_a_secret_and_a_link_in_its_state() {
     let lab = lab().await;
     let (address, history) =
@@ -286,7 +286,7 @@ async fn a_confined_run_uses_a_named_file_a_program_for_a_secret_and_a_link_in_i
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_confined_run_connects_to_the_socket_of_a_platform() {
     let lab = lab().await;
     let folder = Folder::new();
@@ -310,7 +310,7 @@ async fn a_confined_run_connects_to_the_socket_of_a_platform() {
     assert_ne!(connections, 0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_confined_run_follows_links_in_etc_and_serves_unknown_name_service_modules() {
     let folder = Folder::new();
     let config = "version = 1\n\
@@ -366,7 +366,7 @@ mqtt = { type = "mqtt", server = "mqtt.example.org" }
 phone = { type = "ntfy", topic = "a-secret-topic" }
 "#;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_run_only_contacts_the_hosts_that_check_shows() {
     let (Some(probe), folder) = (probe(), Folder::new()) else { return };
     let network = "ip address add 192.0.2.1/32 dev lo; ip route add default dev lo src 192.0.2.1";
@@ -405,7 +405,7 @@ async fn a_run_only_contacts_the_hosts_that_check_shows() {
     assert!(of_daemon.contains("stun.l.google.com"), "{contacts}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn programs_cannot_read_the_environment_or_the_memory_of_dynflare() {
     let folder = Folder::new();
     let script = "for file in environ mem; do (: < /proc/$PPID/$file) 2> /dev/null && echo $file; \

@@ -60,7 +60,7 @@ async fn piped(arguments: &[&str], variables: &[(&str, &str)]) -> TestOutput {
     dynflare(arguments).envs(variables).run().await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_colours_at_a_terminal_unless_variables_say_otherwise() {
     let (never, force) = (("NO_COLOR", "1"), ("CLICOLOR_FORCE", "1"));
     let Some((shown, code)) = at_terminal(100, &["providers", "hetznr"], &[]).await else { return };
@@ -79,7 +79,7 @@ async fn uses_colours_at_a_terminal_unless_variables_say_otherwise() {
     assert!(!piped(&["providers", "hetznr"], &[force, never]).await.stderr.contains('\u{1b}'));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn tables_fit_the_terminal_and_piped_output_is_not_wrapped() {
     for command in ["providers", "sources", "config"] {
         let arguments = [command, "-r", "cloudflare:example.org:A+AAAA:home"];
@@ -107,7 +107,7 @@ async fn tables_fit_the_terminal_and_piped_output_is_not_wrapped() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shows_progress_at_a_terminal_and_erases_it_afterwards() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

@@ -190,7 +190,7 @@ async fn write_everything(cloudflare: &Cloudflare, zone: &ProviderZone, all: &[R
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Cloudflare's API description in DYNFLARE_SPECS"]
 async fn every_request_and_response_matches_the_schema() {
     let Some(document) = prism::document(DOCUMENT) else { return };
@@ -220,7 +220,7 @@ async fn every_request_and_response_matches_the_schema() {
     assert_eq!(chain.tap.passed(), chain.fake.log().len());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Cloudflare's API description in DYNFLARE_SPECS"]
 async fn every_error_response_of_the_fake_matches_the_schema() {
     let Some(document) = prism::document(DOCUMENT) else { return };
@@ -284,7 +284,7 @@ async fn every_error_response_of_the_fake_matches_the_schema() {
 
 /// Prism accepts everything if it cannot interpret a schema. This test and the next one make sure
 /// that it really checks.
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Cloudflare's API description in DYNFLARE_SPECS"]
 async fn detects_an_invalid_response_to_every_kind_of_request() {
     let Some(document) = prism::document(DOCUMENT) else { return };
@@ -319,7 +319,7 @@ async fn detects_an_invalid_response_to_every_kind_of_request() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Cloudflare's API description in DYNFLARE_SPECS"]
 async fn detects_invalid_requests() {
     let Some(document) = prism::document(DOCUMENT) else { return };
@@ -378,7 +378,7 @@ async fn detects_invalid_requests() {
 
 /// If the API ever enforces its schema, it refuses partial updates. The adapter then sends complete
 /// records, and nothing else is refused.
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs Cloudflare's API description in DYNFLARE_SPECS"]
 async fn sends_complete_records_if_the_published_schema_is_enforced() {
     let Some(document) = prism::document(DOCUMENT) else { return };

@@ -33,7 +33,7 @@ async fn notify(secondary: SocketAddr, server: &TestNameServer) {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn confirms_a_change_once_the_secondaries_have_it() {
     let Some(primary) = TestNameServer::start(NameServerKind::Bind) else { return };
     primary.change(&format!("update add home.{ZONE} 60 A {OLD}\nsend\n"));

@@ -14,7 +14,7 @@ fn file_text(folder: &Folder, name: &str) -> String {
     std::fs::read_to_string(folder.path().join(name)).unwrap_or_default()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_example_program_in_the_documentation_manages_a_record() {
     if !installed(&[PYTHON]) {
         return;

@@ -22,7 +22,7 @@ fn library() -> Option<PathBuf> {
     Some(found.expect("the package contains the library"))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_a_wrong_clock_as_the_cause_and_updates_once_it_is_set() {
     let Some(library) = library() else { return };
     let lab = Lab::new().await;

@@ -29,7 +29,7 @@ async fn run_until(lab: &Lab, platform: &str, expected: &[&str]) {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_container_has_a_record_while_it_runs() {
     let Some(host) = ContainerHost::start() else { return };
     let mut daemon = daemon(lab().await, &format!("docker = \"{}\"", host.address()));
@@ -74,7 +74,7 @@ async fn a_container_has_a_record_while_it_runs() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unreachable_platform_deletes_nothing_and_the_next_daemon_remembers_its_names() {
     let Some(mut host) = ContainerHost::start() else { return };
     let mut daemon = daemon(lab().await, &format!("docker = \"{}\"", host.address()));
@@ -102,7 +102,7 @@ async fn an_unreachable_platform_deletes_nothing_and_the_next_daemon_remembers_i
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_status_warns_while_an_invalid_label_keeps_a_name_from_being_updated() {
     const WARNING: &str = "warning: cannot update 1 hostname found in your apps";
     let Some(host) = ContainerHost::start() else { return };
@@ -132,7 +132,7 @@ async fn the_status_warns_while_an_invalid_label_keeps_a_name_from_being_updated
     daemon.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn labels_change_neither_foreign_nor_configured_records() {
     let Some(host) = ContainerHost::start() else { return };
     let lab = lab().await;
@@ -171,7 +171,7 @@ async fn labels_change_neither_foreign_nor_configured_records() {
     assert_eq!(lab.cloudflare.contents("example.org", "mail.example.org", "A"), ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_hosts_of_reverse_proxies_have_records() {
     for (kind, name) in [(WebProxyKind::Traefik, "traefik"), (WebProxyKind::Caddy, "caddy")] {
         let Some(mut proxy) = WebProxy::start(kind, &["a.example.org", "b.example.org", "nas.lan"])
@@ -198,7 +198,7 @@ async fn the_hosts_of_reverse_proxies_have_records() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_slow_platform_decides_the_options_of_a_name_that_a_faster_one_also_has() {
     let test = async |kind: WebProxyKind, name: &str| {
         let (first, later) = ("first.example.org", "later.example.org");
@@ -223,7 +223,7 @@ async fn a_slow_platform_decides_the_options_of_a_name_that_a_faster_one_also_ha
     tokio::join!(test(WebProxyKind::Traefik, "traefik"), test(WebProxyKind::Caddy, "caddy"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_disabled_router_keeps_its_record_but_gets_no_new_one() {
     let Some(proxy) = WebProxy::start(WebProxyKind::Traefik, &["a.example.org"]) else { return };
     let (lab, platform) =

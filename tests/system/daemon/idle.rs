@@ -36,7 +36,7 @@ async fn last_run(lab: &Lab) -> u64 {
     status["last_run"].as_u64().expect("a time")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_idle_run_does_not_wait_for_the_disk_and_status_knows_its_time() {
     if !installed(&["strace"]) {
         return;
@@ -52,7 +52,7 @@ async fn an_idle_run_does_not_wait_for_the_disk_and_status_knows_its_time() {
     assert_eq!(disk_calls(&lab, HOME, 0).await, ["sync", "rename"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_run_that_fails_as_before_does_not_wait_for_the_disk() {
     if !installed(&["strace"]) {
         return;
@@ -64,7 +64,7 @@ async fn a_run_that_fails_as_before_does_not_wait_for_the_disk() {
 }
 
 /// After a power failure, the next run must know that the provider may have another address.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_update_that_cannot_be_read_back_is_durable_before_it_is_sent() {
     if !installed(&["strace"]) {
         return;

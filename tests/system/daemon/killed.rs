@@ -282,7 +282,7 @@ enum Prey {
     Single,
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[expect(clippy::print_stderr, reason = "the counts are useful in the test's output")]
 async fn a_daemon_killed_at_any_moment_loses_no_value_and_leaves_no_duplicate() {
     let Some(bind) = TestNameServer::start(NameServerKind::Bind) else { return };

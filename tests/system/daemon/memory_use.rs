@@ -29,7 +29,7 @@ fn own_memory(pid: u32) -> u64 {
     line.trim_end_matches("kB").trim().parse().expect("a number")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[expect(clippy::print_stderr, reason = "the measured values are useful in the test's output")]
 async fn memory_does_not_grow_over_many_rounds() {
     let Some(bind) = TestNameServer::start(NameServerKind::Bind) else { return };

@@ -48,7 +48,7 @@ async fn daemon() -> (Daemon, String) {
     (daemon, at)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn metrics_count_the_requests_of_each_account_and_pass_promtool() {
     if !installed(&[PROMTOOL]) {
         return;
@@ -133,7 +133,7 @@ impl Prometheus {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_real_prometheus_collects_the_metrics() {
     if !installed(&[PROMETHEUS]) {
         return;

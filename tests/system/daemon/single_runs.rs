@@ -8,7 +8,7 @@ use rustix::process::Signal;
 use std::time::Duration;
 use tokio::time::timeout;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn daemon_recognizes_values_written_by_a_single_run() {
     let Some(bind) = TestNameServer::start(NameServerKind::Bind) else { return };
     let (lab, key) = (Lab::new().await, &KEYS[0]);

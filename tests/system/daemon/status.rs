@@ -6,7 +6,7 @@ use dynflare::report::status::{RecordState, RecordStatus};
 use dynflare_messages::record::RecordIdentity;
 use std::sync::Arc;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn verbose_output_has_columns_at_a_wide_terminal_and_blocks_at_a_narrow_one() {
     let daemon = Played::new();
     daemon.status.send_modify(|status| {

@@ -4,7 +4,7 @@ use crate::support::doctor_report::{RECORD, exits, right};
 use crate::support::lab::TOKEN;
 use crate::support::program::dynflare;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_machine_without_internet_access_once() {
     let lab = right().await;
     let config = format!(

@@ -47,7 +47,7 @@ fn start_cloudflare(lab: &Lab) -> TestHttpServer {
     TestHttpServer::http_on(lab.listen(LabHost::HOME, "127.0.0.1:8080"), cloudflare.handler())
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn warns_only_while_the_local_server_returns_the_https_record() {
     if !installed(&["dnsmasq"]) {
         return;

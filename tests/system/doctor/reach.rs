@@ -310,7 +310,7 @@ fn a_complete_server_connects_back_to_the_published_ipv6_address_and_sends_nothi
     assert_eq!(std::io::read_to_string(stream).expect("an orderly end"), "");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn init_and_add_warn_only_if_the_router_has_no_public_address() {
     for (topology, is_shared) in [(LabTopology::CarrierGrade, true), (LabTopology::Plain, false)] {
         let Some(site) = Site::new(topology) else { return };

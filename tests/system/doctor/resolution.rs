@@ -68,7 +68,7 @@ fn start_resolver(lab: &Lab, fails: FailureRule) {
     });
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn warns_if_the_resolver_only_fails_for_the_zone() {
     let Some(output) = doctor(AT_CLOUDFLARE, BROKEN_ZONE) else { return };
     let warning = "warning: record: this machine's DNS resolver returns SERVFAIL for \
@@ -77,7 +77,7 @@ async fn warns_if_the_resolver_only_fails_for_the_zone() {
     assert!(output.contains(warning), "{output}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn does_not_blame_the_zone_if_the_resolver_fails_for_everything_or_only_for_ns_records() {
     let rules: [FailureRule; 2] = [|_, _| true, |name, rtype| name == HOME && rtype == 2];
     for fails in rules {
@@ -86,7 +86,7 @@ async fn does_not_blame_the_zone_if_the_resolver_fails_for_everything_or_only_fo
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn skips_names_that_are_not_compared_with_public_dns() {
     let unconfirmed = format!("{AT_CLOUDFLARE}\nconfirm = false");
     let private = "records = [\"adguard-home:example.org:A:home\"]\n\

@@ -3,7 +3,7 @@
 use crate::support::doctor_write::{NAME, PASSED, WRITE, ZONE, lab, report};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, TestTsigKey};
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn tests_a_provider_that_replaces_whole_sets() {
     let (lab, Some(server)) = (lab().await, TestNameServer::start(NameServerKind::Knot)) else {
         return;

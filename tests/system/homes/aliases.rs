@@ -21,7 +21,7 @@ fn assert_advises_removal(output: &TestOutput, code: i32, target: &str) {
     assert!(output.code == code && has_hint, "{output:?}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn all_commands_say_that_the_alias_already_follows() {
     for kind in [Direct, NameServer, NoIp] {
         let Some(mut home) = SimulatedHome::new(OnlyIpv4, kind, Daemon) else { return };
@@ -39,7 +39,7 @@ async fn all_commands_say_that_the_alias_already_follows() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_alias_of_a_duck_dns_name_needs_no_other_account() {
     const TARGET: &str = "home.duckdns.org";
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, DuckDns, Cron) else { return };

@@ -25,7 +25,7 @@ const PAUSE: u64 = 5;
 macro_rules! bad_days {
     ($($day:ident: $title:literal,)*) => {
         mod reads_as_written {$(
-            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[dynflare_testkit::test(multi_thread)]
             async fn $day() {
                 let Some(output) = super::$day() else { return };
                 super::compare($title, &output);

@@ -62,17 +62,17 @@ fn each_loss_is_reported_once(operation: Operation) {
     assert!(!home.provider.pings().contains(&false));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_daemon_reports_each_loss_once() {
     each_loss_is_reported_once(Daemon);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn cron_reports_each_loss_once() {
     each_loss_is_reported_once(Cron);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_machine_that_never_had_ipv6_causes_no_message() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
@@ -82,7 +82,7 @@ async fn a_machine_that_never_had_ipv6_causes_no_message() {
     assert_alarms(&home, 0);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_error_of_a_separate_entry_names_the_command_that_makes_ipv6_optional() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.set_records(&["cloudflare:example.org:A:home", "cloudflare:example.org:AAAA:home"]);
@@ -95,7 +95,7 @@ async fn the_error_of_a_separate_entry_names_the_command_that_makes_ipv6_optiona
     home.expect_run(HOUR, 0);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn add_does_not_warn_about_a_record_that_has_never_existed() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
@@ -104,7 +104,7 @@ async fn add_does_not_warn_about_a_record_that_has_never_existed() {
     assert!(added.code == 0 && !has_warning(&added), "{}", added.text());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_host_network_is_only_recommended_to_a_container_with_its_own_network() {
     let Some(mut home) = SimulatedHome::new(BothFamilies, Direct, Cron) else { return };
     home.add_name();
@@ -126,7 +126,7 @@ async fn the_host_network_is_only_recommended_to_a_container_with_its_own_networ
     assert!(status.contains("hint: add `network_mode: host`"), "{status}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_return_of_the_same_address_is_reported_once() {
     for operation in [Daemon, Cron] {
         let Some(mut home) = SimulatedHome::new(BothFamilies, Direct, operation) else { return };

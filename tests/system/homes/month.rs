@@ -206,12 +206,12 @@ async fn month_with_daemon(seed: u64) {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn cron_keeps_names_and_status_correct_day_after_day() {
     month_with_cron(7).await;
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_daemon_keeps_names_and_status_correct_day_after_day() {
     month_with_daemon(2).await;
 }

@@ -21,22 +21,22 @@ enum RecordList {
     Variable,
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn each_note_appears_and_ends_at_cloudflare() {
     visit(Direct, (Daemon, File));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn each_note_appears_and_ends_at_a_name_server() {
     visit(NameServer, (Cron, Variable));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn each_note_appears_and_ends_at_a_write_only_provider() {
     visit(WriteOnly, (Cron, File));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_name_that_is_added_again_gets_a_warning_about_the_address_that_it_loses() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, ProviderKind::NoIp, Cron) else { return };
     let ipv4 = format!("noip:auto:A:{NAME}");
@@ -302,7 +302,7 @@ fn last_advice(output: &TestOutput, address: &str) -> String {
     advice(output, address).pop().unwrap_or_else(|| panic!("no advice: {}", output.text()))
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn only_the_owner_sees_the_other_origins_of_a_proxied_name() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Proxied, Daemon) else { return };
     home.provider.add_proxied_record(OTHER_ADDRESS);
@@ -324,7 +324,7 @@ async fn only_the_owner_sees_the_other_origins_of_a_proxied_name() {
     assert!(home.run(&["status"]).text().contains(OTHER_ADDRESS));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn add_notes_the_old_addresses_next_to_the_current_one() {
     let Some(home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.set_records(&[]);
@@ -339,7 +339,7 @@ async fn add_notes_the_old_addresses_next_to_the_current_one() {
     assert!(home.run(&["status"]).text().starts_with(HEADLINE));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_address_of_a_skipped_family_is_taken_over_once_the_machine_has_one() {
     let Some(mut home) = SimulatedHome::new(BothFamilies, Direct, Cron) else { return };
     home.provider.add_address(&home.lab, OTHER_IPV6);
@@ -353,7 +353,7 @@ async fn the_address_of_a_skipped_family_is_taken_over_once_the_machine_has_one(
     assert!(home.run(&["status"]).text().starts_with("up to date: 1 hostname"));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_task_that_removes_a_record_causes_no_note_in_the_log() {
     let Some(mut home) = SimulatedHome::new(BothFamilies, Direct, Daemon) else { return };
     home.add_name();
@@ -367,7 +367,7 @@ async fn a_task_that_removes_a_record_causes_no_note_in_the_log() {
     assert!(home.run(&["status"]).text().starts_with("up to date: 1 hostname"));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_skipped_family_of_a_removed_name_has_no_row() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
@@ -380,7 +380,7 @@ async fn the_skipped_family_of_a_removed_name_has_no_row() {
     assert!(status.contains("old.example.org  ") && !status.contains("skipped"), "{status}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn add_warns_before_it_replaces_a_private_address_at_a_write_only_provider() {
     let Some(home) = SimulatedHome::new(OnlyIpv4, ProviderKind::NoIp, Cron) else { return };
     home.set_records(&[]);

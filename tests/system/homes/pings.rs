@@ -31,7 +31,7 @@ fn recover(home: &mut SimulatedHome) {
     home.provider.publish(&home.lab);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_pings_of_the_daemon_follow_its_health_check() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Daemon) else { return };
     home.add_name();
@@ -58,7 +58,7 @@ async fn the_pings_of_the_daemon_follow_its_health_check() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_failed_run_pings_success_only_for_a_quiet_temporary_fault_that_delays_no_address() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
@@ -95,7 +95,7 @@ async fn a_failed_run_pings_success_only_for_a_quiet_temporary_fault_that_delays
     assert!(!ping_of_failed_run(&mut home), "a lasting fault: {}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_failed_run_with_a_read_only_state_pings_the_failure() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
@@ -106,7 +106,7 @@ async fn a_failed_run_with_a_read_only_state_pings_the_failure() {
     assert!(!ping_of_failed_run(&mut home), "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn only_a_new_address_gets_the_hour_that_namecheap_needs_to_publish() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Namecheap, Cron) else { return };
     home.add_name();

@@ -18,7 +18,7 @@ fn count_updates(home: &mut SimulatedHome, pauses: &[u32], arguments: &[&str]) -
     home.provider.writes() - earlier
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn no_option_in_a_crontab_lifts_the_limit_for_repeats() {
     // `--force` has one repeat in an hour, in addition to the automatic one.
     for (option, forced) in [("--force", 1), ("--retry-stopped", 0)] {
@@ -47,7 +47,7 @@ async fn no_option_in_a_crontab_lifts_the_limit_for_repeats() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_lost_record_is_sent_at_once_and_then_at_intervals_that_grow_from_an_hour_to_a_day() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     home.add_name();
@@ -73,7 +73,7 @@ async fn a_lost_record_is_sent_at_once_and_then_at_intervals_that_grow_from_an_h
     assert_eq!((home.provider.alarms(), home.provider.recoveries()), (alarms, 0), "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn one_name_server_does_not_prove_that_an_unclear_update_was_applied() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     let [_outdated, current] = ScriptedServer::start_name_servers(&home);
@@ -95,7 +95,7 @@ async fn one_name_server_does_not_prove_that_an_unclear_update_was_applied() {
     assert_eq!(home.provider.updates_with(first_address), 2, "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_name_that_another_client_overwrites_from_the_start_is_still_sent_again() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     home.add_name();
@@ -112,7 +112,7 @@ async fn a_name_that_another_client_overwrites_from_the_start_is_still_sent_agai
     home.assert_all_reports_are_green(false);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_read_only_state_causes_no_notifications_and_only_repeats_to_replace_an_address() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     home.add_name();
@@ -151,7 +151,7 @@ async fn a_read_only_state_causes_no_notifications_and_only_repeats_to_replace_a
     assert!(home.is_reachable());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_read_only_state_causes_no_repeat_with_an_unconfirmed_address_of_the_other_family() {
     let Some(mut home) = SimulatedHome::new(BothFamilies, NoIp, Cron) else { return };
     home.add_name();
@@ -167,7 +167,7 @@ async fn a_read_only_state_causes_no_repeat_with_an_unconfirmed_address_of_the_o
     assert!(run.text().contains("make `state_dir` writable"), "{}", run.text());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_run_with_a_read_only_state_says_that_it_cannot_wait_after_a_refusal() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, NoIp, Cron) else { return };
     home.add_name();
@@ -183,7 +183,7 @@ async fn a_run_with_a_read_only_state_says_that_it_cannot_wait_after_a_refusal()
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_run_with_a_read_only_state_warns_if_only_one_server_has_the_address() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     let [_current, stale] = ScriptedServer::start_name_servers(&home);
@@ -200,7 +200,7 @@ async fn a_run_with_a_read_only_state_warns_if_only_one_server_has_the_address()
     assert_eq!(home.provider.updates_with(home.lab.wan()), 1, "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_provider_that_keeps_only_ipv4_gets_one_repeat_per_address_and_the_daemon_stays_healthy()
 {
     let Some(mut home) = SimulatedHome::new(BothFamilies, WriteOnly, Daemon) else { return };

@@ -11,7 +11,7 @@ use dynflare_testkit::nameserver::ZONE;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn servers_that_refuse_the_zone_keep_an_error_for_a_day_and_cause_no_recovery() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, NameServer, Cron) else { return };
     let [public] = ScriptedServer::start_name_servers(&home);
@@ -31,7 +31,7 @@ async fn servers_that_refuse_the_zone_keep_an_error_for_a_day_and_cause_no_recov
     assert_eq!((home.provider.alarms(), home.provider.recoveries()), (1, 0), "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn lost_answers_neither_end_an_error_nor_repeat_its_notification() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     let [public] = ScriptedServer::start_name_servers(&home);
@@ -63,7 +63,7 @@ async fn lost_answers_neither_end_an_error_nor_repeat_its_notification() {
     assert!(!status.contains("cannot be verified in DNS"), "{status}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn status_and_doctor_show_that_the_resolver_fails_for_the_zone() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     let resolver = ScriptedServer::start_resolver(&home);
@@ -81,7 +81,7 @@ async fn status_and_doctor_show_that_the_resolver_fails_for_the_zone() {
 }
 
 /// Duck DNS has nine slow servers, which answer queries for unusual types wrongly.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_overwritten_address_is_restored_despite_failed_lookups_and_three_silent_servers() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, WriteOnly, Cron) else { return };
     let servers: [_; 9] = ScriptedServer::start_name_servers(&home);

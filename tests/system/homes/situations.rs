@@ -8,7 +8,7 @@ use super::provider::ProviderKind::{Direct, Proxied, WriteOnly};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::lab::LabHost;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn detect_and_doctor_name_the_missing_ipv6_route() {
     let Some(mut home) = SimulatedHome::new(HomeNetwork::OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
@@ -23,7 +23,7 @@ async fn detect_and_doctor_name_the_missing_ipv6_route() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn tailscale_is_not_blamed_if_the_router_withdraws_its_prefix() {
     let Some(mut home) = SimulatedHome::new(HomeNetwork::Tailscale, Direct, Cron) else { return };
     home.add_name();
@@ -35,7 +35,7 @@ async fn tailscale_is_not_blamed_if_the_router_withdraws_its_prefix() {
     assert_eq!(update.code, 0, "{}", update.text());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_update_asks_no_name_server_and_another_check_asks_once_for_each_record() {
     let Some(mut home) = SimulatedHome::new(HomeNetwork::BothFamilies, Direct, Cron) else {
         return;
@@ -53,7 +53,7 @@ async fn an_update_asks_no_name_server_and_another_check_asks_once_for_each_reco
     assert_eq!((0..3).map(|_| home.count_queries(SimulatedHome::check)).min(), Some(2));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_name_is_proxied_as_long_as_one_of_its_records_is() {
     let Some(mut home) = SimulatedHome::new(HomeNetwork::BothFamilies, Proxied, Cron) else {
         return;
@@ -82,7 +82,7 @@ async fn a_name_is_proxied_as_long_as_one_of_its_records_is() {
     assert!(!status.contains("prox"), "{status}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_daemon_follows_at_once_what_a_single_run_finds_in_dns() {
     let Some(mut home) = SimulatedHome::new(HomeNetwork::OnlyIpv4, Direct, Daemon) else { return };
     home.add_name();
@@ -108,7 +108,7 @@ async fn the_daemon_follows_at_once_what_a_single_run_finds_in_dns() {
     assert_eq!(home.run(&["status", "--check"]).code, 1);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_port_check_recognizes_the_entry_of_a_router_that_answers_all_queries() {
     let Some(mut home) = SimulatedHome::new(HomeNetwork::DnsRedirected, Direct, Cron) else {
         return;
@@ -119,7 +119,7 @@ async fn the_port_check_recognizes_the_entry_of_a_router_that_answers_all_querie
     assert!(output.contains("has its own entry for the home network: 192.168.77.50"), "{output}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_daemon_is_unhealthy_at_once_if_it_cannot_restore_a_lost_record() {
     let Some(mut home) = SimulatedHome::new(HomeNetwork::OnlyIpv4, Direct, Daemon) else { return };
     home.add_name();
@@ -130,7 +130,7 @@ async fn the_daemon_is_unhealthy_at_once_if_it_cannot_restore_a_lost_record() {
     assert_eq!(home.run(&["status", "--check"]).code, 1, "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn add_and_doctor_name_the_ipv6_address_of_a_web_host() {
     for kind in [Direct, WriteOnly] {
         let Some(home) = SimulatedHome::new(HomeNetwork::OnlyIpv4, kind, Cron) else { return };
@@ -155,7 +155,7 @@ async fn add_and_doctor_name_the_ipv6_address_of_a_web_host() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn add_warns_about_an_alias_at_a_write_only_provider() {
     let Some(home) = SimulatedHome::new(HomeNetwork::OnlyIpv4, WriteOnly, Cron) else { return };
     home.provider.add_record(FakeRecord::new("CNAME", NAME, "host.example.net"));

@@ -22,7 +22,7 @@ fn upgraded_home(kind: ProviderKind, text: &str) -> Option<SimulatedHome> {
     Some(home)
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_saved_alarm_at_cloudflare_stays_an_error_until_the_name_works() {
     let Some(mut home) = upgraded_home(Direct, include_str!("saved/cloudflare.json")) else {
         return;
@@ -36,7 +36,7 @@ async fn a_saved_alarm_at_cloudflare_stays_an_error_until_the_name_works() {
     assert_eq!(home.provider.recoveries(), 1, "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_saved_alarm_without_proof_becomes_a_warning_and_causes_no_recovery() {
     let Some(mut home) = upgraded_home(WriteOnly, include_str!("saved/dynv6.json")) else { return };
 

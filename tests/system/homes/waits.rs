@@ -7,7 +7,7 @@ use super::network::HomeNetwork::{DnsBlocked, OnlyIpv4};
 use super::provider::ProviderKind::{Direct, WriteOnly};
 use domain::base::Rtype;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn single_runs_look_hourly_after_an_agreement_or_silence_but_plan_and_doctor_always_look() {
     for (network, kind) in [(OnlyIpv4, Direct), (DnsBlocked, Direct), (DnsBlocked, WriteOnly)] {
         let Some(mut home) = SimulatedHome::new(network, kind, Cron) else { return };
@@ -28,7 +28,7 @@ async fn single_runs_look_hourly_after_an_agreement_or_silence_but_plan_and_doct
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_daemon_writes_a_new_address_while_its_dns_queries_are_unanswered() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Daemon) else { return };
     let [public] = ScriptedServer::start_name_servers(&home);

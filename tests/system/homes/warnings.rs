@@ -15,7 +15,7 @@ fn expect_success(home: &mut SimulatedHome, seconds: u32, warns: bool) {
     assert_eq!(has_warning(&run), warns, "{}\nall runs:\n{}", run.text(), home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_internal_zone_is_a_warning_until_the_name_has_confirm_false() {
     let Some(mut home) = SimulatedHome::new(BothFamilies, NameServer, Cron) else { return };
     let [public] = ScriptedServer::start_name_servers(&home);
@@ -40,7 +40,7 @@ async fn an_internal_zone_is_a_warning_until_the_name_has_confirm_false() {
     assert_eq!((home.provider.alarms(), home.provider.recoveries()), (alarms, 0), "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_stale_server_is_reported_once_and_again_only_after_a_good_day() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     let [_current, stale] = ScriptedServer::start_name_servers(&home);
@@ -67,7 +67,7 @@ async fn a_stale_server_is_reported_once_and_again_only_after_a_good_day() {
     assert_eq!((home.provider.alarms(), home.provider.recoveries()), (2, 0), "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_error_needs_three_wrong_answers_from_all_servers_and_becomes_a_warning_if_one_is_right()
 {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
@@ -88,7 +88,7 @@ async fn an_error_needs_three_wrong_answers_from_all_servers_and_becomes_a_warni
     home.assert_reports_warn(OTHER_ADDRESS);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_proxied_name_with_an_address_of_another_company_is_a_warning() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Proxied, Cron) else { return };
     home.add_name();
@@ -103,7 +103,7 @@ async fn a_proxied_name_with_an_address_of_another_company_is_a_warning() {
     assert_eq!(home.provider.alarms(), 1, "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn dns_cannot_tell_about_the_secondary_of_a_failover() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Failover, Cron) else { return };
     let [public] = ScriptedServer::start_name_servers(&home);
@@ -119,7 +119,7 @@ async fn dns_cannot_tell_about_the_secondary_of_a_failover() {
     assert_eq!(home.provider.alarms(), 0, "{}", home.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn with_an_empty_state_all_commands_warn_of_a_difference_and_none_notifies() {
     let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();

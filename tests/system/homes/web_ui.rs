@@ -24,7 +24,7 @@ fn add_in_web_ui(home: &SimulatedHome, record: &str) -> String {
     post("add", &format!("form_token={token}&names={record}"))
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_question_shows_the_replaced_address_once_at_a_write_only_provider() {
     let Some(home) = SimulatedHome::new(OnlyIpv4, ProviderKind::NoIp, Daemon) else { return };
     home.set_records(&[]);

@@ -213,7 +213,7 @@ fn build_image(docker: &DockerEngine, authority: &Path) {
     ));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_recommended_file_and_its_variants_work_as_printed() {
     let Some(host) = Host::with_root_engine() else { return };
     let docker = &host.docker;
@@ -344,7 +344,7 @@ fn names_come_from_labels(host: &Host) {
     clippy::print_stderr,
     reason = "the first lines of each start are useful in the test's output"
 )]
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_start_on_a_nas_works_or_its_first_lines_say_what_to_do() {
     let Some(host) = Host::with_root_engine() else { return };
     let docker = &host.docker;
@@ -426,7 +426,7 @@ fn home_assistant_keeps_the_configuration(host: &Host) {
     docker.wait_for("docker exec dynflare dynflare status", "assistant.example.org");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_guide_leads_from_an_empty_folder_to_an_updated_name_at_another_port() {
     let Some(host) = Host::new() else { return };
     let clone = block(GUIDE, "git clone");
@@ -452,7 +452,7 @@ async fn the_guide_leads_from_an_empty_folder_to_an_updated_name_at_another_port
     host.wait_for_record("variables", "11.22.33.44");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_readme_leads_to_the_web_ui_and_variables_only_need_another_env_file() {
     let Some(host) = Host::new() else { return };
     let docker = &host.docker;
@@ -479,7 +479,7 @@ async fn the_readme_leads_to_the_web_ui_and_variables_only_need_another_env_file
     assert!(reply.contains("Failed to connect"), "{reply}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn compose_builds_a_clone_and_reuses_the_compiled_dependencies() {
     let Some(host) = Host::new() else { return };
     let docker = &host.docker;
@@ -500,7 +500,7 @@ async fn compose_builds_a_clone_and_reuses_the_compiled_dependencies() {
     assert_eq!(builds(docker.succeed(up)), 0);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_container_without_its_variables_waits_on_the_page_and_is_unhealthy() {
     let Some(host) = Host::new() else { return };
     let docker = &host.docker;
@@ -538,7 +538,7 @@ async fn a_container_without_its_variables_waits_on_the_page_and_is_unhealthy() 
     assert!(!log.contains("only gets at its start"), "{log}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn with_variables_the_advice_names_a_variable_and_the_page_has_no_forms() {
     let Some(host) = Host::new() else { return };
     host.up(&recommended().replace("    volumes:\n", &format!("{}    volumes:\n", variables())));

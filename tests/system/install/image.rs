@@ -156,7 +156,7 @@ fn configuration(api: &TestHttpServer, sources: &[FakeEcho]) -> String {
     )
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_image_runs_a_round_read_only_and_as_any_user() {
     let Some(image) = image() else { return };
     let world = ImageServers::new().await;

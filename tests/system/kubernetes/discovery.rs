@@ -156,7 +156,7 @@ async fn world() -> Lab {
     lab
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn objects_get_records_and_lose_them_only_if_they_are_deleted() {
     let Some(mut cluster) = TestCluster::start() else { return };
     prepare_namespace(&cluster, "dynflare");
@@ -200,7 +200,7 @@ async fn objects_get_records_and_lose_them_only_if_they_are_deleted() {
     published(&lab, &["rpc", "shop", "tls"]).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn routes_follow_their_gateways_although_another_kind_cannot_be_read() {
     let Some(cluster) = TestCluster::shared() else { return };
     apply_generated_manifests(&cluster);

@@ -68,7 +68,7 @@ async fn published(lab: &Lab, address: &str) {
     wait_until(&format!("{address} is published"), async || values() == [address]).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn another_replica_takes_over_with_the_knowledge_of_the_writer() {
     let Some(cluster) = TestCluster::shared() else { return };
     prepare_namespace(&cluster, "takeover");
@@ -122,7 +122,7 @@ async fn another_replica_takes_over_with_the_knowledge_of_the_writer() {
     assert!(duration < Duration::from_secs(10), "{duration:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_suspended_writer_does_not_publish_its_old_address() {
     let Some(cluster) = TestCluster::shared() else { return };
     prepare_namespace(&cluster, "suspended");
@@ -174,7 +174,7 @@ async fn sleep_until_checked(replica: &Replica) {
     wait_for(status, |status| status.contains("up to date: 1 hostname")).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
     let Some(cluster) = TestCluster::shared() else { return };
     prepare_namespace(&cluster, "refused");
@@ -230,7 +230,7 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
     wait_for_request(&mut pings, "/ping OK").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn nothing_is_written_while_the_api_server_does_not_answer() {
     let Some(mut cluster) = TestCluster::start() else { return };
     prepare_namespace(&cluster, "outage");
@@ -260,7 +260,7 @@ async fn nothing_is_written_while_the_api_server_does_not_answer() {
     wait_until("the new address is sent", async || address() == "203.0.113.9").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_update_gets_through_with_a_slow_api_server() {
     let Some(cluster) = TestCluster::shared() else { return };
     prepare_namespace(&cluster, "slow");
@@ -303,7 +303,7 @@ async fn slow_line(port: u16, delay: Duration) -> TestHttpServer {
     })
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_update_by_hand_waits_for_a_write_of_the_daemon_and_reaches_the_lease() {
     let Some(cluster) = TestCluster::shared() else { return };
     prepare_namespace(&cluster, "by-hand");

@@ -8,7 +8,7 @@ fn plain_network() -> Network {
     Network::new(NetworkSettings::default())
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_a_host_that_does_not_exist() {
     // RFC 6761 section 6.4: resolvers answer for `invalid` without a query.
     let error = client(&plain_network(), "http://www.invalid")
@@ -19,7 +19,7 @@ async fn names_a_host_that_does_not_exist() {
     assert_eq!(error.into_fault(RequestEffect::Write).class, FaultClass::Unavailable);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn mentions_the_unused_proxy_if_a_request_fails() {
     let network = plain_network().with_unused_proxy(Some("$HTTPS_PROXY"));
     let error =

@@ -54,20 +54,20 @@ async fn assert_connection(
     assert_eq!(found, (group, handshake, answer), "{groups}, TLS {version}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_server_with_the_post_quantum_group_uses_it() {
     let server = ("X25519:X25519MLKEM768:prime256v1", "1.3");
     let expected = (NamedGroup::X25519MLKEM768, HandshakeKind::Full);
     assert_connection(server, expected, "X25519MLKEM768 TLSv1.3").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_server_with_x25519_alone_needs_no_second_hello() {
     let expected = (NamedGroup::X25519, HandshakeKind::Full);
     assert_connection(("X25519", "1.3"), expected, "x25519 TLSv1.3").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_server_with_another_group_asks_for_it() {
     for (groups, group) in
         [("secp256r1", NamedGroup::secp256r1), ("secp384r1", NamedGroup::secp384r1)]
@@ -77,7 +77,7 @@ async fn a_server_with_another_group_asks_for_it() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_server_with_tls_1_2_uses_a_group_of_that_version() {
     let expected = (NamedGroup::X25519, HandshakeKind::Full);
     assert_connection(("X25519MLKEM768:X25519", "1.2"), expected, "x25519 TLSv1.2").await;

@@ -42,7 +42,7 @@ async fn ask(network: &Network, base: &str) -> Result<String, NetError> {
     Ok(String::from_utf8(response.body).expect("text"))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn squid_resolves_the_name_and_connects() {
     let authority = CertificateAuthority::new();
     let identity = authority.issue(&["127.0.0.1", NAME_AT_PROXY], CertificateValidity::Current);
@@ -74,7 +74,7 @@ async fn squid_resolves_the_name_and_connects() {
     assert!(error.to_string().starts_with(&expected), "{error}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_proxy_that_only_allows_https_forwards_http_requests() {
     let network = network(&CertificateAuthority::new());
     let proxies = [
@@ -91,7 +91,7 @@ async fn a_proxy_that_only_allows_https_forwards_http_requests() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn microsocks_connects_by_name_and_by_address() {
     let Some(socks) = ForwardProxy::microsocks() else { return };
     let network = network(&CertificateAuthority::new());
@@ -106,7 +106,7 @@ async fn microsocks_connects_by_name_and_by_address() {
     assert_eq!(*clients.lock().expect("no test panics with this lock"), [PROXY; 4]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refusal_names_the_proxy_and_the_reason() {
     let network = network(&CertificateAuthority::new());
     let (server, clients) = server().await;
@@ -146,7 +146,7 @@ async fn a_refusal_names_the_proxy_and_the_reason() {
     assert!(clients.lock().expect("no test panics with this lock").is_empty());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_proxy_that_does_not_answer_is_named() {
     let silent =
         TestHttpServer::with_connection_handler("http", loopback().await, |tcp| async move {

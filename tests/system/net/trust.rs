@@ -31,7 +31,7 @@ async fn self_signed(
     Some(result.map(|response| response.status).map_err(|error| error.to_string()))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_a_self_signed_certificate_in_a_ca_file() {
     let alternative =
         ["-subj", "/CN=Home server", "-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1"];
@@ -58,7 +58,7 @@ async fn accepts_a_self_signed_certificate_in_a_ca_file() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_certificate_without_the_address_leads_to_its_name() {
     let names = ["-addext", "subjectAltName=DNS:unifi.local,IP:192.0.2.1"];
     let arguments =

@@ -27,7 +27,7 @@ fn with_login(settings: NotificationSettings) -> NotificationSettings {
     settings.with_value("username", text(LOGIN.0)).with_value("password", secret(LOGIN.1))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_mail_contains_subject_text_and_the_header_for_automatic_messages() {
     let Some(mailbox) =
         Mailbox::start(MailboxSecurity::Open, &CertificateAuthority::new().loopback())
@@ -62,7 +62,7 @@ async fn a_mail_contains_subject_text_and_the_header_for_automatic_messages() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_mail_with_a_login_over_starttls_and_tls() {
     let authority = CertificateAuthority::new();
     let identity = authority.loopback().without_alpn();
@@ -97,7 +97,7 @@ async fn sends_mail_with_a_login_over_starttls_and_tls() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_mail_through_a_proxy() {
     let Some(proxy) = ForwardProxy::microsocks() else { return };
     let authority = CertificateAuthority::new();
@@ -118,7 +118,7 @@ async fn sends_mail_through_a_proxy() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sends_nothing_to_a_server_without_starttls() {
     let Some(mailbox) =
         Mailbox::start(MailboxSecurity::Open, &CertificateAuthority::new().loopback())
@@ -130,7 +130,7 @@ async fn sends_nothing_to_a_server_without_starttls() {
     assert_eq!(fault.what, format!("{} does not offer STARTTLS", mailbox.address()));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_the_servers_reason_for_refusing_a_message() {
     let Some(mailbox) =
         Mailbox::start(MailboxSecurity::Open, &CertificateAuthority::new().loopback())
@@ -155,7 +155,7 @@ async fn reports_the_servers_reason_for_refusing_a_message() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_rejected_recipient_is_reported_and_the_others_get_the_mail() {
     let Some(mailbox) =
         Mailbox::start(MailboxSecurity::Open, &CertificateAuthority::new().loopback())
@@ -177,7 +177,7 @@ async fn a_rejected_recipient_is_reported_and_the_others_get_the_mail() {
     assert_eq!(mail["to"], serde_json::json!(["me@example.org", "you@example.com"]));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn internationalized_domains_are_sent_in_ascii() {
     let Some(mailbox) =
         Mailbox::start(MailboxSecurity::Open, &CertificateAuthority::new().loopback())
@@ -194,7 +194,7 @@ async fn internationalized_domains_are_sent_in_ascii() {
     assert!(mail["text"].as_str().expect("text").is_ascii(), "{mail:#}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_host_of_an_address_can_have_an_underscore() {
     let certificate = CertificateAuthority::new().loopback();
     let Some(mailbox) = Mailbox::start(MailboxSecurity::Open, &certificate) else { return };

@@ -29,7 +29,7 @@ fn json(payload: &str) -> Value {
 
 const TOPIC: &str = "dynflare/cloudflare/home.example.org/A";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn publishes_events_and_retains_the_state_of_records_for_home_assistant() {
     let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
     let before = broker.listen(BrokerAccess::Open, None);
@@ -57,7 +57,7 @@ async fn publishes_events_and_retains_the_state_of_records_for_home_assistant() 
     assert_eq!(json(&sensor.payload)["state_topic"], json!(format!("{TOPIC}/value")));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn publishes_the_start_and_end_of_a_problem_and_no_unchanged_state() {
     let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
     let listener = broker.listen(BrokerAccess::Open, None);
@@ -141,7 +141,7 @@ fn topics_of_home() -> Vec<String> {
     ]
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn publishes_all_states_again_after_a_restart_of_the_broker() {
     let Some(mut broker) = Broker::start(BrokerAccess::Open, None) else { return };
     let (notifier, mut outcomes) =
@@ -158,7 +158,7 @@ async fn publishes_all_states_again_after_a_restart_of_the_broker() {
     notifier.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn deletes_the_topics_of_a_record_that_is_no_longer_configured() {
     let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
     let targets = target(at(&broker));
@@ -179,7 +179,7 @@ fn next_status(listener: &MqttSubscriber) -> String {
     messages.find(|message| message.topic == "dynflare/status").expect("a status").payload
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn home_assistant_sees_that_the_daemon_has_stopped_or_crashed() {
     for is_crash in [false, true] {
         let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
@@ -204,7 +204,7 @@ async fn home_assistant_sees_that_the_daemon_has_stopped_or_crashed() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_reload_a_test_and_the_end_of_a_single_run_do_not_look_like_a_stop() {
     let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
     let listener = broker.listen(BrokerAccess::Open, None);
@@ -222,7 +222,7 @@ async fn a_reload_a_test_and_the_end_of_a_single_run_do_not_look_like_a_stop() {
     assert_eq!(next_status(&listener), "nothing else");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_idle_daemon_repeats_that_it_is_online() {
     let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
     let listener = broker.listen(BrokerAccess::Open, None);
@@ -239,7 +239,7 @@ async fn an_idle_daemon_repeats_that_it_is_online() {
     notifier.stop().await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn logs_in_with_a_user_name_and_no_password() {
     let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
     tested(at(&broker).with_value("username", text("sensor")), &network())
@@ -248,7 +248,7 @@ async fn logs_in_with_a_user_name_and_no_password() {
     broker.wait_until_logged("u'sensor'").expect("the broker logs the user name");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_a_login_over_tls_and_reports_a_wrong_one() {
     let authority = CertificateAuthority::new();
     let identity = authority.loopback().without_alpn();
@@ -286,7 +286,7 @@ async fn accepts_a_login_over_tls_and_reports_a_wrong_one() {
     assert!(!format!("{fault:?}").contains(LOGIN.1));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_a_login_without_tls() {
     let Some(broker) = Broker::start(BrokerAccess::Login, None) else { return };
     tested(with_login(at(&broker)), &network()).await.expect("delivered");

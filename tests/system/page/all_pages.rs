@@ -50,7 +50,7 @@ async fn inspect_all_pages(browser: &mut Browser, situation: &str, width: u64) {
     activate(browser, "Status", "Add a hostname").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_page_fits_and_an_expired_token_has_its_button() {
     let Some(mut browser) = Browser::start() else { return };
     let browser = &mut browser;

@@ -30,7 +30,7 @@ fn the_document_is_small_in_every_state() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_state_is_accessible_and_fits_the_width() {
     let Some(mut browser) = Browser::start() else { return };
     for (name, status) in all_states(now()) {
@@ -62,7 +62,7 @@ async fn every_state_is_accessible_and_fits_the_width() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_pictures_work_without_scripts_on_a_phone_and_in_the_dark() {
     let Some(mut browser) = Browser::start() else { return };
     for (name, status, events) in all_months(now()) {

@@ -5,7 +5,7 @@ use crate::support::daemon::Daemon;
 use dynflare_testkit::browser::Browser;
 use serde_json::{Value, json};
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn page_matches_status_and_updates_live() {
     let Some(mut browser) = Browser::start() else { return };
     let mut daemon = Daemon::start(&["--json", "--listen", "127.0.0.1:0"]).await;

@@ -9,7 +9,7 @@ use dynflare_testkit::nameserver::ZONE;
 use serde_json::json;
 use std::sync::atomic::Ordering;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn with_an_expired_token_a_check_gets_no_tick_and_a_new_name_leads_to_the_account() {
     let home = ConfiguredUser::new().await;
     home.lab.cloudflare.remove_token(ORG_TOKEN);
@@ -24,7 +24,7 @@ async fn with_an_expired_token_a_check_gets_no_tick_and_a_new_name_leads_to_the_
     assert!(result.body.contains("href=\"credentials?account=cloudflare\""), "{result:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_form_shows_that_it_is_working() {
     let Some(mut browser) = Browser::start() else { return };
     let home = ConfiguredUser::new().await;
@@ -76,7 +76,7 @@ async fn fail_and_go_back(browser: &mut Browser, field: &str, value: &str, butto
     kept.as_str().expect("a text").to_owned()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_form_survives_a_wrong_value_going_back_and_a_double_click() {
     let Some(mut browser) = Browser::start() else { return };
     let browser = &mut browser;
@@ -127,7 +127,7 @@ async fn every_form_survives_a_wrong_value_going_back_and_a_double_click() {
     double_click(browser, "Test and save", "Added the notification target").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_form_and_the_buttons_of_hints_set_confirm_and_the_type() {
     let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_with_password(&home).await;

@@ -16,7 +16,7 @@ async fn records(browser: &mut Browser) -> Vec<String> {
     browser.text("#records tbody tr").await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_change_appears_without_reloading_the_page_and_keeps_the_focus() {
     let Some(mut browser) = Browser::start() else { return };
     let with_more_names = |mut status: DaemonStatus| {
@@ -52,7 +52,7 @@ async fn a_change_appears_without_reloading_the_page_and_keeps_the_focus() {
     assert_eq!(browser.reported_problems().await, json!([]));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn shows_that_the_daemon_is_gone_and_reconnects_when_it_is_back() {
     let Some(mut browser) = Browser::start() else { return };
     let stage = Stage::showing(ordinary(now()), &[]);
@@ -74,7 +74,7 @@ async fn shows_that_the_daemon_is_gone_and_reconnects_when_it_is_back() {
     browser.wait_until("document.title === '3 problems · Dynflare'").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn without_scripts_the_page_shows_the_same_content_and_how_to_refresh_it() {
     let Some(mut browser) = Browser::start() else { return };
     let stage = Stage::showing(troubled(now()), &past(now()));
@@ -90,7 +90,7 @@ async fn without_scripts_the_page_shows_the_same_content_and_how_to_refresh_it()
     browser.picture("troubled-without-scripts").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn all_controls_are_reachable_by_keyboard_with_a_visible_focus() {
     let Some(mut browser) = Browser::start() else { return };
     let stage = Stage::showing(troubled(now()), &past(now()));
@@ -160,7 +160,7 @@ fn poisoned(value: Value) -> Value {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn hostile_texts_are_shown_and_never_run() {
     let Some(mut browser) = Browser::start() else { return };
     let status = serde_json::to_value(troubled(now())).expect("the value can be serialized");
@@ -202,7 +202,7 @@ async fn hostile_texts_are_shown_and_never_run() {
     browser.picture("hostile").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_rebound_host_names_and_requests_from_other_origins() {
     let Some(mut browser) = Browser::start() else { return };
     let stage = Stage::showing(ordinary(now()), &[]);
@@ -245,7 +245,7 @@ async fn rejects_rebound_host_names_and_requests_from_other_origins() {
     assert!(!seen.as_str().unwrap_or_default().contains("203.0.113.77"), "{seen}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_response_headers_forbid_foreign_scripts() {
     let Some(mut browser) = Browser::start() else { return };
     let stage = Stage::showing(ordinary(now()), &[]);

@@ -85,7 +85,7 @@ fn a_port_without_a_password_opens_nothing() {
     assert_eq!([9153, 8001].map(|port| machine.statuses(port)), [[[0; 4]; 2]; 2]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_error_about_a_used_port_names_the_setting() {
     let Some(machine) = Machine::new() else { return };
     let _other = machine.lab.listen(LabHost::HOME, "0.0.0.0:9153");

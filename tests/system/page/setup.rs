@@ -10,7 +10,7 @@ use dynflare_testkit::harness::TestOutput;
 use serde_json::json;
 use tokio::net::TcpStream;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_form_creates_a_working_configuration_and_closes() {
     let lab = world().await;
     let mut setup = BrowserSetup::start(&lab, &[]).await;
@@ -59,7 +59,7 @@ async fn the_form_creates_a_working_configuration_and_closes() {
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_accepted_offer_shortens_the_ttl_of_a_correct_record() {
     let lab = world().await;
     let record = FakeRecord::new("A", "nas.example.org", "203.0.113.7").ttl(3600);
@@ -79,7 +79,7 @@ async fn an_accepted_offer_shortens_the_ttl_of_a_correct_record() {
     assert_eq!(record.map(|record| record.ttl), Some(60));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_form_works_by_keyboard_on_a_phone_and_without_scripts() {
     let Some(mut browser) = Browser::start() else { return };
     let browser = &mut browser;

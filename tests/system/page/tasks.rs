@@ -12,7 +12,7 @@ use serde_json::json;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn every_task_works_by_keyboard_on_a_phone_and_without_scripts() {
     let Some(mut browser) = Browser::start() else { return };
     for (width, scheme) in [(PHONE, "dark"), (1280, "light")] {
@@ -132,7 +132,7 @@ async fn change_accounts(browser: &mut Browser, home: &ConfiguredUser, width: u6
     back(browser).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_that_the_saved_credentials_may_not_write_gets_a_further_account() {
     let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_with_password(&home).await;

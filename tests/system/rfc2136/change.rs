@@ -3,7 +3,7 @@
 use super::*;
 use dynflare_record_data::canonical_rdata;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn creates_changes_and_deletes_an_rrset() {
     every_transport(async |case| {
         let name = case.name("");
@@ -26,7 +26,7 @@ async fn creates_changes_and_deletes_an_rrset() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn replaces_many_rrsets_together_and_reports_the_one_that_fails() {
     every_server(async |case| {
         let names: Vec<String> = (0..100).map(|number| case.name(&format!("n{number}."))).collect();
@@ -56,7 +56,7 @@ async fn replaces_many_rrsets_together_and_reports_the_one_that_fails() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_different_ttl_alone_is_a_change() {
     every_server(async |case| {
         let name = case.name("");
@@ -69,7 +69,7 @@ async fn a_different_ttl_alone_is_a_change() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn supports_the_apex_and_wildcards() {
     every_transport(async |case| {
         for name in ["example.org".to_owned(), case.name("*.")] {
@@ -82,7 +82,7 @@ async fn supports_the_apex_and_wildcards() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_values_of_every_type_as_they_were_written() {
     let table = [
         (RecordType::A, "198.51.100.7"),
@@ -126,7 +126,7 @@ async fn reads_values_of_every_type_as_they_were_written() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_other_values_of_the_rrset() {
     every_transport(async |case| {
         let name = case.name("");
@@ -141,7 +141,7 @@ async fn keeps_other_values_of_the_rrset() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_records_of_other_types_at_the_name() {
     every_server(async |case| {
         let name = case.name("");
@@ -156,7 +156,7 @@ async fn keeps_records_of_other_types_at_the_name() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_tcp_for_a_large_rrset() {
     let addresses: Vec<String> = (1..=90).map(|number| format!("2001:db8::{number:x}")).collect();
     let mut addresses: Vec<&str> = addresses.iter().map(String::as_str).collect();
@@ -179,7 +179,7 @@ async fn uses_tcp_for_a_large_rrset() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_use_a_truncated_udp_response() {
     every_server(async |case| {
         let name = case.name("");
@@ -200,7 +200,7 @@ async fn does_not_use_a_truncated_udp_response() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_confuse_a_wildcard_answer_with_records_of_the_name() {
     every_server(async |case| {
         case.server.change("update add *.home.example.org 60 A 198.51.100.1");
@@ -226,7 +226,7 @@ async fn does_not_confuse_a_wildcard_answer_with_records_of_the_name() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn creates_changes_and_deletes_an_rrset_below_a_wildcard_cname() {
     every_server(async |case| {
         case.server.change(
@@ -262,7 +262,7 @@ async fn creates_changes_and_deletes_an_rrset_below_a_wildcard_cname() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_a_conflicting_cname() {
     every_server(async |case| {
         let name = case.name("");
@@ -292,7 +292,7 @@ async fn names_a_conflicting_cname() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_invalid_content_before_sending_it() {
     every_server(async |case| {
         let name = case.name("");

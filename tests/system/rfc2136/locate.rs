@@ -5,7 +5,7 @@ use dynflare_core::fault::FaultClass;
 use dynflare_provider::Adapter;
 use std::sync::Arc;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn finds_the_zone_by_its_soa_record() {
     every_transport(async |case| {
         case.server.change("update add alias.example.org 60 CNAME www.example.com.");
@@ -32,7 +32,7 @@ async fn finds_the_zone_by_its_soa_record() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn explains_that_the_name_is_in_another_zone() {
     every_server(async |case| {
         case.server.change("update add lab.example.org 60 NS ns.example.net.");
@@ -68,7 +68,7 @@ async fn explains_that_the_name_is_in_another_zone() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_ask_for_a_zone_that_is_configured() {
     // No server listens at this address.
     let unreachable = adapter(([127, 0, 0, 1], 9).into(), Rfc2136Transport::Udp, None);
@@ -78,7 +78,7 @@ async fn does_not_ask_for_a_zone_that_is_configured() {
     assert_eq!(found, Ok(zone("example.org")));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_name_that_belongs_to_no_zone_of_the_server() {
     every_transport(async |case| {
         let fault = RrSetAdapter::find_zone(&case.adapter, None, &name("www.example.com"))

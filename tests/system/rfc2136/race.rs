@@ -3,7 +3,7 @@
 use super::*;
 use dynflare_core::fault::FaultClass;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_overwrite_a_concurrent_change_and_succeeds_after_reading_again() {
     every_transport(async |case| {
         let name = case.name("");

@@ -29,7 +29,7 @@ async fn attempt(
     format!("{}: {fault}", fault.class)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_wrong_secret() {
     every_server(async |case| {
         let wrong = TestKey { secret: KEYS[1].secret, ..KEYS[0] };
@@ -52,7 +52,7 @@ async fn reports_a_wrong_secret() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_an_unknown_key() {
     every_server(async |case| {
         let unknown = TestKey { name: "stranger", ..KEYS[0] };
@@ -74,7 +74,7 @@ async fn reports_an_unknown_key() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_name_that_the_key_may_not_change() {
     every_server(async |case| {
         for transport in TRANSPORTS {
@@ -107,7 +107,7 @@ async fn reports_a_name_that_the_key_may_not_change() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_missing_key() {
     every_server(async |case| {
         let error = attempt(case.server, None, "home.example.org", Rfc2136Transport::Udp).await;
@@ -125,7 +125,7 @@ async fn reports_a_missing_key() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_zone_that_the_server_does_not_have() {
     every_server(async |case| {
         let elsewhere = set("www.example.com", RecordType::A, &[]);
@@ -143,7 +143,7 @@ async fn reports_a_zone_that_the_server_does_not_have() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_name_outside_the_zone() {
     every_server(async |case| {
         let error =
@@ -157,7 +157,7 @@ async fn reports_a_name_outside_the_zone() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_server_that_is_not_running() {
     let gone = SocketAddr::from(([127, 0, 0, 1], port::free().expect("loopback has free ports")));
     for transport in TRANSPORTS {
@@ -173,7 +173,7 @@ async fn reports_a_server_that_is_not_running() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn no_error_contains_the_secret() {
     every_server(async |case| {
         let wrong = TestKey { secret: KEYS[1].secret, ..KEYS[0] };

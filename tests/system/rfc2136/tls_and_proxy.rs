@@ -40,7 +40,7 @@ async fn change_record(server: &TestNameServer, adapter: Rfc2136, label: &str) {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_over_tls_and_verifies_the_name_of_the_server() {
     let authority = CertificateAuthority::new();
     let identity = authority.issue(&[SERVER], CertificateValidity::Current);
@@ -65,7 +65,7 @@ async fn updates_over_tls_and_verifies_the_name_of_the_server() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn opens_a_new_connection_if_the_server_has_closed_an_idle_one() {
     let authority = CertificateAuthority::new();
     let identity = authority.issue(&[SERVER], CertificateValidity::Current);
@@ -98,7 +98,7 @@ async fn opens_a_new_connection_if_the_server_has_closed_an_idle_one() {
     assert!(relay.connection_count() > opened);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_through_a_socks_proxy() {
     let Some(proxy) = ForwardProxy::microsocks() else { return };
     let authority = CertificateAuthority::new();

@@ -50,7 +50,7 @@ async fn relay(server: SocketAddr, what: Relay) -> SocketAddr {
 
 /// The adapter waits a real second for the lost response, because the clock of a separate server
 /// process cannot be paused.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_applied_update_with_a_lost_response_is_found_by_reading_again() {
     every_server(async |case| {
         let name = case.name("");
@@ -73,7 +73,7 @@ async fn an_applied_update_with_a_lost_response_is_found_by_reading_again() {
     .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ignores_responses_with_another_id() {
     every_server(async |case| {
         let name = case.name("");
@@ -124,7 +124,7 @@ async fn yes_man(signed: Signed) -> SocketAddr {
     address
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_trust_an_unsigned_success() {
     let liar = adapter(yes_man(Signed::Not).await, Rfc2136Transport::Tcp, Some(KEYS[0]));
     let (zone, name) = (zone("example.org"), "home.example.org");
@@ -140,7 +140,7 @@ async fn does_not_trust_an_unsigned_success() {
     assert!(fault.what.ends_with("is not signed"), "{fault}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn does_not_trust_a_wrong_signature() {
     let liar =
         adapter(yes_man(Signed::WithTheRequests).await, Rfc2136Transport::Tcp, Some(KEYS[0]));
@@ -155,7 +155,7 @@ async fn does_not_trust_a_wrong_signature() {
     assert!(fault.what.starts_with("the response from 127.0.0.1:"), "{fault}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_write_without_a_response_is_unconfirmed() {
     let silent = StdSocket::bind("127.0.0.1:0").expect("a free port");
     let address = silent.local_addr().expect("bound");

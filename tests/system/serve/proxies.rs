@@ -17,7 +17,7 @@ fn proxy() -> String {
     format!("{PROXY}/32")
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn accepts_the_address_from_nginx_in_x_forwarded_for() {
     let server = serve(None, &[&proxy()], ForwardingMethod::XForwardedFor).await;
     let lines = "proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;";
@@ -30,7 +30,7 @@ async fn accepts_the_address_from_nginx_in_x_forwarded_for() {
     assert_eq!(through(&nginx, FORGED).await, PROXY);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn accepts_the_address_from_nginx_in_forwarded() {
     let server = serve(None, &[&proxy()], ForwardingMethod::Forwarded).await;
     let lines = "proxy_set_header Forwarded \"$http_forwarded, for=$remote_addr\";";
@@ -42,7 +42,7 @@ async fn accepts_the_address_from_nginx_in_forwarded() {
     assert_eq!(refused, "the proxy does not forward the client's address correctly");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn accepts_the_address_from_haproxy_in_both_versions_of_the_proxy_protocol() {
     for option in ["send-proxy", "send-proxy-v2"] {
         let server = serve(None, &[&proxy()], ForwardingMethod::ProxyProtocol).await;
@@ -54,7 +54,7 @@ async fn accepts_the_address_from_haproxy_in_both_versions_of_the_proxy_protocol
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn accepts_the_address_from_haproxy_in_a_separate_header_line() {
     let server = serve(None, &[&proxy()], ForwardingMethod::XForwardedFor).await;
     let mode = "http\n  option forwardfor";

@@ -25,7 +25,7 @@ const ACCOUNT_TOKEN: &str = "t2rlblep7x2eghlxe5665whzgafn3mjwrn4kg2vvlubseycvu75
 /// The address of the provider in the configuration.
 const PROVIDER: &str = "http://127.0.0.1:38415";
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_new_version_continues_with_the_accounts_zones_and_pending_updates() {
     if !clients_installed() {
         return;

@@ -45,7 +45,7 @@ fn promtool_accepts_the_metrics() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_nginx_example_in_the_manual_protects_the_page_with_a_password() {
     let stage = Stage::new("127.0.0.1:0");
     let folder = Folder::new();

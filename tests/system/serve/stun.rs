@@ -5,7 +5,7 @@ use dynflare_testkit::port;
 use dynflare_testkit::requirements::installed;
 use tokio::process::Command;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_classic_stun_client_gets_its_address() {
     if !installed(&["/usr/bin/stun"]) {
         return;

@@ -8,7 +8,7 @@ use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 const BUNDLE: &str = "/etc/ssl/certs/ca-certificates.crt";
 const UNIT: &str = "dynflare.service";
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_service_uses_an_updated_bundle_without_a_restart() {
     let Some(world) = ServiceNetwork::new() else { return };
     let [old, new] = [(); 2].map(|()| CertificateAuthority::new());

@@ -14,7 +14,7 @@ fn run_as(machine: &SystemdMachine, user: &str, arguments: &[&str]) -> (i32, Str
     (output.code, output.text())
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn commands_of_root_share_the_configuration_credentials_and_state_of_the_service() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = world.machine(&ServiceNetwork::config(&["home"], ""), "") else { return };

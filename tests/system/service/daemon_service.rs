@@ -56,7 +56,7 @@ fn move_to(world: &ServiceNetwork, address: &str) {
     world.lab.set_wan(address.parse().expect("an address"));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = world.machine(&ServiceNetwork::config(&["home"], ""), IMPATIENT) else {
@@ -142,7 +142,7 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_normal_start_reload_and_stop_log_no_warnings() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = world.machine(&ServiceNetwork::config(&["home"], ""), "") else { return };

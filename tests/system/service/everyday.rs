@@ -30,12 +30,12 @@ pub(crate) const LXC_DROP_IN: &str = "[Service]\n\
                                       ProtectKernelModules=no\n\
                                       ReadWritePaths=\n";
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn each_task_is_one_command_and_the_service_follows_it() {
     do_all_tasks("");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_same_works_in_a_container_of_lxc() {
     do_all_tasks(LXC_DROP_IN);
 }
@@ -173,7 +173,7 @@ fn do_all_tasks(drop_in: &str) {
     assert!(world.cloudflare.records("example.org").is_empty());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_status_shows_what_keeps_the_service_from_a_part_of_its_work() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };

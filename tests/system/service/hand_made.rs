@@ -108,7 +108,7 @@ impl PackagedMachine {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_cron_job_of_root_keeps_its_user_and_its_state() {
     let Some(home) = PackagedMachine::new() else { return };
 
@@ -125,7 +125,7 @@ async fn the_cron_job_of_root_keeps_its_user_and_its_state() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn without_the_page_the_service_gets_no_file_and_commands_work() {
     let Some(home) = PackagedMachine::new() else { return };
     if !installed(&["setfacl"]) {
@@ -156,7 +156,7 @@ async fn without_the_page_the_service_gets_no_file_and_commands_work() {
     assert!(!journal.contains("service repair"), "{journal}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn what_version_0_4_has_handed_over_works_again_after_the_printed_steps() {
     let Some(home) = PackagedMachine::new() else { return };
     home.set_up(ETC);
@@ -175,7 +175,7 @@ async fn what_version_0_4_has_handed_over_works_again_after_the_printed_steps() 
     assert!(!shell(&home.machine, "dynflare doctor -v").1.contains("take the files back"));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn with_the_page_root_trusts_no_other_name_of_the_configuration_but_a_copy_of_its_own() {
     let Some(home) = PackagedMachine::new() else { return };
     home.set_up(ETC);
@@ -198,7 +198,7 @@ async fn with_the_page_root_trusts_no_other_name_of_the_configuration_but_a_copy
     succeed(&home.machine, "dynflare check --config /root/copy/dynflare.toml");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn with_the_page_the_hint_about_a_readable_secret_hides_it() {
     let Some(home) = PackagedMachine::new() else { return };
     home.set_up(ETC);

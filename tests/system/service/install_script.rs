@@ -105,7 +105,7 @@ fn program() -> Vec<u8> {
     std::fs::read(path).expect("strip has written the file")
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_script_installs_the_program_and_upgrades_a_running_service() {
     let Some(fixture) = DownloadingMachine::new() else { return };
     let (machine, program, version) = (&fixture.machine, program(), env!("CARGO_PKG_VERSION"));
@@ -158,7 +158,7 @@ async fn the_script_installs_the_program_and_upgrades_a_running_service() {
     assert_eq!(fixture.ending_of_service(), "new", "a failed service is started");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_script_keeps_the_installed_program_unless_it_gets_an_intact_one_for_this_machine() {
     let Some(fixture) = DownloadingMachine::new() else { return };
     fixture.machine.run_checked(&["sh", "-c", &format!("printf old > {INSTALLED}")]);

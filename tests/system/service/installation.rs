@@ -8,7 +8,7 @@ use dynflare_testkit::machine::{MachineBuilder, PROGRAM};
 
 const INSTALLED: &str = "/usr/local/bin/dynflare";
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn one_command_installs_a_service_that_survives_a_restart_and_another_removes_it() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
@@ -105,7 +105,7 @@ async fn one_command_installs_a_service_that_survives_a_restart_and_another_remo
     assert_eq!(world.contents("home"), ["203.0.113.9"], "the record is kept");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_service_can_read_secret_files_of_an_existing_configuration() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
@@ -234,7 +234,7 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
     assert!(machine.run_checked(&["cat", "/etc/dynflare/dynflare.toml"]).contains("ntfy-topic"));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_service_with_the_page_is_not_restarted_without_its_passed_secret() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
@@ -251,7 +251,7 @@ async fn a_service_with_the_page_is_not_restarted_without_its_passed_secret() {
     machine.wait_for_property("dynflare.service", "ActiveState", "active");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_configuration_of_the_user_works_with_its_own_state_directory_and_after_a_purge() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
@@ -285,7 +285,7 @@ async fn a_configuration_of_the_user_works_with_its_own_state_directory_and_afte
     );
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_generated_steps_keep_a_token_private_and_uninstall_stops_their_units() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
@@ -319,7 +319,7 @@ async fn the_generated_steps_keep_a_token_private_and_uninstall_stops_their_unit
     );
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn two_first_installations_at_once_can_be_purged() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
@@ -335,7 +335,7 @@ async fn two_first_installations_at_once_can_be_purged() {
     assert_eq!(succeed(&machine, "find /etc -name '*dynflare*'"), "");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_installation_names_a_proxy_that_the_service_will_lack() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };

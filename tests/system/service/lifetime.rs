@@ -19,7 +19,7 @@ struct SetUp {
     has_page: bool,
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_service_of_7aeecf7a_keeps_working() {
     for (is_lxc, has_page) in
         [(false, false), (false, true), (true, false), (true, true)].into_iter().take(length(1, 4))
@@ -28,7 +28,7 @@ async fn the_service_of_7aeecf7a_keeps_working() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_service_of_18be06ae_keeps_working() {
     for (is_lxc, has_page) in
         [(true, true), (true, false), (false, true), (false, false)].into_iter().take(length(1, 4))

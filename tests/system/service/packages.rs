@@ -105,7 +105,7 @@ fn lives(world: &ServiceNetwork, machine: &SystemdMachine, upgrade: &[&str], rem
     assert_eq!(world.contents("home"), ["203.0.113.11"], "the record is kept");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_debian_package_installs_a_working_service() {
     if !installed(&["dpkg", "dpkg-deb", "strip"]) {
         return;
@@ -142,7 +142,7 @@ async fn the_debian_package_installs_a_working_service() {
     assert_eq!(machine.property("dynflare.service", "ActiveState"), "inactive");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_rpm_package_installs_a_working_service() {
     if !installed(&["rpm", "rpmbuild", "strip"]) {
         return;

@@ -175,7 +175,7 @@ fn without_durations(line: &str) -> Vec<&str> {
     line.split([' ', ',']).filter(|word| !word.is_empty() && !is_duration(word)).collect()
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_guide_shows_the_real_output_and_init_fits_on_one_screen() {
     let Some(home) = NewHome::start() else { return };
 
@@ -209,7 +209,7 @@ fn add_name_with_long_ttl(home: &NewHome) {
     assert_eq!(record.map(|record| record.ttl), Some(60), "{shown}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn init_and_later_hints_work_if_sudo_does_not_search_the_folder_of_the_program() {
     let Some(home) = NewHome::start() else { return };
     succeed(&home.machine, "sed -i s,/usr/local/bin:,, /etc/sudoers");

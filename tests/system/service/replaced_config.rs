@@ -20,7 +20,7 @@ const REPLACE_DURING_REPAIR: &str = "
     install -m 600 /root/new dynflare.toml
     wait $!";
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_service_gets_the_new_token_although_a_repair_runs_during_the_replacement() {
     if !installed(&["strace"]) {
         return;

@@ -2,7 +2,7 @@
 
 use crate::service::servers::ServiceNetwork;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_round_works_without_privileges_and_with_a_read_only_file_system() {
     let Some(world) = ServiceNetwork::new() else { return };
     // As in many units of users, a forbidden system call kills the process. No variable shows that

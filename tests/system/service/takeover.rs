@@ -120,7 +120,7 @@ fn link_state(machine: &SystemdMachine, target: &str) {
     );
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn without_the_page_the_service_only_has_its_state() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = installation(&world) else { return };
@@ -138,7 +138,7 @@ async fn without_the_page_the_service_only_has_its_state() {
     assert_harmless(&world, &machine, &["service uninstall --purge"]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn with_the_page_no_command_exceeds_the_limits_of_the_service() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = stopped_service_with_page(&world) else { return };
@@ -205,7 +205,7 @@ async fn with_the_page_no_command_exceeds_the_limits_of_the_service() {
     assert_harmless(&world, &machine, &["check", "service uninstall --purge"]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_restored_backup_gets_no_more_trust_than_the_original() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = stopped_service_with_page(&world) else { return };
@@ -248,7 +248,7 @@ async fn a_restored_backup_gets_no_more_trust_than_the_original() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn root_trusts_no_path_that_the_service_can_change() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = stopped_service_with_page(&world) else { return };
@@ -293,7 +293,7 @@ async fn root_trusts_no_path_that_the_service_can_change() {
     assert_harmless(&world, &machine, &["status", "check", "service repair"]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn files_of_other_owners_and_mounts_stay_roots() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = installation(&world) else { return };
@@ -322,7 +322,7 @@ async fn files_of_other_owners_and_mounts_stay_roots() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn programs_get_no_credentials_of_root_and_a_replaced_configuration_no_key_of_the_server() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = stopped_service_with_page(&world) else { return };

@@ -11,7 +11,7 @@ const POSTINST: &str = "set -e; export DPKG_MAINTSCRIPT_PACKAGE=$1
 
 const UNIT: &str = "[Service]\nExecStart=sleep 600\n[Install]\nWantedBy=multi-user.target\n";
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn services_of_new_packages_stay_stopped_and_disabled_and_others_stay_unchanged() {
     if !installed(&["deb-systemd-helper"]) {
         return;

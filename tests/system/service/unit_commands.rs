@@ -7,7 +7,7 @@ use dynflare_testkit::machine::{MachineBuilder, PROGRAM};
 
 const ADDITIONS: &str = "[Service]\nSupplementaryGroups=vault\nEnvironmentFile=/root/variables\n";
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn commands_can_use_what_the_service_can() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
@@ -81,7 +81,7 @@ async fn commands_can_use_what_the_service_can() {
     assert_eq!(succeed(&machine, "find /run -maxdepth 1 -name '*dynflare*'"), "");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_secret_of_root_outside_of_the_directory_also_works_in_lxc() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };
@@ -102,7 +102,7 @@ async fn a_secret_of_root_outside_of_the_directory_also_works_in_lxc() {
     world.follow_new_address(&machine, &["home.example.org"]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn init_offers_the_service_that_was_uninstalled_and_doctor_finds_another_client() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = MachineBuilder::new() else { return };

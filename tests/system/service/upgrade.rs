@@ -69,7 +69,7 @@ fn assert_upgraded(world: &ServiceNetwork, machine: &SystemdMachine) {
     world.follow_new_address(machine, &HOME);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = released(&world, "7aeecf7a", "page_password = \"correct-horse\"") else {
@@ -119,7 +119,7 @@ async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service
     });
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_first_change_after_the_program_was_replaced_upgrades_the_service() {
     for (version, change) in [
         ("ef860cc", "touch /etc/dynflare/new"),
@@ -134,7 +134,7 @@ async fn the_first_change_after_the_program_was_replaced_upgrades_the_service() 
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn an_upgrade_does_not_stop_the_service_and_is_repeated_once_the_configuration_is_corrected()
 {
     let Some(world) = ServiceNetwork::new() else { return };
@@ -162,7 +162,7 @@ async fn an_upgrade_does_not_stop_the_service_and_is_repeated_once_the_configura
     });
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_waiting_change_of_the_earlier_page_is_refused_before_the_restart() {
     let Some(world) = ServiceNetwork::new() else { return };
     let Some(machine) = released(&world, "7aeecf7a", "") else { return };

@@ -7,7 +7,7 @@ use dynflare_net::{Network, NetworkSettings};
 use dynflare_testkit::nameserver::{NameServerKind, TestNameServer, WHOAMI};
 use dynflare_testkit::tls::CertificateAuthority;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn knot_and_powerdns_return_the_clients_address_over_udp_tcp_ipv4_and_ipv6() {
     let network = Network::new(NetworkSettings::default());
     for (kind, wanted) in [(NameServerKind::Knot, ""), (NameServerKind::PowerDns, "/TXT")] {
@@ -27,7 +27,7 @@ async fn knot_and_powerdns_return_the_clients_address_over_udp_tcp_ipv4_and_ipv6
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_the_error_codes_of_bind() {
     let Some(server) = TestNameServer::start(NameServerKind::Bind) else { return };
     for transport in ["udp", "tcp"] {
@@ -42,7 +42,7 @@ async fn reports_the_error_codes_of_bind() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn supports_dns_over_tls_dns_over_https_and_the_class_chaos() {
     let authority = CertificateAuthority::new();
     let Some((server, secured)) = TestNameServer::start_secured(&authority.loopback()) else {

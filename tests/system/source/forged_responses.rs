@@ -351,7 +351,7 @@ const PAGES: [(&str, &str); 13] = [
     ("failed", "the router does not report its address over UPnP"),
 ];
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn accepts_upnp_responses_only_from_the_router_and_limits_their_size() {
     let Some(lab) = lab() else { return };
     lab.hosts(LabHost::HOME, &[("router.example.org", ROUTER)]);
@@ -378,7 +378,7 @@ async fn accepts_upnp_responses_only_from_the_router_and_limits_their_size() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_router_with_wrong_answers_in_all_protocols_cannot_change_the_result() {
     let Some(lab) = lab() else { return };
     let _web = web(&lab, "192.168.77.1:5000");

@@ -115,7 +115,7 @@ fn queries_the_router_for_the_nat_report_only_if_requested() {
     assert_eq!(value["nat"][0]["standing"], "carrier-grade-nat", "{value:#}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_router_decides_alone_only_if_the_user_gives_it_a_vote() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     lab.set_wan(WAN.parse().expect("an address"));

@@ -267,7 +267,7 @@ fn outside_and(more: &[&'static str]) -> Vec<&'static str> {
     SOURCES.iter().map(|(name, ..)| *name).chain(more.iter().copied()).collect()
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn every_kind_of_source_returns_the_correct_address_and_follows_a_change() {
     let Some(world) = SourceServers::new(LabTopology::Plain) else { return };
     let (four, six) =
@@ -289,7 +289,7 @@ async fn every_kind_of_source_returns_the_correct_address_and_follows_a_change()
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn behind_carrier_grade_nat_all_sources_return_the_carriers_address_with_a_remark() {
     let Some(world) = SourceServers::new(LabTopology::CarrierGrade) else { return };
     let (four, six) = (outside_and(&[]), outside_and(&["interface"]));

@@ -6,7 +6,7 @@ use dynflare_net::{Network, NetworkSettings};
 use dynflare_testkit::stun::Coturn;
 use dynflare_testkit::tls::CertificateAuthority;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn coturn_returns_the_clients_address_over_every_transport_and_family() {
     let authority = CertificateAuthority::new();
     let Some(server) = Coturn::start(&authority.loopback()) else { return };

@@ -18,7 +18,7 @@ fn responder() -> Option<([StunResponder; 2], SocketAddr, SocketAddr)> {
     Some((stun, v4, v6))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn stun_sources_get_their_address_from_the_responder() {
     let Some((_stun, v4, v6)) = responder() else { return };
     let network = Network::new(NetworkSettings::default());
@@ -30,7 +30,7 @@ async fn stun_sources_get_their_address_from_the_responder() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn coturns_client_gets_its_address_from_the_responder() {
     if !installed(&["/usr/bin/turnutils_stunclient"]) {
         return;

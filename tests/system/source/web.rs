@@ -20,7 +20,7 @@ async fn echo(text: &str) -> FakeEcho {
     FakeEcho::http(EchoAnswer::address(text)).await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ignores_sources_with_an_unknown_name_or_an_expired_certificate() {
     let authority = CertificateAuthority::new();
     let identity = authority.issue(&["127.0.0.1"], CertificateValidity::Over);

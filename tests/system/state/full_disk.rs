@@ -24,7 +24,7 @@ fn contents(lab: &Lab) -> Vec<String> {
     lab.cloudflare.contents("example.org", "home.example.org", "A")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn warns_about_a_full_disk_and_saves_the_state_once_there_is_room() {
     if !privileged() {
         return;

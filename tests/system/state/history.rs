@@ -17,7 +17,7 @@ fn sentences(text: &str) -> Vec<&str> {
     text.lines().map(|line| line.split_once("  ").map_or(line, |(_, sentence)| sentence)).collect()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn history_contains_every_change_with_its_votes_and_nothing_else() {
     let lab = world().await;
     let nothing = lab.run("", &["history"]).await.exits(0).says("");

@@ -8,7 +8,7 @@ use crate::support::program::dynflare;
 use crate::tasks::init::talk;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord};
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn init_refuses_a_token_that_can_only_read() {
     let lab = world().await;
     lab.cloudflare.add_token(TOKEN, FakePermissions::all().read_only());
@@ -24,7 +24,7 @@ async fn init_refuses_a_token_that_can_only_read() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn new_credentials_that_expire_soon_get_a_note() {
     let home = ConfiguredUser::new().await;
     let soon = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(60);
@@ -46,7 +46,7 @@ async fn new_credentials_that_expire_soon_get_a_note() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn add_asks_before_it_gives_up_a_record_at_a_write_only_provider() {
     let (home, _server) = home_with_noip().await;
     home.edit("noip:auto:A:", "noip:auto:A+AAAA:");

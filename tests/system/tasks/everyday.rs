@@ -5,7 +5,7 @@ use crate::tasks::init::talk;
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_existing_record_is_only_redirected_after_a_confirmation() {
     let home = ConfiguredUser::new().await;
     let before = home.everything();
@@ -28,7 +28,7 @@ async fn an_existing_record_is_only_redirected_after_a_confirmation() {
     assert_eq!((code, record.content.as_str(), record.ttl), (0, ADDRESS, 60), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_token_for_a_second_domain_becomes_a_second_account() {
     let home = ConfiguredUser::new().await;
     let before = home.everything();
@@ -54,7 +54,7 @@ async fn the_token_for_a_second_domain_becomes_a_second_account() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_second_provider_is_found_by_its_domain_and_only_saved_if_it_accepts_the_update() {
     let home = ConfiguredUser::new().await;
     let duckdns = TestHttpServer::http(handler(|request| {
@@ -77,7 +77,7 @@ async fn a_second_provider_is_found_by_its_domain_and_only_saved_if_it_accepts_t
     home.run(&["check"]).await.exits(0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn removing_a_name_deletes_only_what_dynflare_has_written_and_only_on_request() {
     let home = ConfiguredUser::new().await;
     home.run(&["add", "www.example.org", "nas.example.org", "git.example.org", "--yes"])
@@ -122,7 +122,7 @@ async fn removing_a_name_deletes_only_what_dynflare_has_written_and_only_on_requ
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_can_override_confirm() {
     let home = ConfiguredUser::new().await;
     let text = home

@@ -13,7 +13,7 @@ use std::path::Path;
 
 const PYTHON: &str = "/usr/bin/python3";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn creates_a_working_configuration_from_arguments() {
     let lab = world().await;
     let token = lab.folder.file("given", &format!("{TOKEN}\n")).display().to_string();
@@ -66,7 +66,7 @@ async fn creates_a_working_configuration_from_arguments() {
     assert_eq!(left.len(), 3, "{left:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn sets_up_a_write_only_provider_without_sending_a_request() {
     let lab = Lab::new().await;
     let variables =
@@ -89,7 +89,7 @@ async fn sets_up_a_write_only_provider_without_sending_a_request() {
     assert!(ran.stderr.contains("cannot use `--zone`"), "{ran:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_dialogue_about_a_given_name_asks_only_the_rest() {
     let lab = world().await;
     let (server, _) = crate::support::configured_user::ntfy().await;
@@ -144,7 +144,7 @@ fn secret_of(folder: &Folder, config: &str) -> String {
     fs::read_to_string(folder.path().join(name)).expect("the secret")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn two_configurations_in_one_directory_have_separate_secret_files() {
     let folder = Folder::new();
     duckdns(&folder, "one.toml", "a-1", &[]).await.exits(0);
@@ -230,7 +230,7 @@ pub(crate) async fn talk_through(
     Some((text, value["code"].as_i64().expect("a code"), value["shows"].as_bool().expect("a flag")))
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_dialogue_at_a_terminal_never_shows_the_token_and_creates_a_working_configuration() {
     let lab = world().await;
     let steps = [
@@ -266,7 +266,7 @@ async fn a_dialogue_at_a_terminal_never_shows_the_token_and_creates_a_working_co
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_accepted_ttl_is_written_after_the_last_answer_and_the_address_stays() {
     let lab = world().await;
     let correct = FakeRecord::new("A", "nas.example.org", "203.0.113.7").comment("mine");
@@ -299,7 +299,7 @@ async fn an_accepted_ttl_is_written_after_the_last_answer_and_the_address_stays(
     assert!(status.stdout.starts_with("up to date: 2 hostnames"), "{status:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_accepted_ttl_does_not_reach_the_records_of_another_machine() {
     let lab = world().await;
     let records = [
@@ -332,7 +332,7 @@ async fn an_accepted_ttl_does_not_reach_the_records_of_another_machine() {
     assert!(shown.contains("the shorter TTL of nas.example.org has been applied"), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn each_name_gets_its_own_true_result_of_an_accepted_ttl() {
     let lab = world().await;
     let records = [
@@ -366,7 +366,7 @@ async fn each_name_gets_its_own_true_result_of_an_accepted_ttl() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn answers_can_be_edited_and_the_provider_can_be_searched() {
     let lab = world().await;
     for steps in [
@@ -403,7 +403,7 @@ async fn answers_can_be_edited_and_the_provider_can_be_searched() {
     assert_eq!(lab.cloudflare.contents("example.org", "office.example.org", "A"), ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn asks_before_all_other_questions_whether_to_overwrite_an_existing_file() {
     let lab = world().await;
     let file = lab.folder.path().join("new/dynflare.toml");
@@ -431,7 +431,7 @@ async fn asks_before_all_other_questions_whether_to_overwrite_an_existing_file()
     assert!(fs::read_to_string(&file).expect("the file").contains("nas.example.org"), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ctrl_c_restores_the_terminal_and_writes_no_file() {
     let lab = world().await;
     let name = (NAMES, "nas.example.org");
@@ -455,7 +455,7 @@ async fn ctrl_c_restores_the_terminal_and_writes_no_file() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_that_is_set_up_again_is_not_said_to_be_lost() {
     let lab = world().await;
     let file = lab.folder.path().join("new/dynflare.toml");

@@ -38,7 +38,7 @@ fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[expect(
     clippy::print_stderr,
     reason = "a failure needs its seed, and the counts show what was tested"

@@ -15,7 +15,7 @@ pub(super) fn key_text(TestTsigKey { name, algorithm, secret }: TestTsigKey) -> 
     format!("{algorithm}:{name}:{secret}")
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_task_for_one_account_leaves_the_same_name_in_another_alone() {
     let (home, pihole) = (ConfiguredUser::new().await, PiHole::new().await);
     let (public, writes) = (home.record(HOME), home.lab.cloudflare.writes().len());
@@ -49,7 +49,7 @@ async fn a_task_for_one_account_leaves_the_same_name_in_another_alone() {
     assert!(home.read("dynflare.toml").contains("\"cloudflare:home.example.org\", # my router\n]"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_task_without_an_effect_says_why() {
     let home = ConfiguredUser::new().await;
     home.type_in("set home.example.org paused=true").await.exits(0);
@@ -70,7 +70,7 @@ async fn a_task_without_an_effect_says_why() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_failure_halfway_restores_the_file_and_the_records() {
     let home = ConfiguredUser::new().await;
     home.type_in(&format!(
@@ -102,7 +102,7 @@ async fn a_failure_halfway_restores_the_file_and_the_records() {
     assert!(!home.type_in("status").await.stdout.contains("nas."));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_file_keeps_its_access_list_and_can_be_mounted_alone() {
     use rustix::fs::{XattrFlags, getxattr, setxattr};
     if !privileged() {
@@ -141,7 +141,7 @@ async fn a_file_keeps_its_access_list_and_can_be_mounted_alone() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn login_tests_a_key_at_a_name_server_and_keeps_the_server() {
     let (home, Some(knot)) =
         (ConfiguredUser::new().await, TestNameServer::start(NameServerKind::Knot))
@@ -185,7 +185,7 @@ async fn login_tests_a_key_at_a_name_server_and_keeps_the_server() {
     assert!(code == 0 && home.read("rfc2136-key").contains(secret), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_moves_to_another_account_and_the_emptied_one_can_be_removed() {
     let (home, Some(knot)) =
         (ConfiguredUser::new().await, TestNameServer::start(NameServerKind::Knot))
@@ -220,7 +220,7 @@ async fn a_name_moves_to_another_account_and_the_emptied_one_can_be_removed() {
     assert!(!home.read("dynflare.toml").contains("[providers.cloudflare]"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn remove_offers_to_forget_an_account_without_names() {
     let home = ConfiguredUser::new().await;
     home.type_in(&format!(
@@ -240,7 +240,7 @@ async fn remove_offers_to_forget_an_account_without_names() {
     assert!(!home.read("dynflare.toml").contains("cloudflare-2"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn given_credentials_become_an_account_if_the_saved_one_cannot_write_the_name() {
     let servers = [(); 2].map(|()| TestNameServer::start(NameServerKind::Bind));
     let (home, [Some(first), Some(second)]) = (ConfiguredUser::new().await, servers) else {
@@ -264,7 +264,7 @@ async fn given_credentials_become_an_account_if_the_saved_one_cannot_write_the_n
     assert_eq!([counts(&first), counts(&second)], [[1, 0], [0, 1]]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_lost_secret_of_another_account_does_not_prevent_a_task() {
     let home = ConfiguredUser::new().await;
     home.type_in(&format!(
@@ -288,7 +288,7 @@ async fn a_lost_secret_of_another_account_does_not_prevent_a_task() {
     home.type_in("check").await.exits(0);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_script_that_adds_a_name_with_a_revoked_token_is_not_asked_for_a_provider() {
     let home = ConfiguredUser::new().await;
     std::fs::write(home.path("revoked"), "cfut_revoked").expect("the test owns the folder");

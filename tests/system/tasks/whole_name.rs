@@ -10,7 +10,7 @@ use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
 
 const BECOMES_PUBLIC: &str = "warning: shop.example.org will no longer use Cloudflare's proxy";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_of_the_other_family_is_named_and_only_deleted_on_request() {
     let home = home_with([
         FakeRecord::new("A", SHOP, "198.51.100.80"),
@@ -35,7 +35,7 @@ async fn a_record_of_the_other_family_is_named_and_only_deleted_on_request() {
     assert_says(&home.type_in("history shop.example.org").await, WEB_HOST);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent_or_a_warning() {
     let home = home_with([FakeRecord::new("A", "*.example.org", ADDRESS).proxied()]).await;
     for option in ["proxied=true", "proxied=false", "source=192.168.1.5"] {
@@ -54,7 +54,7 @@ async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent_or_a_w
     assert_eq!(shop_records(&home.lab), ["A"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_moved_name_keeps_its_proxy_or_gets_a_warning() {
     let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
     let home = home_with([FakeRecord::new("A", SHOP, ADDRESS).proxied()]).await;
@@ -94,7 +94,7 @@ async fn home_with_name_server(knot: &TestNameServer) -> ConfiguredUser {
     home
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_that_has_become_an_alias_does_not_prevent_a_deletion() {
     let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
     let home = home_with_name_server(&knot).await;
@@ -108,7 +108,7 @@ async fn a_name_that_has_become_an_alias_does_not_prevent_a_deletion() {
     assert_says(&home.type_in("add rfc2136:blog.example.org").await.exits(1), "host.example.net");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_server_shows_wildcards_aliases_and_the_other_family() {
     let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
     knot.change(

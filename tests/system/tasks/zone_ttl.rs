@@ -34,7 +34,7 @@ fn netcup() -> Handler {
     })
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn add_and_doctor_note_the_long_ttl_of_a_zone() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     let (Some(bind), Some(_resolver)) = (LabBind::start(&lab), LabUnbound::start(&lab)) else {

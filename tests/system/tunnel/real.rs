@@ -9,7 +9,7 @@ use std::num::NonZeroUsize;
 /// Makes nginx forward a forged address before the real one.
 const EDGE: &str = "proxy_set_header X-Forwarded-For \"203.0.113.66, $proxy_add_x_forwarded_for\";";
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn ssh_behind_nginx_returns_the_address_that_nginx_added() {
     let Some(sshd) = SshServer::start() else { return };
     let far = free_port();
@@ -26,7 +26,7 @@ async fn ssh_behind_nginx_returns_the_address_that_nginx_added() {
     assert_eq!(ask(&trusting).await, Ok("203.0.113.66".to_owned()));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn ssh_behind_haproxy_returns_the_address_in_the_proxy_header() {
     let Some(sshd) = SshServer::start() else { return };
     for option in ["send-proxy", "send-proxy-v2"] {
@@ -42,7 +42,7 @@ async fn ssh_behind_haproxy_returns_the_address_in_the_proxy_header() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[dynflare_testkit::test(multi_thread)]
 async fn localtunnel_behind_nginx_returns_the_address_that_nginx_added() {
     let Some(server) = LocaltunnelServer::start() else { return };
     let lines = format!("{EDGE} proxy_set_header Host calmcat.tun.test;");

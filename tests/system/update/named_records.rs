@@ -15,7 +15,7 @@ async fn lab() -> Lab {
     lab
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn each_change_says_if_an_argument_overrides_the_configuration() {
     let lab = lab().await;
     let remark = "; the command line overrides ";
@@ -49,7 +49,7 @@ async fn each_change_says_if_an_argument_overrides_the_configuration() {
     assert!(daemon.says("home.example.org A at cloudflare: ").await.contains(remark));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_run_at_a_terminal_sends_no_ping_while_another_configured_record_fails() {
     let lab = lab().await;
     let (monitor, mut pings) = receiver().await;
@@ -87,7 +87,7 @@ async fn a_run_at_a_terminal_sends_no_ping_while_another_configured_record_fails
     assert!(count_pings() > 0 && !shown.contains("no ping"), "{shown}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_a_name_that_is_not_configured_gets_the_reminder_to_add_it() {
     let lab = lab().await;
     let file = lab.folder.file("dynflare.toml", &lab.config(RECORDS)).display().to_string();

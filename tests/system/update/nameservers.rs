@@ -23,7 +23,7 @@ fn servers() -> impl Iterator<Item = TestNameServer> {
     NameServerKind::ALL.into_iter().filter_map(TestNameServer::start)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_a_record_at_every_server_and_leaves_a_current_one_unchanged() {
     let lab = Lab::new().await;
     for server in servers() {
@@ -48,7 +48,7 @@ async fn updates_a_record_at_every_server_and_leaves_a_current_one_unchanged() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn keeps_values_of_other_clients_in_the_rrset() {
     let lab = Lab::new().await;
     for server in servers() {
@@ -73,7 +73,7 @@ async fn keeps_values_of_other_clients_in_the_rrset() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_to_update_an_rrset_with_several_unmanaged_values() {
     let lab = Lab::new().await;
     for server in servers() {
@@ -91,7 +91,7 @@ async fn refuses_to_update_an_rrset_with_several_unmanaged_values() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reports_a_wrong_key_at_every_server_and_changes_nothing() {
     let lab = Lab::new().await;
     for server in servers() {
@@ -114,7 +114,7 @@ async fn reports_a_wrong_key_at_every_server_and_changes_nothing() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn prints_the_records_of_a_zone() {
     let lab = Lab::new().await;
     for server in servers() {
@@ -126,7 +126,7 @@ async fn prints_the_records_of_a_zone() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn replaces_an_existing_alias_if_the_record_is_one() {
     let lab = Lab::new().await;
     for server in servers() {
@@ -143,7 +143,7 @@ async fn replaces_an_existing_alias_if_the_record_is_one() {
 }
 
 #[cfg(unix)]
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_many_names_with_few_open_files() {
     let (lab, Some(server)) = (Lab::new().await, TestNameServer::start(NameServerKind::Knot))
     else {

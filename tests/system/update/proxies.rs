@@ -38,7 +38,7 @@ async fn run(
     dynflare(command.iter().copied().chain(["--config", &config])).envs(&variables).run().await
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn provider_requests_use_the_proxy_of_the_account_the_configuration_or_the_environment() {
     let Some(squid) = ForwardProxy::squid(TunnelPorts::All, None) else { return };
     let url = squid.url("http");
@@ -67,7 +67,7 @@ async fn provider_requests_use_the_proxy_of_the_account_the_configuration_or_the
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn no_output_contains_the_password_of_the_proxy() {
     let Some(squid) = ForwardProxy::squid(TunnelPorts::All, None) else { return };
     let lab = world().await;
@@ -103,7 +103,7 @@ async fn no_output_contains_the_password_of_the_proxy() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn notifications_use_the_proxy_unless_their_table_says_otherwise() {
     let Some(squid) = ForwardProxy::squid(TunnelPorts::HttpsOnly, None) else { return };
     let lab = world().await;

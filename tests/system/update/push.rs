@@ -7,7 +7,7 @@ use dynflare_testkit::nsupdate_info::NsupdateInfo;
 
 const PASSWORD: &str = "pass/word of 42";
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_a_real_nsupdate_info_service_and_reports_a_wrong_password() {
     let Some(names) = TestNameServer::start(NameServerKind::Bind) else { return };
     let started = tokio::task::spawn_blocking(move || {

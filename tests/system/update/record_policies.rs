@@ -4,7 +4,7 @@ use crate::support::record_policies::{run, world};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
 use std::fs;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn deletes_only_the_published_value_of_an_rrset_at_a_real_server() {
     let lab = world().await;
     let Some(server) = TestNameServer::start(NameServerKind::Bind) else { return };
@@ -24,7 +24,7 @@ async fn deletes_only_the_published_value_of_an_rrset_at_a_real_server() {
     run(&lab, &more, &variables).await.exits(0).says("").warns("");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rewrites_an_up_to_date_rrset_if_its_age_is_unknown() {
     let lab = world().await;
     let Some(server) = TestNameServer::start(NameServerKind::Bind) else { return };

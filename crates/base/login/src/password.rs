@@ -337,7 +337,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn excess_checks_are_rejected_and_two_run_at_the_same_time() {
         let checker = PasswordChecker::default();
         let permits = Arc::clone(&checker.permits)

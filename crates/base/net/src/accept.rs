@@ -105,7 +105,7 @@ mod tests {
     use super::*;
     use tokio::io::AsyncReadExt;
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_connection_above_the_limit_waits_until_another_one_times_out() {
         let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("loopback has free ports");
         let address = listener.local_addr().expect("a bound listener has an address");

@@ -174,7 +174,7 @@ mod tests {
         (result.map_err(|after| after.as_secs()), start.elapsed().as_secs())
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn name_resolution_extends_the_time_limit_up_to_a_maximum() {
         let network = Network::new(NetworkSettings::default());
         let logged = || network.with_connection_log(ConnectionLog::new(Duration::from_secs(5)));
@@ -185,7 +185,7 @@ mod tests {
         assert_eq!(request(&network, 5, 1).await, (Err(5), 5));
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn a_network_can_give_every_request_more_time() {
         let network =
             Network::new(NetworkSettings::default()).with_extra_time(Duration::from_secs(8));

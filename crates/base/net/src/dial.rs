@@ -186,7 +186,7 @@ mod tests {
         (address, queued, listener)
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn an_unresponsive_address_only_delays_the_next_one_by_250_ms() {
         let (address, _queued, _listener) = black_hole().await;
         let good =
@@ -200,7 +200,7 @@ mod tests {
         assert_eq!(started.elapsed().as_millis(), STAGGER.as_millis());
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn an_address_that_refuses_causes_no_delay() {
         let good =
             tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
     use tokio::net::UdpSocket;
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_udp_port_is_only_open_if_it_answers() {
         let service = UdpSocket::bind("127.0.0.1:0").await.expect("loopback has free ports");
         let address = service.local_addr().expect("an address");

@@ -327,7 +327,7 @@ mod tests {
         format!("socks5://{address}").parse().expect("a proxy")
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn an_address_that_the_proxy_cannot_reach_is_replaced_by_the_next_one() {
         let proxy = socks_proxy().await;
         let network = Network::new(NetworkSettings::default());

@@ -250,7 +250,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn the_data_after_the_header_stays_in_the_stream() {
         let bytes = b"PROXY TCP4 203.0.113.7 192.0.2.1 4660 443\r\nGET".as_slice();
         let mut stream = bytes;

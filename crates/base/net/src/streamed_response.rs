@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[cfg(unix)]
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn reads_a_response_over_a_socket_while_it_arrives() {
         use tokio::io::{AsyncReadExt, AsyncWriteExt};
         let folder = tempfile::tempdir().expect("a temporary folder");

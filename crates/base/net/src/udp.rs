@@ -84,7 +84,7 @@ mod tests {
     use crate::SocketBinding;
     use dynflare_core::address::Family;
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn ignores_datagrams_from_other_senders() {
         let server = UdpSocket::bind("127.0.0.1:0").await.expect("loopback has free ports");
         let stranger = UdpSocket::bind("127.0.0.1:0").await.expect("loopback has free ports");
@@ -99,7 +99,7 @@ mod tests {
         assert_eq!(&buffer[..length], b"true");
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn reports_a_closed_port() {
         let to = dynflare_testkit::port::refusing_udp();
         let route = ConnectionRoute::for_family(Family::V4);
@@ -109,7 +109,7 @@ mod tests {
         assert_eq!(udp_error(to, route, &error), NetError::Refused { to: to.to_string() });
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn uses_the_bound_address_or_fails() {
         let server = UdpSocket::bind("127.0.0.1:0").await.expect("loopback has free ports");
         let to = server.local_addr().expect("a bound socket has an address");

@@ -23,7 +23,7 @@ mod tests {
     /// An argument that shows the test that it runs in its own process. It skips no test.
     const CHILD: &str = "--skip=in-a-process-of-its-own";
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_panic_ends_the_process() {
         if std::env::args().any(|argument| argument == CHILD) {
             tokio::spawn(essential(async { panic!("the worker dies") })).await.ok();

@@ -160,7 +160,7 @@ mod tests {
             .expect("a change is confirmed")
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn the_results_of_many_records_are_returned_together() {
         let (settings, network) = (settings(), Network::new(NetworkSettings::default()));
         let mut confirmations =

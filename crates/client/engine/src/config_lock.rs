@@ -125,7 +125,7 @@ mod tests {
     use std::fs;
     use tokio::time::timeout;
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn checks_and_tasks_exclude_each_other_and_a_replaced_configuration_writes_nothing() {
         let parent = tempfile::tempdir().expect("a temporary folder");
         let folder = parent.path().join("state");

@@ -257,7 +257,7 @@ mod tests {
         names.map(|name| state.published(&key(name)).is_some())
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_round_keeps_what_its_caller_and_other_processes_have_saved() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let (caller, other) = (open(folder.path()), open(folder.path()));
@@ -273,7 +273,7 @@ mod tests {
         assert_eq!(saved(folder.path(), ["round", "other", "caller", "late"]), [true; 4]);
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_detached_round_changes_neither_the_state_nor_the_file() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let round = open(folder.path());

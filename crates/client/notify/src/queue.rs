@@ -160,7 +160,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn drops_and_counts_the_oldest_jobs_if_the_queue_is_full() {
         let queue = NotificationQueue::default();
         (0..20).for_each(|number| queue.push(message(number)));
@@ -170,7 +170,7 @@ mod tests {
         assert_eq!((timestamp(&second.job), second.dropped), (Some(5), 0));
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn reserved_room_allows_more_jobs() {
         let queue = NotificationQueue::default();
         queue.reserve_capacity(4);
@@ -186,7 +186,7 @@ mod tests {
         assert_eq!((timestamp(&third.job), third.dropped), (Some(7), 4));
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn keeps_only_the_newest_ping_and_state() {
         let queue = NotificationQueue::default();
         queue.push(NotificationJob::Ping(Ping::Succeeded));
@@ -210,7 +210,7 @@ mod tests {
         );
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_start_ping_does_not_replace_the_result_of_the_previous_round() {
         let queue = NotificationQueue::default();
         queue.push(NotificationJob::Ping(Ping::Succeeded));
@@ -237,7 +237,7 @@ mod tests {
         NotificationMessage::of(&event, &Cleaner::default())
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn messages_with_the_same_cause_are_combined_for_a_few_seconds() {
         let (queue, begin) = (NotificationQueue::default(), Instant::now());
         queue.push_or_combine(recovered("a.example.org"));
@@ -253,7 +253,7 @@ mod tests {
         assert_eq!(second.job.title(), "c.example.org A is up to date again");
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn messages_about_the_same_record_stay_separate_and_in_order() {
         let (queue, begin) = (NotificationQueue::default(), Instant::now());
         queue.push_or_combine(recovered("a.example.org"));

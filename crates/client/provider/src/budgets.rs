@@ -380,7 +380,7 @@ mod tests {
         times.into_inner()
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn waits_for_every_rate_that_applies() {
         let budget = CredentialRequestBudget::of_rates(&[
             RequestRate::writes(2, 1),
@@ -393,7 +393,7 @@ mod tests {
         assert_eq!(times, [0, 0, 0, 1_500, 1_500, 60_500]);
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn reads_leave_room_for_the_write_that_follows() {
         let budget = CredentialRequestBudget::of_rates(&[RequestRate::requests(4, 60)]);
         let mut times = Vec::new();
@@ -403,7 +403,7 @@ mod tests {
         assert_eq!(times, [0, 0, 0, 60_500, 60_500]);
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn does_not_wait_longer_than_a_minute() {
         let budget = CredentialRequestBudget::of_rates(&[RequestRate::writes(1, 3_600)]);
         assert_eq!(send(&budget, WRITE, &[]).await, [0]);
@@ -413,7 +413,7 @@ mod tests {
         );
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn repeats_a_request_twice_after_short_waits_and_never_after_a_long_one() {
         let budget = || CredentialRequestBudget::of_rates(&[]);
         assert_eq!(send(&budget(), WRITE, &[1, 10]).await, [0, 1_000, 11_000]);
@@ -425,7 +425,7 @@ mod tests {
         }
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn one_read_that_keeps_failing_does_not_pause_the_account_but_a_second_one_does() {
         let budget = CredentialRequestBudget::of_rates(&[]);
         let send = |effect, signal: LimitSignal| {
@@ -441,7 +441,7 @@ mod tests {
         assert_eq!(budget.take(WRITE), Err(BudgetError::Outage(OUTAGE_PAUSE)));
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn a_short_wait_delays_the_other_requests() {
         let budget = CredentialRequestBudget::of_rates(&[]);
         let both = tokio::join!(biased; send(&budget, WRITE, &[3]), send(&budget, READ, &[]));

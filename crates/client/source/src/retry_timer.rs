@@ -42,7 +42,7 @@ impl RetryTimer {
 mod tests {
     use super::*;
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn attempts_keep_their_interval_and_stop_when_the_time_is_up() {
         let started = Instant::now();
         let mut timer =

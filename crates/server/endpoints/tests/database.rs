@@ -103,7 +103,7 @@ fn finished_record(record: OpenRecord) -> FinishedRecord {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn after_a_restored_backup_no_record_counts_as_up_to_date() {
     let Some(server) = PostgresServer::start() else { return };
@@ -128,7 +128,7 @@ async fn after_a_restored_backup_no_record_counts_as_up_to_date() {
     assert!(database.accounts().version > accounts);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn an_update_that_waits_for_a_lock_is_not_stored_after_its_error() {
     let Some(server) = PostgresServer::start().map(Arc::new) else { return };
@@ -156,7 +156,7 @@ async fn an_update_that_waits_for_a_lock_is_not_stored_after_its_error() {
     assert_eq!(values.trim(), "198.18.0.1");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn the_next_instance_checks_the_records_of_one_that_was_killed_again() {
     let Some(server) = PostgresServer::start() else { return };
@@ -171,7 +171,7 @@ async fn the_next_instance_checks_the_records_of_one_that_was_killed_again() {
     assert!(!killed.renew(&zone(), "killed", LEASE).await.expect("the database works"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn a_database_that_hangs_does_not_store_an_old_update_later() {
     let Some(server) = PostgresServer::start() else { return };
@@ -190,7 +190,7 @@ async fn a_database_that_hangs_does_not_store_an_old_update_later() {
     assert_eq!(server.sql("dynflare", "SELECT address FROM dynflare.record").trim(), "198.18.0.3");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn statements_of_several_instances_never_block_each_other() {
     let Some(server) = PostgresServer::start() else { return };
@@ -239,7 +239,7 @@ async fn statements_of_several_instances_never_block_each_other() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn a_running_instance_stops_writing_when_it_can_no_longer_use_the_tables() {
     let Some(server) = PostgresServer::start() else { return };
@@ -267,7 +267,7 @@ async fn a_running_instance_stops_writing_when_it_can_no_longer_use_the_tables()
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn connects_with_a_verified_certificate_or_over_a_unix_socket() {
     let Some(server) = PostgresServer::start() else { return };
@@ -291,7 +291,7 @@ async fn connects_with_a_verified_certificate_or_over_a_unix_socket() {
     assert_eq!(stored_count(&connect(&local), &updates).await, 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn the_url_can_name_the_authority_and_a_client_certificate() {
     let Some(server) = PostgresServer::start() else { return };
@@ -318,7 +318,7 @@ async fn the_url_can_name_the_authority_and_a_client_certificate() {
 }
 
 /// PostgreSQL 17 and newer close the connection otherwise. Older versions have no direct TLS.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn direct_tls_offers_the_protocol_of_postgresql() {
     let listener =
         tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
@@ -343,7 +343,7 @@ async fn direct_tls_offers_the_protocol_of_postgresql() {
     assert_eq!(offered, [b"postgresql"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn an_update_that_waits_for_the_connection_is_not_stored_after_its_time_limit() {
     let Some(server) = PostgresServer::start() else { return };
@@ -363,7 +363,7 @@ async fn an_update_that_waits_for_the_connection_is_not_stored_after_its_time_li
     assert_eq!(server.sql("dynflare", "SELECT address FROM dynflare.record").trim(), "198.18.0.1");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn uses_the_server_that_accepts_changes_and_follows_a_failover() {
     let (Some(first), Some(second)) = (PostgresServer::start(), PostgresServer::start()) else {
@@ -395,7 +395,7 @@ async fn uses_the_server_that_accepts_changes_and_follows_a_failover() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn ten_thousand_accounts_are_loaded_and_changed_without_losing_one() {
     let Some(server) = PostgresServer::start() else { return };

@@ -55,7 +55,7 @@ pub(super) async fn is_correct(
 mod tests {
     use super::*;
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn accepts_the_password_but_not_its_hash() {
         let saved = hash("correct horse").expect("a long password");
         let plain = Secret::new("correct horse");

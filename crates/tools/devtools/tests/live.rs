@@ -200,7 +200,7 @@ fn service_checks() -> [Vec<String>; 2] {
     ]
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn every_default_service_and_cloudflare_pass() {
     let Some(setup) = Setup::new() else { return };
 
@@ -216,7 +216,7 @@ async fn every_default_service_and_cloudflare_pass() {
     assert!(setup.cloudflare.records(ZONE).is_empty());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_missing_family_and_empty_secrets_are_not_checked_and_no_request_is_repeated() {
     let Some(setup) = Setup::new() else { return };
     setup.lab.ip(LabHost::HOME, "route del ::/0\naddr flush dev lan0 to ::/0");
@@ -228,7 +228,7 @@ async fn a_missing_family_and_empty_secrets_are_not_checked_and_no_request_is_re
     assert_eq!(setup.state().paths, [TRACE_PATH, "/client/v4/zones", RANGES_PATH]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_service_with_another_address_or_without_one_fails() {
     let Some(setup) = Setup::new() else { return };
 
@@ -239,7 +239,7 @@ async fn a_service_with_another_address_or_without_one_fails() {
     setup.run("", "").assert_failure("cloudflare, IPv6", "unexpected");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_family_with_a_route_but_no_answers_fails_and_so_does_a_machine_without_a_network() {
     let Some(setup) = Setup::new() else { return };
 
@@ -264,7 +264,7 @@ async fn a_family_with_a_route_but_no_answers_fails_and_so_does_a_machine_withou
     );
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_refusal_with_another_class_or_from_a_firewall_fails() {
     let Some(setup) = Setup::new() else { return };
 
@@ -277,7 +277,7 @@ async fn a_refusal_with_another_class_or_from_a_firewall_fails() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_new_or_withdrawn_range_fails() {
     let Some(setup) = Setup::new() else { return };
     setup.state().ranges = RANGES.replace("2c0f:f248::/32", "198.51.100.0/24");
@@ -286,7 +286,7 @@ async fn a_new_or_withdrawn_range_fails() {
     setup.run("", "").assert_failure(RANGES_ROW, details);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_token_that_cannot_write_or_an_invalid_name_fails() {
     let Some(setup) = Setup::new() else { return };
     setup.cloudflare.add_token(TOKEN, FakePermissions::all().read_only());
@@ -295,7 +295,7 @@ async fn a_token_that_cannot_write_or_an_invalid_name_fails() {
     setup.run(TOKEN, "home..example.org").assert_failure(WRITE_ROW, "did not start");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_service_that_fails_once_passes_at_the_second_attempt() {
     let Some(setup) = Setup::new() else { return };
     setup.state().fails_once = true;

@@ -2,6 +2,10 @@
 //! the kernel assigns or [`port`] reserves, and stop when they are dropped. [`harness`] starts the
 //! program that is tested.
 
+// Lets the tests of this crate use its attribute.
+#[cfg(test)]
+extern crate self as dynflare_testkit;
+
 pub mod api_server;
 pub mod broker;
 pub mod browser;
@@ -44,3 +48,5 @@ pub mod stun;
 pub mod tls;
 pub mod web_proxies;
 pub mod workflow;
+
+pub use dynflare_test_attribute::test;

@@ -4,7 +4,7 @@ use crate::support::discovery::{daemon, keeps, lab, single_run};
 use crate::support::fake_docker::FakeDocker;
 use dynflare_testkit::folder::Folder;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn cron_only_repeats_a_note_about_a_label_with_a_change() {
     const NOTE: &str = "container blog: its options (`proxied`) have no effect without a hostname";
     let (lab, docker) = (lab().await, FakeDocker::start().await);
@@ -22,7 +22,7 @@ async fn cron_only_repeats_a_note_about_a_label_with_a_change() {
     assert!(!has_note("update").await);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_hint_about_the_proxy_names_both_labels() {
     let (lab, docker) = (lab().await, FakeDocker::start().await);
     docker.run("all", &[("dynflare.name", "*.example.org"), ("dynflare.proxied", "true")]);
@@ -33,7 +33,7 @@ async fn the_hint_about_the_proxy_names_both_labels() {
     assert!(plan.contains("the labels `dynflare.name` and `dynflare.proxied=true`"), "{plan}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_command_in_a_label_does_not_look_like_advice() {
     let (lab, docker) = (lab().await, FakeDocker::start().await);
     let labels = [
@@ -52,7 +52,7 @@ async fn a_command_in_a_label_does_not_look_like_advice() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_says_once_that_no_container_has_a_hostname_in_the_domains() {
     const NOTE: &str = "have no hostname in example.org: they only have web.example.net";
     let docker = FakeDocker::start().await;

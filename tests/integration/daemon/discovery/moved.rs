@@ -30,7 +30,7 @@ fn delete_by_hand(lab: &Lab) {
         .for_each(|record| lab.cloudflare.remove_record(&record.id));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_stopped_service_neither_takes_its_name_back_nor_deletes_it() {
     let lab = lab().await;
     let home = start(&lab, "home", "203.0.113.7").await;
@@ -47,7 +47,7 @@ async fn a_stopped_service_neither_takes_its_name_back_nor_deletes_it() {
     assert!(lab.cloudflare.writes().is_empty(), "{:?}", lab.cloudflare.writes());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_stopped_service_does_not_create_its_record_again() {
     let lab = lab().await;
     let home = start(&lab, "home", "203.0.113.7").await;
@@ -59,7 +59,7 @@ async fn a_stopped_service_does_not_create_its_record_again() {
     assert_eq!(names(&lab), [""; 0]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn without_an_answer_only_the_own_value_follows_the_address() {
     let lab = lab().await;
     let home = start(&lab, "home", "203.0.113.7").await;

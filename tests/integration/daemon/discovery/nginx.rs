@@ -6,7 +6,7 @@ use crate::support::nginx_folder::NginxFolder;
 use std::fs;
 use std::time::Duration;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_site_has_a_record_while_it_is_enabled_and_a_broken_folder_deletes_nothing() {
     let nginx = NginxFolder::new();
     nginx.enable("blog", "server_name blog.example.org;");
@@ -29,7 +29,7 @@ async fn a_site_has_a_record_while_it_is_enabled_and_a_broken_folder_deletes_not
     assert!(log.contains("no longer requests shop.example.org; its record is deleted in"), "{log}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_stays_private_while_its_container_is_stopped() {
     let (lab, nginx, docker) = (lab().await, NginxFolder::new(), FakeDocker::start().await);
     let vpn = lab.folder.file("vpn", "10.8.0.1");

@@ -5,7 +5,7 @@ use crate::support::fake_docker::FakeDocker;
 
 const BOTH: [&str; 2] = ["a.example.org", "b.example.org"];
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_daemon_notices_a_restart_of_docker_without_a_failed_request() {
     let docker = FakeDocker::start().await;
     docker.run("a", &[("dynflare.name", BOTH[0])]);

@@ -5,7 +5,7 @@ use crate::support::fake_docker::FakeDocker;
 use crate::support::taken_names::{FREE, RECORDS, TAKEN, complete, docker};
 use dynflare_testkit::cloudflare::FakeRecord;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_foreign_wildcard_at_cloudflare_is_only_hidden_with_take_over() {
     let (lab, docker) = (lab().await, docker().await);
     for (host, rtype, content) in RECORDS {
@@ -33,7 +33,7 @@ async fn a_foreign_wildcard_at_cloudflare_is_only_hidden_with_take_over() {
     assert_eq!(TAKEN.map(exists), [true; 5]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_wildcard_that_this_machine_updates_does_not_prevent_records() {
     let (lab, docker) = (lab().await, FakeDocker::start().await);
     docker.run("all", &[("dynflare.name", "*.example.org, home.example.org")]);
@@ -50,7 +50,7 @@ async fn a_wildcard_that_this_machine_updates_does_not_prevent_records() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_name_with_a_target_or_in_exclude_gets_no_record_from_any_service() {
     let (lab, docker) = (lab().await, FakeDocker::start().await);
     let target = ("external-dns.kubernetes.io/target", "tunnel.example.net");
@@ -71,7 +71,7 @@ async fn a_name_with_a_target_or_in_exclude_gets_no_record_from_any_service() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_app_gets_no_configured_name_that_the_command_line_leaves_out() {
     let (lab, docker) = (lab().await, FakeDocker::start().await);
     for host in ["lan", "old", "web"] {

@@ -4,7 +4,7 @@ use crate::support::discovery::{lab, names, single_run};
 use crate::support::nginx_folder::{NGINX, NginxFolder};
 use dynflare_testkit::requirements::installed;
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_records_are_those_of_the_sites_that_nginx_serves() {
     if !installed(&[NGINX]) {
         return;

@@ -26,18 +26,18 @@ async fn single_runs_only_delete_what_the_same_process_has_listed(kind: WebProxy
     run_until(&lab, &platform, &BOTH[1..]).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn single_runs_notice_a_restart_of_traefik() {
     single_runs_only_delete_what_the_same_process_has_listed(WebProxyKind::Traefik, "traefik")
         .await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn single_runs_notice_a_restart_of_caddy() {
     single_runs_only_delete_what_the_same_process_has_listed(WebProxyKind::Caddy, "caddy").await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn single_runs_notice_a_restart_of_podman() {
     let Some(mut host) = ContainerHost::start() else { return };
     let (lab, platform) = (lab().await, format!("docker = \"{}\"", host.address()));

@@ -6,7 +6,7 @@ use crate::support::taken_names::{FREE, RECORDS, TAKEN, complete, docker};
 use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer};
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_foreign_wildcard_at_a_name_server_is_not_hidden() {
     let Some(server) = TestNameServer::start(NameServerKind::Knot) else { return };
     let (lab, docker, key) = (lab().await, docker().await, &KEYS[0]);

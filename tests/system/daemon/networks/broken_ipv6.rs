@@ -15,7 +15,7 @@ fn sent(lab: &Lab) -> u32 {
     count.unwrap_or_else(|| panic!("no count: {rules}"))
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn lost_ipv6_packets_delay_the_daemon_by_less_than_a_second() {
     let Some(world) = DaemonNetwork::new() else { return };
     let lab = &world.lab;

@@ -9,7 +9,7 @@ const DEAD: &str = "198.51.100.50";
 /// More queries than three rounds send: three sources and the provider, with two queries each.
 const QUESTIONS: usize = 3 * 4 * 2;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn uses_a_changed_resolv_conf_after_the_resolver_failed() {
     let Some(world) = DaemonNetwork::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };

@@ -20,7 +20,7 @@ fn until_shown(world: &DaemonNetwork, text: &str) -> String {
     wait_for_blocking(status, |shown| shown.contains(text))
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn confirms_a_change_at_the_name_server_listed_in_the_zone() {
     let Some(world) = DaemonNetwork::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
@@ -64,7 +64,7 @@ async fn confirms_a_change_at_the_name_server_listed_in_the_zone() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_write_test_excuses_slow_name_servers_only_if_they_are_those_of_the_provider() {
     let Some(world) = DaemonNetwork::new() else { return };
     // This server never learns what the provider has saved.
@@ -141,7 +141,7 @@ fn assert_option_ends_difference(world: &DaemonNetwork) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn turning_confirm_off_for_a_name_ends_its_difference_without_an_update() {
     let Some(world) = DaemonNetwork::new() else { return };
     let Some(bind) = start_wrong_name_server(&world) else { return };
@@ -164,7 +164,7 @@ async fn turning_confirm_off_for_a_name_ends_its_difference_without_an_update() 
     assert!(output.contains(OTHER_ADDRESS), "without the option, the setting applies: {output}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn turning_confirm_off_sends_nothing_to_a_write_only_provider() {
     let Some(world) = DaemonNetwork::new() else { return };
     let Some(_bind) = start_wrong_name_server(&world) else { return };
@@ -207,7 +207,7 @@ async fn turning_confirm_off_sends_nothing_to_a_write_only_provider() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn turning_confirm_off_ends_the_difference_in_a_running_daemon() {
     let Some(world) = DaemonNetwork::new() else { return };
     let Some(_bind) = start_wrong_name_server(&world) else { return };

@@ -92,7 +92,7 @@ impl CheckingDaemon {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
     let Some(home) = CheckingDaemon::new() else { return };
     let fake = &home.world.fake;
@@ -161,7 +161,7 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
     assert_eq!(fake.contents(ZONE, &format!("www.{ZONE}"), "A"), [ADDRESS], "{}", daemon.log());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_record_that_is_changed_at_the_own_name_server_is_restored_by_the_next_check() {
     let Some(home) = CheckingDaemon::new() else { return };
     let (server, key) = (LabBind::V4, KEYS[0]);
@@ -195,7 +195,7 @@ async fn a_record_that_is_changed_at_the_own_name_server_is_restored_by_the_next
     assert!(state.contains("11.22.33.2"), "the value of others is remembered: {state}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn no_names_are_looked_up_for_a_family_without_a_route() {
     let Some(home) = CheckingDaemon::new() else { return };
     let (lab, key) = (&home.world.lab, KEYS[0]);

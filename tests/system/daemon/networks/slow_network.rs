@@ -21,7 +21,7 @@ fn with_dead_name_server(world: &DaemonNetwork, bind: &LabBind, options: &str) -
     world.config(SOURCES.map(name).each_ref().map(String::as_str), &name(PROVIDER))
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_default_settings_update_the_record_if_the_first_name_server_is_dead() {
     let Some(world) = DaemonNetwork::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
@@ -32,7 +32,7 @@ async fn the_default_settings_update_the_record_if_the_first_name_server_is_dead
     assert!(output.contains("IPv4: 203.0.113.5 (3 services agree)"), "{output}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_longer_deadline_gives_the_sources_and_the_provider_more_time() {
     let Some(world) = DaemonNetwork::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
@@ -46,7 +46,7 @@ async fn a_longer_deadline_gives_the_sources_and_the_provider_more_time() {
     assert_eq!(world.contents(), ["203.0.113.5"]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_first_question_of_the_sentinel_notices_a_change_if_udp_is_blocked() {
     let Some(world) = DaemonNetwork::new() else { return };
     world.lab.block(LabHost::ROUTER, "meta l4proto udp", PacketAction::Drop);

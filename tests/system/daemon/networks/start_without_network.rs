@@ -6,7 +6,7 @@ use dynflare_testkit::lab::{LabHost, PacketAction};
 /// A host without a network link.
 const BOOTING: LabHost = LabHost("booting");
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_daemon_started_before_its_network_writes_nothing_and_updates_the_record_later() {
     let Some(mut world) = DaemonNetwork::new() else { return };
     world.lab.add(BOOTING);

@@ -66,7 +66,7 @@ impl Host {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_commands_for_a_container_with_the_page_work_on_the_host() {
     let Some(host) = Host::new() else { return };
     let alarm = Arc::new(Mutex::new(String::new()));
@@ -117,7 +117,7 @@ async fn the_commands_for_a_container_with_the_page_work_on_the_host() {
     host.wait_for_record("home", "11.22.33.52");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_commands_for_a_container_with_variables_work_on_the_host() {
     let Some(host) = Host::new() else { return };
     let start = |name: &str| {
@@ -142,7 +142,7 @@ async fn the_commands_for_a_container_with_variables_work_on_the_host() {
     assert!(!host.exec("status").contains("second.example.org"));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_user_of_favonia_switches_with_docker_alone() {
     let Some(host) = Host::new() else { return };
     let file = format!(
@@ -183,7 +183,7 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
     host.wait_for_record("git", ADDRESS);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_port_test_says_that_a_container_with_its_own_network_cannot_see_the_app() {
     let Some(host) = Host::new() else { return };
     let Some(bind) = LabBind::start(&host.lab) else { return };

@@ -8,7 +8,7 @@ use dynflare_testkit::pebble::{BINDING, Pebble, PebbleOptions};
 
 const TLS: [ChallengeKind; 1] = [ChallengeKind::TlsAlpn];
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn saves_and_renews_a_certificate_and_keeps_it_while_renewal_fails() {
     let place = Place::new();
     let options = place.options();
@@ -60,7 +60,7 @@ async fn saves_and_renews_a_certificate_and_keeps_it_while_renewal_fails() {
     assert!(place.ask(&pebble, NAME, "127.0.0.1").await.is_err(), "it is issued by the new root");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn succeeds_although_most_nonces_are_refused() {
     let place = Place::new();
     let options = PebbleOptions { refused_nonces: 60, ..place.options() };
@@ -70,7 +70,7 @@ async fn succeeds_although_most_nonces_are_refused() {
     assert!(place.ask(&pebble, NAME, "127.0.0.1").await.is_ok(), "{}", site.told());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reuses_valid_authorizations() {
     let place = Place::new();
     let options = PebbleOptions { reused_authorizations: 100, ..place.options() };
@@ -86,7 +86,7 @@ async fn reuses_valid_authorizations() {
     assert_eq!(pebble.orders(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn tries_the_next_challenge_after_a_failed_one_and_reports_the_reason() {
     let place = Place::new();
     // Another server with an ordinary certificate answers on the port that the authority uses for
@@ -116,7 +116,7 @@ async fn tries_the_next_challenge_after_a_failed_one_and_reports_the_reason() {
 }
 
 // A multi-threaded runtime, because the test blocks a thread while it waits for the authority.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[dynflare_testkit::test(multi_thread)]
 async fn continues_an_order_after_a_restart() {
     let place = Place::new();
     let options = PebbleOptions { slowness: 9, refused_nonces: 0, ..place.options() };
@@ -143,7 +143,7 @@ async fn continues_an_order_after_a_restart() {
     assert!(notes(&place.folder)["order"].is_null());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn uses_external_account_binding_if_the_authority_requires_it() {
     let place = Place::new();
     let options = PebbleOptions { binding: true, ..place.options() };
@@ -185,7 +185,7 @@ fn the_configuration_can_name_an_external_account() {
     serving.says("new certificate for ddns.example.org");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn two_servers_with_one_state_directory_place_a_single_order() {
     let place = Place::new();
     let Some(pebble) = place.authority(&place.options()) else { return };

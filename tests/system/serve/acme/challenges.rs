@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 
 const BOTH: [ChallengeKind; 2] = [ChallengeKind::TlsAlpn, ChallengeKind::Http];
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn validates_a_name_on_the_https_port_over_ipv4() {
     let place = Place::new();
     // No server listens on the port for HTTP-01.
@@ -24,7 +24,7 @@ async fn validates_a_name_on_the_https_port_over_ipv4() {
     assert_eq!(pebble.orders(), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_certificate_has_a_key_with_the_curve_p256() {
     /// The curve's object identifier in DER (RFC 5480 §2.1.1.1).
     const P256: &[u8] = &[6, 8, 0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7];
@@ -39,7 +39,7 @@ async fn the_certificate_has_a_key_with_the_curve_p256() {
     assert!(certificate.windows(P256.len()).any(|bytes| bytes == P256));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn validates_a_name_on_the_https_port_over_ipv6() {
     let place = Place::new();
     let options = PebbleOptions { v4: "", http_port: 1, ..place.options() };
@@ -49,7 +49,7 @@ async fn validates_a_name_on_the_https_port_over_ipv6() {
     assert!(place.ask(&pebble, NAME, "::1").await.is_ok(), "{}", site.told());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn validates_a_name_on_the_http_port() {
     let place = Place::new();
     let options = PebbleOptions { tls_port: 1, ..place.options() };

@@ -61,7 +61,7 @@ fn alert(shaken: std::io::Result<TlsStream<TcpStream>>) -> Option<AlertDescripti
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn no_client_needs_a_second_hello() {
     let place = Place::new();
     let (chain, key) = place.own_files();
@@ -82,7 +82,7 @@ async fn no_client_needs_a_second_hello() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn accepts_connections_with_http_1_1_or_without_alpn_and_no_other_protocol() {
     let place = Place::new();
     let (chain, key) = place.own_files();
@@ -107,7 +107,7 @@ async fn accepts_connections_with_http_1_1_or_without_alpn_and_no_other_protocol
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_handshakes_with_an_alert_until_there_is_a_certificate() {
     let place = Place::new();
     let site = place.without_an_authority();
@@ -121,7 +121,7 @@ async fn refuses_handshakes_with_an_alert_until_there_is_a_certificate() {
     assert!(alert.is_some(), "there is no validation certificate for the name");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn closes_a_connection_whose_handshake_is_too_slow() {
     let place = Place::new();
     let (chain, key) = place.own_files();
@@ -142,7 +142,7 @@ async fn closes_a_connection_whose_handshake_is_too_slow() {
     assert!(rest.len() < 16, "nothing but an alert: {rest:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn answers_invalid_tls_with_an_alert_at_most() {
     let place = Place::new();
     let (chain, key) = place.own_files();

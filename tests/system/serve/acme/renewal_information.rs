@@ -33,7 +33,7 @@ impl HttpService for Front {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn renews_a_certificate_when_the_authority_suggests_it() {
     let place = Place::new();
     let Some(pebble) = place.authority(&place.options()) else { return };

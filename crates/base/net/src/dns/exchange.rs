@@ -175,7 +175,7 @@ mod tests {
         tokio::join!(request, answer).0.expect("an answer");
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn debug_shows_failed_queries_with_their_name_and_others_only_if_verbose() {
         let server = UdpSocket::bind("127.0.0.1:0").await.expect("a socket");
         let to = server.local_addr().expect("an address");

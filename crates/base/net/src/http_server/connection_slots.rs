@@ -260,7 +260,7 @@ mod tests {
         assert!(!active(&slots, "192.0.2.2").is_excess());
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_new_connection_replaces_an_idle_one_of_the_same_client() {
         let slots = ConnectionSlots::new(8, 2);
         let client = Some(ip("192.0.2.1"));
@@ -273,7 +273,7 @@ mod tests {
         assert!(slots.0.by_client.lock().is_empty());
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_request_that_is_completed_too_late_does_not_keep_its_connection() {
         let slots = ConnectionSlots::new(8, 1);
         let client = Some(ip("192.0.2.1"));
@@ -319,7 +319,7 @@ mod tests {
         assert!(slots.0.by_client.lock().is_empty());
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn if_all_slots_are_in_use_the_client_with_most_idle_connections_loses_one() {
         let slots = ConnectionSlots::new(4, 2);
         let _active = active(&slots, "192.0.2.1");

@@ -356,7 +356,7 @@ mod tests {
         tokio::time::sleep(time).await;
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn only_a_client_that_reads_nothing_times_out() {
         let (server, mut client) = tokio::io::duplex(8);
         let mut stream = with_write_timeout(server, Duration::from_secs(5));

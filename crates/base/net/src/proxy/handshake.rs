@@ -203,7 +203,7 @@ mod tests {
         result
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn reads_the_headers_of_all_proxies() {
         for answer in [
             "HTTP/1.1 200 OK\r\nVia: a\r\n\r\n>",
@@ -214,7 +214,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn names_the_login_methods_if_none_is_supported() {
         let refusing = async |headers: &str| {
             let answer = format!("HTTP/1.1 407 Proxy Authentication Required\r\n{headers}\r\n");

@@ -75,7 +75,7 @@ mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
     /// The server answers like Caddy 2.6.2.
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_server_on_a_socket_gets_an_empty_host_once_it_has_refused_the_usual_one() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let path = folder.path().join("caddy.sock");

@@ -159,7 +159,7 @@ fn publish(directory: &Path, name: &str) {
     assert!(file.expect("a file").save(&saved_state).is_none());
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_last_round_keeps_changes_of_other_processes() {
     let directory = tempfile::tempdir().expect("a temporary folder");
     let settings = settings("delete");
@@ -215,7 +215,7 @@ async fn notifications(hours: &[(LeaseRole, bool)]) -> Vec<bool> {
     host.take().0.iter().map(|event| event.details.is_recovered()).collect()
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_replica_reports_the_end_of_an_alarm_that_it_has_sent_without_the_lease() {
     use LeaseRole::{Standby, Unknown, Writer};
 

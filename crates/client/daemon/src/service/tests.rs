@@ -114,7 +114,7 @@ fn supports_abstract_socket_names() {
     assert_eq!(&bytes[..length], b"READY=1");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_watchdog_is_notified_twice_per_timeout() {
     let manager = Manager::new();
     let mut service =

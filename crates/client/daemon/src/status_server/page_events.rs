@@ -75,7 +75,7 @@ fn event(number: u64) -> ServerResponse {
 mod tests {
     use super::*;
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn a_client_that_has_seen_the_status_waits_for_a_change_or_the_timeout() {
         let (sender, status) = watch::channel(Arc::new(DaemonStatus::default()));
         let first = next(status.clone(), None).await;

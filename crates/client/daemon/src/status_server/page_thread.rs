@@ -41,7 +41,7 @@ fn start() -> std::io::Result<mpsc::Sender<Job>> {
 mod tests {
     use super::*;
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn all_jobs_share_one_thread_which_survives_a_panic() {
         let thread = PageThread::default();
         let id = || std::thread::current().id();

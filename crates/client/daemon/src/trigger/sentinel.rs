@@ -305,7 +305,7 @@ mod tests {
         sources(&pool, AddressDisclosure::Open)
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn questions_between_checks_take_turns_among_the_general_services_with_udp() {
         let sentinel = sentinel(usual());
         for family in Family::BOTH {
@@ -330,7 +330,7 @@ mod tests {
         }
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn a_small_built_in_pool_is_asked_rarely_and_an_own_server_each_time() {
         let one = SOURCES.iter().find(|row| row.id == "ipify").expect("a built-in source").source();
         let few = sentinel(vec![one]);
@@ -405,7 +405,7 @@ mod tests {
         sentinel
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn every_question_has_an_answer_if_udp_is_blocked() {
         let sentinel = behind_firewall(0);
         let mut delayed = Vec::new();
@@ -419,12 +419,12 @@ mod tests {
         assert_eq!(delayed, [UDP_WAIT; 3 * 6], "each source with UDP is tried once an hour");
     }
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn waits_for_a_second_name_server() {
         assert_eq!(behind_firewall(6).ask(&line(Family::V4)).await, Some(ADDRESS));
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn sources_on_this_machine_are_not_asked() {
         let sources = ["interface", "router", "static:192.0.2.1", "file:/nowhere"];
         let sentinel =
@@ -432,7 +432,7 @@ mod tests {
         assert!(sentinel.choose(&line(Family::V4)).is_none());
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn an_unknown_uplink_has_no_address() {
         let source = Source::parse_spec("url:http://127.0.0.1:9/").expect("a source");
         let path = DetectionPath { family: Family::V4, uplink: Some("wan2".into()) };

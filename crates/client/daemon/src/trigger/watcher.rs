@@ -121,7 +121,7 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
     use tokio::sync::mpsc;
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn a_failed_watcher_is_restarted_and_reports_the_gap() {
         static TURN: AtomicU32 = AtomicU32::new(0);
         let (sender, mut triggers) = mpsc::channel(4);
@@ -154,7 +154,7 @@ mod tests {
         assert_eq!(seen.borrow().get(&TriggerKind::Interfaces), Some(&Ok(())));
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn an_unsupported_watcher_is_not_restarted() {
         let (sender, _heard) = mpsc::channel(1);
         let reporter = WatcherReporter::new(TriggerKind::Config, sender);

@@ -58,7 +58,7 @@ async fn parse_addresses(text: &str) -> Vec<SocketAddr> {
 mod tests {
     use super::*;
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn uses_the_valid_ones_of_the_first_three_name_servers() {
         let text = "# a comment\n\
                     search example.org\n\
@@ -72,12 +72,12 @@ mod tests {
         assert_eq!(addresses, ["192.0.2.53:53", "[2001:db8::53]:53"]);
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn uses_localhost_if_no_name_server_is_configured() {
         assert_eq!(parse_addresses("options timeout:1\n").await, [fallback()]);
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_link_local_name_server_keeps_its_interface() {
         let addresses = parse_addresses("nameserver fe80::1%lo\n").await;
         let [SocketAddr::V6(address)] = addresses.as_slice() else { panic!("{addresses:?}") };

@@ -86,7 +86,7 @@ mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
     use tokio::task::yield_now;
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn only_a_limited_number_of_pieces_runs_at_the_same_time() {
         let running = Arc::new(AtomicUsize::new(0));
         let pieces = (0..1_000).map(|number| {
@@ -120,7 +120,7 @@ mod tests {
         started.load(Ordering::SeqCst)
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn reading_ends_early_only_if_the_provider_does_not_answer() {
         let fault = Fault::new(FaultClass::Unavailable, "it failed");
         assert_eq!(started_reads(fault.clone()).await, 2 * MAX_PARALLEL - 1);

@@ -110,7 +110,7 @@ fn failing(class: FaultClass) -> Act {
     Act::Fail(Fault::new(class, "it failed"))
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn repeats_a_job_after_a_temporary_failure_and_delivers_it_once() {
     let mut environment =
         World::new([failing(FaultClass::Unavailable), failing(FaultClass::Unavailable)]);
@@ -125,7 +125,7 @@ async fn repeats_a_job_after_a_temporary_failure_and_delivers_it_once() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn gives_up_after_five_attempts_and_continues_with_the_next_message() {
     let mut environment = World::new(vec![failing(FaultClass::Unavailable); 5]);
     environment.message(1);
@@ -137,7 +137,7 @@ async fn gives_up_after_five_attempts_and_continues_with_the_next_message() {
     assert_eq!(*environment.tally.lock(), DeliveryCounts { delivered: 1, failed: 1 });
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn respects_a_requested_delay_exactly() {
     let rate_limited = Fault::new(FaultClass::RateLimited, "slow down")
         .with_retry_after(Some(Duration::from_secs(90)));
@@ -147,7 +147,7 @@ async fn respects_a_requested_delay_exactly() {
     assert_eq!(environment.seconds(), [0, 90]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_hanging_target_blocks_neither_the_caller_nor_another_target() {
     let (hanging, mut working) = (World::new([Act::Hang]), World::new([]));
     for number in 0..100 {
@@ -168,7 +168,7 @@ async fn a_hanging_target_blocks_neither_the_caller_nor_another_target() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn drops_and_reports_the_jobs_that_a_slow_target_cannot_take() {
     let mut environment = World::new([failing(FaultClass::Unavailable)]);
     environment.message(0);
@@ -188,7 +188,7 @@ async fn drops_and_reports_the_jobs_that_a_slow_target_cannot_take() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_newer_ping_replaces_one_that_waits_for_its_next_attempt() {
     let mut environment = World::new([failing(FaultClass::Unavailable)]);
     environment.queue.push(NotificationJob::Ping(Ping::Failed("why".to_owned())));
@@ -198,7 +198,7 @@ async fn a_newer_ping_replaces_one_that_waits_for_its_next_attempt() {
     assert_eq!((environment.seconds(), environment.sent().len()), (vec![0, 0], 2));
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn stopping_delivers_the_queue_without_retries() {
     let environment = World::new([failing(FaultClass::Unavailable)]);
     environment.message(1);
@@ -209,7 +209,7 @@ async fn stopping_delivers_the_queue_without_retries() {
     assert_eq!(*environment.tally.lock(), DeliveryCounts { delivered: 1, failed: 1 });
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn finishing_repeats_failed_jobs_until_the_deadline() {
     let environment = World::new(vec![failing(FaultClass::Unavailable); 5]);
     environment.message(1);
@@ -218,7 +218,7 @@ async fn finishing_repeats_failed_jobs_until_the_deadline() {
     assert_eq!(environment.scripted.sent.lock().len(), 3, "after 2 s and 8 s, not after 32 s");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn starts_no_attempt_that_the_end_of_a_single_run_would_interrupt() {
     let mut environment = World::new(vec![Act::TimeOut; 3]);
     environment.alarm(1);
@@ -232,7 +232,7 @@ async fn starts_no_attempt_that_the_end_of_a_single_run_would_interrupt() {
     assert_eq!(environment.alarm_states(), [AlarmState::Sent, AlarmState::Missing(None)]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_alarm_that_may_have_arrived_is_not_missing() {
     let mut environment = World::new([failing(FaultClass::Unconfirmed)]);
     environment.alarm(1);

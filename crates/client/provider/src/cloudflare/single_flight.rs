@@ -77,7 +77,7 @@ mod tests {
         Fault::new(FaultClass::Unavailable, "down")
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_success_is_fetched_once() {
         let (flight, fetched) = (SingleFlight::default(), Cell::new(0));
         let fetch = || async {
@@ -90,7 +90,7 @@ mod tests {
         assert_eq!(fetched.get(), 1);
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_failure_is_shared_with_waiting_callers_and_retried_for_later_ones() {
         let (flight, fetched) = (SingleFlight::<u8>::default(), Cell::new(0));
         let fetch = || async {
@@ -105,7 +105,7 @@ mod tests {
         assert_eq!(fetched.get(), 2);
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn concurrent_refetches_share_one_new_fetch() {
         let (flight, fetched) = (SingleFlight::default(), Cell::new(0));
         let fetch = || async {

@@ -178,7 +178,7 @@ mod tests {
         Ok((process, url))
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn an_error_quotes_the_last_output_of_the_program() {
         let fault = spoken(&shell("echo no account >&2; exit 1")).await.expect_err("refused");
         assert_eq!(fault.to_string(), "sh did not print the URL of the tunnel (\"no account\")");
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[cfg(unix)]
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn dropping_a_program_also_ends_its_child_processes() {
         let script = "sleep 600 & echo http://127.0.0.1:{port} $!; wait";
         let (process, url) = spoken(&shell(script)).await.expect("the program prints a URL");

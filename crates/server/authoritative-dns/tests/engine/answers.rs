@@ -182,7 +182,7 @@ fn the_closest_enclosing_zone_answers() {
     assert_eq!(ask(&server, "dyn.example.org", Rtype::DS), lines(&["NOERROR aa", SOA]));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_zone_inside_another_one_is_delegated_while_it_is_served() {
     let inner = || ServedZoneSettings {
         servers: vec![name("ns.dyn.example.org"), name("ns.example.org")],
@@ -264,7 +264,7 @@ fn a_malformed_edns_option_gets_formerr() {
     assert_eq!(with_option(&[0, 10, 0, 1, 7]), "FORMERR", "a cookie has at least eight octets");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn truncates_large_answers_over_udp_but_not_over_tcp() {
     let server = house();
     let values: Vec<String> = (1..=90).map(|number| format!("2001:db8::{number:x}")).collect();
@@ -336,7 +336,7 @@ fn answers_malformed_and_unsupported_messages_with_errors() {
     assert_eq!(ask(&checking)[3], 0x10, "CD is copied to the answer (RFC 4035 §3.1.6)");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn applies_a_change_completely_or_not_at_all() {
     let server = house();
     let zone = name("example.org");

@@ -103,7 +103,7 @@ mod tests {
         ))
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn answers_signed_queries_with_signed_answers() {
         for (ours, theirs) in [
             (TsigAlgorithm::Sha256, tsig::Algorithm::Sha256),
@@ -118,7 +118,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn an_invalid_signature_gets_only_an_error() {
         let server = house(TsigAlgorithm::Sha256);
         let request = asking("home.example.org", Rtype::A);
@@ -148,7 +148,7 @@ mod tests {
         assert_eq!((rcode(&message).as_str(), opinion), ("NOERROR", None));
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn refuses_requests_that_were_modified_in_transit() {
         let server = house(TsigAlgorithm::Sha256);
         let request = asking("home.example.org", Rtype::A);

@@ -49,7 +49,7 @@ fn address(server: &NameServer, text: &str) -> Option<String> {
     server.rrset(&name(text), RecordType::A).map(|set| set.values.concat())
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn only_durable_changes_exist_after_a_restart() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let server = open(&store_path(&folder)).expect("it opens");
@@ -71,7 +71,7 @@ async fn only_durable_changes_exist_after_a_restart() {
     assert_eq!(change(&server, "a.example.org", "203.0.113.2").await, Ok(5));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn changed_settings_increase_the_serial_number() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     drop(open(&store_path(&folder)).expect("it opens"));
@@ -106,7 +106,7 @@ async fn changed_settings_increase_the_serial_number() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_delegation_that_a_client_creates_for_a_removed_zone_survives_restarts() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let inner = || ServedZoneSettings::new(name("sub.example.org"), name("ns.example.org"));
@@ -138,7 +138,7 @@ async fn a_delegation_that_a_client_creates_for_a_removed_zone_survives_restarts
     assert_eq!(answer, "NOERROR aa\n+ sub.example.org 3600 NS ns.example.org.");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn removes_an_incomplete_record_at_the_end() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let server = open(&store_path(&folder)).expect("it opens");
@@ -159,7 +159,7 @@ async fn removes_an_incomplete_record_at_the_end() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn refuses_damaged_and_foreign_files() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let server = open(&store_path(&folder)).expect("it opens");
@@ -216,7 +216,7 @@ async fn refuses_damaged_and_foreign_files() {
     assert_eq!(address(&server, "n1.example.org"), None);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rewrites_the_file_when_it_has_grown() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let server = open(&store_path(&folder)).expect("it opens");
@@ -246,7 +246,7 @@ async fn rewrites_the_file_when_it_has_grown() {
     assert!(!folder.path().join("zones.new").exists());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn applies_new_settings_while_running() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let server = open(&store_path(&folder)).expect("it opens");
@@ -287,7 +287,7 @@ async fn applies_new_settings_while_running() {
     assert_eq!(serials, [70, 3], "removing and restoring a zone keeps its serial number");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn names_with_any_octets_and_unknown_types_survive_a_restart() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let open = || {

@@ -101,7 +101,7 @@ fn splits_a_large_zone_into_several_messages() {
     assert_eq!(lines.iter().filter(|line| line.starts_with("n02999.example.org 60 A")).count(), 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_transfer_contains_the_zone_as_it_was_at_the_start() {
     let server = house(near(), 2000);
     let mut transfer =
@@ -189,7 +189,7 @@ fn refuses_more_than_16_transfers_at_once() {
     assert!(begin(&server, &request).is_ok());
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ixfr_sends_only_the_changes() {
     let server = house(near(), 100);
     assert_eq!(change(&server, "new.example.org", &["203.0.113.1"]).await, 2);
@@ -236,7 +236,7 @@ async fn ixfr_sends_only_the_changes() {
     assert_eq!(begin(&server, &without_soa).err().as_deref(), Some("FORMERR"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn drops_old_differences_above_a_size_limit() {
     let server = house(near(), 10);
     for number in 0..1500 {

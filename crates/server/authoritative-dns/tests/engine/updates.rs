@@ -69,7 +69,7 @@ fn serial(server: &NameServer) -> u32 {
     server.zones()[0].serial
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn adds_and_deletes_records() {
     let server = open_house();
     let a = |text: &str| {
@@ -103,7 +103,7 @@ async fn adds_and_deletes_records() {
     assert!(ask(&server, HOME, Rtype::A).starts_with("NXDOMAIN"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn ignores_updates_that_conflict_or_would_break_the_zone() {
     let server = open_house();
     let target: &[u8] = b"\x04home\x07example\x03org\x00";
@@ -152,7 +152,7 @@ async fn ignores_updates_that_conflict_or_would_break_the_zone() {
     assert_eq!(serial(&server), 9);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn applies_an_update_only_if_all_prerequisites_are_met() {
     let server = open_house();
     let nothing: &[u8] = &[];
@@ -197,7 +197,7 @@ async fn applies_an_update_only_if_all_prerequisites_are_met() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn invalid_updates_change_nothing() {
     let server = open_house();
     let good_one: Line<'_> = ("new.example.org", Class::IN, 60, Rtype::A, ONE);
@@ -235,7 +235,7 @@ async fn invalid_updates_change_nothing() {
     assert_eq!(serial(&server), 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_key_can_change_only_what_it_was_granted() {
     let grants = vec![
         DnsUpdateGrant { names: NameMatcher::Exactly(name(HOME)), types: Some(vec![1, 28]) },
@@ -281,7 +281,7 @@ async fn a_key_can_change_only_what_it_was_granted() {
     assert_eq!(change(&server, &[], &[(HOME, Class::ANY, 0, Rtype::A, &[])]).await, "NOERROR");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn unknown_types_can_be_added_only_if_granted_explicitly() {
     let unknown = Rtype::from_int(65_280);
     let grants =
@@ -298,7 +298,7 @@ async fn unknown_types_can_be_added_only_if_granted_explicitly() {
     assert!(ask(&server, HOME, unknown).starts_with("NXDOMAIN"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_set_has_at_most_100_records() {
     let server = open_house();
     let addresses: Vec<[u8; 4]> = (0..=100).map(|last| [198, 51, 100, last]).collect();
@@ -317,7 +317,7 @@ async fn a_set_has_at_most_100_records() {
     assert_eq!(change(&server, &[], &lines[100..]).await, "REFUSED");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn applies_concurrent_updates_one_after_the_other() {
     let server = open_house();
     let texts: Vec<String> = (0..50).map(|number| format!("n{number}.example.org")).collect();
@@ -346,7 +346,7 @@ async fn applies_concurrent_updates_one_after_the_other() {
     assert_eq!((made, serial(&server)), (1, 2));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_delegation_answers_with_a_referral_for_all_names_below() {
     let grants = vec![DnsUpdateGrant {
         names: NameMatcher::Within(name("example.org")),
@@ -393,7 +393,7 @@ async fn a_delegation_answers_with_a_referral_for_all_names_below() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_wildcard_without_records_exists_if_a_name_below_it_does() {
     let server = open_house();
     let below = ("a.*.went.example.org", Class::IN, 60, Rtype::A, ONE);

@@ -102,7 +102,7 @@ fn an_invalid_state_file_is_renamed_and_an_invalid_certificate_is_reported() {
 }
 
 /// The files are from a server with version 0.1.0.
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn reads_every_value_that_an_earlier_version_has_saved() {
     let state = include_str!("../../../../../tests/system/serve/released/acme.json");
     let certificate = include_str!("../../../../../tests/system/serve/released/certificate.pem");
@@ -122,7 +122,7 @@ async fn reads_every_value_that_an_earlier_version_has_saved() {
     assert_eq!(value(&saved), value(state));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_state_file_of_a_newer_version_is_never_changed() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     for text in [

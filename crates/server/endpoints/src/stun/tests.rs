@@ -137,7 +137,7 @@ fn a_response_is_hardly_longer_than_its_request() {
     assert_eq!(answer(&request(&[]), from("[2001:db8::1]:1")).expect("it is answered").len(), 44);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn idle_tcp_connections_do_not_block_other_clients() {
     let address = "127.0.0.1:0".parse().expect("an address");
     let responder = StunResponder::bind(address).expect("loopback has free ports");

@@ -215,7 +215,7 @@ mod tests {
     use super::fake::Fake;
     use super::*;
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn the_fake_keeps_unmentioned_families_and_removes_offline_ones() {
         let fake = Fake::default();
         let v4: Ipv4Addr = "203.0.113.7".parse().expect("an address");

@@ -138,7 +138,7 @@ fn reply(status: u16, body: &str) -> (u16, String) {
     (status, body.to_owned())
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn returns_good_and_then_nochg_in_the_order_of_the_names() {
     let stage = Stage::new();
     let query = "hostname=home.example.org,other.example.org,home,B%C3%BCcher.example.org.,\
@@ -166,7 +166,7 @@ async fn returns_good_and_then_nochg_in_the_order_of_the_names() {
     assert_eq!(stage.ask(Method::GET, "/v3/update", query).await.body, expected("nochg").1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_default_is_the_clients_address_and_the_other_family_stays() {
     let stage = Stage::new();
     assert_eq!(stage.update("hostname=home.example.org").await, reply(200, "good 203.0.113.9\n"));
@@ -198,7 +198,7 @@ fn with_devices() -> Stage {
     Stage::with(settings)
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_prefix_of_a_router_updates_the_devices_behind_it() {
     let stage = with_devices();
     let request = "hostname=home.example.org&myip=203.0.113.7,2001:db8:0:1::1&ip6lanprefix=";
@@ -237,7 +237,7 @@ async fn the_prefix_of_a_router_updates_the_devices_behind_it() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_prefix_that_cannot_be_used_is_reported_in_the_first_line() {
     let stage = with_devices();
     for (prefix, reason) in [
@@ -263,7 +263,7 @@ async fn a_prefix_that_cannot_be_used_is_reported_in_the_first_line() {
     assert_eq!(Stage::new().update(query).await, reply(200, "good 203.0.113.7\n"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_forwarded_address_only_counts_from_a_trusted_proxy() {
     let trusted_proxies = TrustedProxies {
         proxies: vec!["203.0.113.9/32".parse().expect("a prefix")],
@@ -278,7 +278,7 @@ async fn a_forwarded_address_only_counts_from_a_trusted_proxy() {
     assert_eq!(stage.update("hostname=home.example.org").await.0, 400);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_address_of_a_proxy_is_never_used_for_its_client() {
     let trusted_proxies = TrustedProxies {
         proxies: vec!["203.0.113.9/32".parse().expect("a prefix")],
@@ -290,7 +290,7 @@ async fn the_address_of_a_proxy_is_never_used_for_its_client() {
     assert_eq!(stage.update("hostname=home.example.org").await, expected);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unpublishable_address_is_refused_and_never_replaced_by_the_clients() {
     let stage = Stage::new();
     for (query, expected) in [
@@ -323,7 +323,7 @@ async fn an_unpublishable_address_is_refused_and_never_replaced_by_the_clients()
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_router_is_only_advised_to_leave_out_its_address_if_that_works() {
     for (myip, peer, is_advised) in [
         ("192.168.0.20", "203.0.113.9:4711", true),
@@ -341,7 +341,7 @@ async fn a_router_is_only_advised_to_leave_out_its_address_if_that_works() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_refused_address_does_not_stop_the_other_family() {
     let (v4, v6) = (Some("203.0.113.7"), Some("2001:db8::7"));
     for (query, reason, expected) in [
@@ -380,7 +380,7 @@ async fn a_refused_address_does_not_stop_the_other_family() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_url_with_unreplaced_placeholders_changes_nothing() {
     let stage = Stage::new();
     let own_path = "system=dyndns&hostname=home.example.org&myip=203.0.113.7";
@@ -389,7 +389,7 @@ async fn a_url_with_unreplaced_placeholders_changes_nothing() {
     assert_eq!(stage.update(own_path).await, reply(200, "good 203.0.113.7\n"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_account_only_updates_its_own_address_families() {
     let stage = Stage::new().head("authorization", "Basic c2l4OnJpZ2h0IHNpeA==");
     let both = "hostname=six.example.org&myip=203.0.113.7&myip6=2001:db8::7";
@@ -405,7 +405,7 @@ async fn an_account_only_updates_its_own_address_families() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn rejects_too_many_names_and_none() {
     let stage = Stage::new();
     let many = vec!["home.example.org"; 21].join(",");
@@ -419,7 +419,7 @@ async fn rejects_too_many_names_and_none() {
     assert_eq!(stage.update("myip=203.0.113.7").await, reply(200, "notfqdn\n"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn invalid_credentials_return_401_or_200_if_sent_in_the_query() {
     let query = "hostname=home.example.org&myip=203.0.113.7";
     let stage = Stage::new().bare();
@@ -455,7 +455,7 @@ async fn invalid_credentials_return_401_or_200_if_sent_in_the_query() {
     assert_eq!((head.status, head.body.as_str()), (405, "badagent\n"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_page_of_another_site_cannot_use_credentials_stored_in_the_browser() {
     let query = "hostname=home.example.org&myip=203.0.113.7";
     let mut stage = Stage::new();
@@ -475,7 +475,7 @@ async fn a_page_of_another_site_cannot_use_credentials_stored_in_the_browser() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_token_is_sufficient_and_only_updates_its_own_names() {
     let stage = Stage::new().head("authorization", &format!("Bearer {TOKEN}"));
     let query = "hostname=a.fleet.example.org,home.example.org&myip=203.0.113.7";
@@ -484,7 +484,7 @@ async fn a_token_is_sufficient_and_only_updates_its_own_names() {
     assert_eq!(stage.update(query).await, reply(401, "badauth\n"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn wrong_passwords_lock_out_their_client_but_not_the_owner() {
     let query = "hostname=home.example.org&myip=203.0.113.7";
     let mut stage = Stage::new().from("198.51.100.66:1").bare();
@@ -507,7 +507,7 @@ async fn wrong_passwords_lock_out_their_client_but_not_the_owner() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn too_frequent_requests_are_delayed_and_then_blocked_as_abuse() {
     let slow = ClientRateLimit { burst: 2, interval: Duration::from_secs(60) };
     let stage = Stage::with(UpdateEndpointSettings {
@@ -533,7 +533,7 @@ async fn too_frequent_requests_are_delayed_and_then_blocked_as_abuse() {
     assert_eq!(stage.update(query).await, reply(429, "911 try again in 60 seconds\n"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_outcome_of_the_handler_is_returned_without_its_reasons() {
     let stage = Stage::new();
     let query = "hostname=home.example.org&myip=203.0.113.7";
@@ -557,7 +557,7 @@ async fn the_outcome_of_the_handler_is_returned_without_its_reasons() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn opnsense_gets_errors_as_http_status_because_it_ignores_return_codes() {
     let stage = Stage::new().head("user-agent", "OPNsense-dyndns");
     assert_eq!(
@@ -570,7 +570,7 @@ async fn opnsense_gets_errors_as_http_status_because_it_ignores_return_codes() {
     assert_eq!(wrong, reply(401, "badauth\n"));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn new_settings_apply_from_the_next_request() {
     let stage = Stage::new();
     let query = "hostname=home.example.org&myip=203.0.113.7";
@@ -587,7 +587,7 @@ async fn new_settings_apply_from_the_next_request() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn checkip_returns_the_traditional_page() {
     let stage = Stage::new().bare();
     let response = stage.ask(Method::GET, "/nic/checkip", "").await;
@@ -605,7 +605,7 @@ async fn checkip_returns_the_traditional_page() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn counts_responses_and_password_checks() {
     let counters = Arc::new(UpdateCounters::default());
     let endpoint =

@@ -44,7 +44,7 @@ mod tests {
         Ok(answer)
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_source_returns_the_current_answer_until_it_is_dropped() {
         let current = Arc::new(DemoAddress(Mutex::new(Ipv4Addr::new(203, 0, 113, 7))));
         let source = current.start_source().await.expect("the source starts");

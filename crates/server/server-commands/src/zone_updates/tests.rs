@@ -203,7 +203,7 @@ async fn pass(time: Duration) {
     tokio::time::sleep(time).await;
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_unchanged_record_needs_no_call_and_offline_removes_it() {
     let stage = stage();
     assert_eq!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Changed);
@@ -228,7 +228,7 @@ async fn an_unchanged_record_needs_no_call_and_offline_removes_it() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_existing_address_is_replaced_and_not_kept_as_a_second_one() {
     let stage = stage();
     let key = RrSetKey { name: name("home.example.org"), rtype: RecordType::A };
@@ -237,7 +237,7 @@ async fn an_existing_address_is_replaced_and_not_kept_as_a_second_one() {
     assert_eq!(stage.values("home.example.org"), ["203.0.113.7"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn offline_keeps_an_address_that_existed_before_and_logs_the_reason() {
     let mut stage = stage();
     let key = RrSetKey { name: name("home.example.org"), rtype: RecordType::A };
@@ -255,7 +255,7 @@ async fn offline_keeps_an_address_that_existed_before_and_logs_the_reason() {
     assert!(matches!(notices.as_slice(), [text] if text.contains("203.0.113.7")), "{notices:?}");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_that_arrive_during_a_round_share_the_next_one() {
     let stage = stage();
     let lock = stage.provider.lock.write().await;
@@ -277,7 +277,7 @@ async fn updates_that_arrive_during_a_round_share_the_next_one() {
     assert_eq!(stage.dispatcher.status()[0].1.rounds, 2);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn the_later_of_two_updates_for_one_name_wins() {
     let stage = stage();
     let lock = stage.provider.lock.write().await;
@@ -297,7 +297,7 @@ async fn the_later_of_two_updates_for_one_name_wins() {
     assert_eq!(stage.values("b.example.org"), ["203.0.113.3"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_record_is_not_reported_as_unchanged_while_another_update_is_pending() {
     let stage = stage();
     assert_eq!(stage.set("home.example.org", address(1)).await, UpdateOutcome::Changed);
@@ -319,7 +319,7 @@ async fn a_record_is_not_reported_as_unchanged_while_another_update_is_pending()
     assert_eq!(stage.dispatcher.status()[0].1.pending_updates, 1);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_outage_is_retried_rarely_and_heals_automatically() {
     let stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
@@ -349,7 +349,7 @@ async fn an_outage_is_retried_rarely_and_heals_automatically() {
     assert_eq!((status.pending_updates, &status.fault), (0, &None));
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_saved_update_is_written_after_a_restart() {
     let mut stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
@@ -373,7 +373,7 @@ async fn a_saved_update_is_written_after_a_restart() {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_saved_update_is_dropped_if_the_credentials_have_changed() {
     let mut stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
@@ -395,7 +395,7 @@ async fn a_saved_update_is_dropped_if_the_credentials_have_changed() {
     assert_eq!(stage.values("home.example.org"), [""; 0]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn an_update_whose_client_has_disconnected_is_in_the_audit_log() {
     let stage = stage();
     let audit = AuditLog::open(stage.folder.path(), Arc::default(), |error| panic!("{error}"))
@@ -422,7 +422,7 @@ async fn an_update_whose_client_has_disconnected_is_in_the_audit_log() {
     assert!(log.lines().count() == 1 && log.trim_end().ends_with(line), "{log}");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_session_at_the_provider_ends_when_idle_and_with_the_server() {
     let stage = stage();
     let ended_sessions = || stage.provider.ended_sessions.load(Ordering::SeqCst);
@@ -443,7 +443,7 @@ async fn a_session_at_the_provider_ends_when_idle_and_with_the_server() {
     assert_eq!(ended_sessions(), 3);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_state_that_cannot_be_saved_is_logged_once() {
     let mut stage = stage();
     // A directory in place of the temporary file, which cannot be replaced because it is not empty.
@@ -462,7 +462,7 @@ async fn a_state_that_cannot_be_saved_is_logged_once() {
     assert_eq!(count, 1);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn updates_that_arrive_during_the_last_round_are_saved() {
     let stage = stage();
     let lock = stage.provider.lock.write().await;
@@ -485,7 +485,7 @@ async fn updates_that_arrive_during_the_last_round_are_saved() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_flapping_address_is_delayed_by_the_safety_check() {
     let stage = stage();
     assert_eq!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Changed);
@@ -499,7 +499,7 @@ async fn a_flapping_address_is_delayed_by_the_safety_check() {
     assert_eq!(stage.values("home.example.org"), ["203.0.113.8"]);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_wildcard_covers_a_limited_number_of_names() {
     let stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
@@ -515,7 +515,7 @@ async fn a_wildcard_covers_a_limited_number_of_names() {
     assert_eq!(stage.dispatcher.status()[0].1.pending_updates, 10_000);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
     use dynflare_authoritative_dns::{
         NameServer, NameServerSettings, ServedZoneSettings, StorageLocation,
@@ -559,7 +559,7 @@ async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
     );
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 async fn an_address_that_is_not_public_is_refused_permanently() {
     let stage = stage();
     let private = DesiredAddress::Address([10, 0, 0, 1].into());
@@ -570,7 +570,7 @@ async fn an_address_that_is_not_public_is_refused_permanently() {
     assert_eq!(stage.dispatcher.status()[0].1.pending_updates, 0);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn new_settings_end_the_cooldown_and_cause_a_new_check() {
     let stage = stage();
     assert_eq!(stage.set("a.example.org", address(1)).await, UpdateOutcome::Changed);
@@ -591,7 +591,7 @@ async fn new_settings_end_the_cooldown_and_cause_a_new_check() {
     assert!(stage.calls().0 > before, "the record was checked again");
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_family_that_the_provider_denies_does_not_delay_the_other() {
     let stage = stage();
     *stage.provider.denied_type.lock().expect("no panic") = Some(RecordType::Aaaa);

@@ -48,7 +48,7 @@ mod tests {
     use dynflare_core::name::DomainName;
     use dynflare_core::record::RecordType;
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn a_record_is_up_to_date_until_its_audit_is_due_or_it_is_forgotten() {
         let key = RrSetKey {
             name: DomainName::parse("home.example.org").expect("a name"),

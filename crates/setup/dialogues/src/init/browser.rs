@@ -189,7 +189,7 @@ fn invitation(address: SocketAddr, name: Option<&str>, link: &str) -> String {
 mod tests {
     use super::*;
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn ends_if_it_is_not_used_for_15_minutes() {
         let (_sender, mut events) = mpsc::channel(1);
         let begin = tokio::time::Instant::now();

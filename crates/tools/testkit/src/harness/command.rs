@@ -1,9 +1,12 @@
 //! A command that gets nothing from the environment of the test.
 
+use crate::harness::time_limit::{time_limit, with_limit};
 use crate::harness::{TestOutput, TestProcess};
+use crate::signal::{Signal, send_signal};
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::Instant;
 
 /// A program with its arguments. It only has the variables that the test sets, and no input.
 #[derive(Debug, Default)]
@@ -80,7 +83,18 @@ impl TestCommand {
     /// Runs the program to its end. A signal that ends it fails the test.
     #[track_caller]
     pub fn run_blocking(self) -> TestOutput {
-        let output = TestOutput::of(&mut self.into_command());
+        // Shorter than the limit of the whole test, so that the failure shows the output.
+        let limit = time_limit() / 2;
+        let start = Instant::now();
+
+        let mut command = self.into_command();
+        let output = command.spawn().and_then(|child| {
+            let id = child.id();
+            with_limit(limit, move || send_signal(id, Signal::KILL), || child.wait_with_output())
+        });
+
+        let output = TestOutput::from_result(&command, output);
+        assert!(start.elapsed() < limit, "the program has not ended within {limit:?}\n{output:?}");
         assert!(output.code >= 0, "a signal has ended the program\n{output:?}");
 
         output.keep_for_report();

@@ -1,8 +1,9 @@
 //! The result of a program that has ended.
 
 use std::fmt;
+use std::io;
 use std::os::unix::process::ExitStatusExt as _;
-use std::process::{Command, ExitStatus};
+use std::process::{Command, ExitStatus, Output};
 
 /// The exit code and both outputs of a command.
 #[derive(Clone)]
@@ -23,6 +24,11 @@ impl TestOutput {
     #[track_caller]
     pub fn of(command: &mut Command) -> Self {
         let output = command.output();
+        Self::from_result(command, output)
+    }
+
+    #[track_caller]
+    pub(super) fn from_result(command: &Command, output: io::Result<Output>) -> Self {
         let command = format!("{command:?}");
         let output = output.unwrap_or_else(|error| panic!("cannot start {command}: {error}"));
 

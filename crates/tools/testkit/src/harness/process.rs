@@ -194,7 +194,7 @@ mod tests {
         TestCommand::new("sh").args(["-c", script]).stdin(Stdio::piped()).spawn()
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn finds_each_line_once_and_only_in_its_own_output() {
         let mut process = shell("echo line 1 >&2; echo line 2; echo line 3; exit 4");
 

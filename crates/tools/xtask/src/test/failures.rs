@@ -22,7 +22,13 @@ pub(super) fn summary(output: &str) -> String {
             shown.extend(printed[start..].iter().filter(|line| !line.is_empty()).take(MAX_LINES));
             names.push(format!("failed test: {name}"));
         } else if line.contains("process didn't exit successfully") && line.contains("(signal: ") {
-            // A test program that has crashed lists no failures.
+            // A test program that has crashed lists no failures. If the watchdog has ended it, the
+            // lines before name the test that hung.
+            if line.contains("SIGKILL") {
+                let before = &lines[..at];
+                shown.extend(before.iter().filter(|line| line.contains(" has been running for ")));
+                shown.extend(&before[at.saturating_sub(MAX_LINES)..]);
+            }
             shown.push(line.trim());
         }
     }

@@ -43,7 +43,7 @@ mod tests {
     use crate::trigger::{ReloadCause, Trigger, TriggerKind};
     use tokio::sync::mpsc;
 
-    #[tokio::test(start_paused = true)]
+    #[dynflare_testkit::test(start_paused)]
     async fn detects_a_created_changed_and_deleted_file() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let file = folder.path().join("dynflare.toml");

@@ -195,7 +195,7 @@ mod tests {
                         \r\n\
                         <a/>";
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn only_accepts_events_from_the_router() {
         let mut handler = door().await;
         let url = handler.callback(1);
@@ -211,7 +211,7 @@ mod tests {
         assert!(handler.events.try_recv().is_err());
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn rejects_invalid_events() {
         let mut handler = door().await;
         let url = handler.callback(0);

@@ -80,7 +80,7 @@ mod tests {
         (count.load(Ordering::SeqCst), result)
     }
 
-    #[tokio::test]
+    #[dynflare_testkit::test]
     async fn a_write_stops_as_soon_as_it_is_no_longer_permitted() {
         assert_eq!(sent(0).await, (0, Err(FaultClass::Unavailable)), "nothing was sent");
         assert_eq!(sent(2).await, (1, Err(FaultClass::Unconfirmed)));

@@ -30,7 +30,7 @@ impl Stage {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn the_previous_address_is_not_acknowledged_while_a_write_is_stalled() {
     let stage = stage();
     assert_eq!(stage.set(HOST, address(1)).await, UpdateOutcome::Changed);
@@ -48,7 +48,7 @@ async fn the_previous_address_is_not_acknowledged_while_a_write_is_stalled() {
     assert_eq!(stage.dispatcher.status()[0].1.pending_updates, 0);
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_late_write_is_undone_even_if_a_second_attempt_had_succeeded_and_after_a_restart() {
     let mut stage = stage();
     assert_eq!(stage.set(HOST, address(1)).await, UpdateOutcome::Changed);
@@ -65,7 +65,7 @@ async fn a_late_write_is_undone_even_if_a_second_attempt_had_succeeded_and_after
     stage.wait_for_values(&["203.0.113.3"]).await;
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_late_write_does_not_bring_a_name_back_that_is_offline() {
     let stage = stage();
     stage.stall_writes(2);
@@ -77,7 +77,7 @@ async fn a_late_write_does_not_bring_a_name_back_that_is_offline() {
     stage.wait_for_values(&[]).await;
 }
 
-#[tokio::test(start_paused = true)]
+#[dynflare_testkit::test(start_paused)]
 async fn a_confirmed_write_is_not_checked_again() {
     let stage = stage();
     assert_eq!(stage.set(HOST, address(1)).await, UpdateOutcome::Changed);

@@ -40,7 +40,7 @@ impl Instance {
     }
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn an_update_that_waited_for_the_database_does_not_replace_a_newer_one() {
     let Some(server) = PostgresServer::start() else { return };
@@ -66,7 +66,7 @@ async fn an_update_that_waited_for_the_database_does_not_replace_a_newer_one() {
     assert_eq!(provider.sets.lock().expect("no panic")[&key], ["203.0.113.9"]);
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn another_instance_undoes_a_late_write() {
     let Some(server) = PostgresServer::start() else { return };
@@ -97,7 +97,7 @@ async fn another_instance_undoes_a_late_write() {
         .expect("the record is checked again");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn a_wrong_key_only_pauses_its_instance_but_a_rate_limit_pauses_all() {
     let Some(server) = PostgresServer::start() else { return };
@@ -133,7 +133,7 @@ async fn a_wrong_key_only_pauses_its_instance_but_a_rate_limit_pauses_all() {
     assert_eq!(is_paused().trim(), "t");
 }
 
-#[tokio::test]
+#[dynflare_testkit::test]
 #[ignore = "needs PostgreSQL"]
 async fn a_write_that_one_name_server_denies_is_left_to_another_instance() {
     let Some(server) = PostgresServer::start() else { return };
