@@ -24,6 +24,7 @@ pub(crate) mod noip_user;
 pub(crate) mod notifications;
 pub(crate) mod pi_hole;
 pub(crate) mod program;
+pub(crate) mod program_timeout;
 pub(crate) mod receiver;
 pub(crate) mod record_policies;
 pub(crate) mod rrsets;

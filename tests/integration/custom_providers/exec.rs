@@ -2,6 +2,7 @@
 
 use crate::custom_providers::{key, name};
 use crate::support::custom_provider::run_with_config;
+use crate::support::program_timeout::{time_out_when_ready, wait_for_end_of_orphan};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Txt};
@@ -214,28 +215,21 @@ async fn reports_a_missing_program() {
     assert_eq!(fault.class, FaultClass::Invalid);
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(start_paused)]
 async fn kills_a_program_and_its_child_processes_after_a_timeout() {
     let folder = Folder::new();
     let script = "sleep 1000 & echo $! > HERE/child; wait";
-    let settings =
-        ExecProviderSettings { timeout: Duration::from_millis(500), ..settings(&folder, script) };
-    let exec = ExecAdapter::new(settings);
-    let fault =
-        exec.get(&zone(), &key("home.example.org", A)).await.expect_err("the program hangs");
+    let timeout = Duration::from_millis(500);
+    let exec = ExecAdapter::new(ExecProviderSettings { timeout, ..settings(&folder, script) });
+
+    let read = async { exec.get(&zone(), &key("home.example.org", A)).await };
+    let result = time_out_when_ready(timeout, folder.path().join("child"), read).await;
+    let fault = result.expect_err("the program hangs");
     assert_eq!(fault.to_string(), "/bin/sh did not end within 0.5 s and was killed");
     assert_eq!(fault.class, FaultClass::Unavailable);
-    let child = file_text(&folder, "child");
-    let state =
-        || std::fs::read_to_string(format!("/proc/{}/stat", child.trim())).unwrap_or_default();
-    let dead = |state: &str| state.is_empty() || state.contains(") Z");
-    for _ in 0..1_000 {
-        if dead(&state()) {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    assert!(dead(&state()), "{child} lives");
+
+    let child = file_text(&folder, "child").trim().parse().expect("a process ID");
+    wait_for_end_of_orphan(child);
 }
 
 #[dynflare_testkit::test]

@@ -13,9 +13,6 @@ use tokio::time::timeout;
 /// The credentials `somebody:password` in Base64.
 const BASIC: &str = "Basic c29tZWJvZHk6cGFzc3dvcmQ=";
 
-/// The longest time that the daemon may take to stop, whatever it is waiting for.
-const AT_THE_LATEST: Duration = Duration::from_secs(5);
-
 /// Starts a daemon with these records, one of them at a dyndns2 server, and waits until that one is
 /// written.
 async fn daemon(records: &str) -> (Daemon, FakeDyndns2) {
@@ -80,10 +77,9 @@ async fn a_write_whose_answer_is_missing_stays_in_the_status_until_the_next_daem
     daemon.signal(Signal::USR1);
     wait_for(async || server.address("home.example.org"), |address| address == "203.0.113.8").await;
     daemon.signal(Signal::TERM);
-    let ended = timeout(AT_THE_LATEST, daemon.process.finish())
-        .await
-        .expect("the daemon does not wait for the answer");
-    ended.exits(0);
+    // If the daemon waited for the answer, it would report a timeout instead.
+    let ended = daemon.process.finish().await.exits(0);
+    assert!(ended.stderr.contains("could not confirm the last update: it was not sent yet, or"));
 
     let status = daemon.asked(&["status"]).await.stdout;
     assert!(status.starts_with("1 hostname failing"), "{status}");

@@ -206,17 +206,26 @@ async fn until(told: &AtomicUsize, count: usize) {
 
 #[dynflare_testkit::test]
 async fn an_unresponsive_target_does_not_delay_updates() {
-    let (mute, count) = counting(|_| Box::pin(std::future::pending())).await;
+    // The server drops a request with its receiver when the daemon stops waiting for the response.
+    let open_requests = tokio::sync::watch::Sender::new(());
+    let requests = open_requests.clone();
+    let (mute, count) = counting(move |_| {
+        let request = requests.subscribe();
+        Box::pin(async move {
+            let _open = request;
+            std::future::pending().await
+        })
+    })
+    .await;
     let mut daemon = telling(&mute).await;
     daemon.says("created 203.0.113.7").await;
     until(&count, 1).await;
 
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     daemon.signal(Signal::USR1);
-    // A notification waits 10 s for a response and is then repeated.
-    let output = timeout(Duration::from_secs(9), daemon.says("203.0.113.7 -> 203.0.113.8")).await;
-    output.expect("the update does not wait for the target");
-    assert_eq!(count.load(Ordering::SeqCst), 1, "the first request is still waiting");
+    daemon.says("203.0.113.7 -> 203.0.113.8").await;
+    assert_eq!(count.load(Ordering::SeqCst), 1, "the notification has not been repeated");
+    assert_eq!(open_requests.receiver_count(), 1, "the first request is still waiting");
     assert_eq!(
         daemon.lab.cloudflare.contents("example.org", "home.example.org", "A"),
         ["203.0.113.8"]

@@ -1,6 +1,7 @@
 //! Notifications by running a program: its input, its exit code, and the end of all its processes.
 
 use crate::support::notifications::{WithValue, changed, deliver, network, of};
+use crate::support::program_timeout::{time_out_when_ready, wait_for_end_of_orphan};
 use dynflare_core::fault::FaultClass;
 use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
 use dynflare_testkit::folder::Folder;
@@ -84,28 +85,25 @@ async fn repeats_a_program_that_exits_with_code_75() {
     deliver(shell_script(&folder, script), &network(), &changed()).await.expect("the second time");
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(start_paused)]
 async fn kills_a_program_and_its_child_processes_after_a_timeout_and_does_not_repeat_it() {
     let folder = Folder::new();
-    let pipe = folder.path().join("alive");
-    let made = std::process::Command::new("mkfifo").arg(&pipe).status();
-    assert!(made.expect("mkfifo runs").success());
-    // A child process of the script opens the pipe for writing. Reading the pipe ends when this
-    // process is dead.
-    let dead = tokio::task::spawn_blocking(move || std::fs::read(pipe));
-    let script = "echo start >> HERE/starts; sleep 1000 > HERE/alive & wait";
-    let settings = shell_script(&folder, script)
-        .with_value("timeout", ChannelFieldValue::Duration(Duration::from_millis(300)));
-    let fault = deliver(settings, &network(), &changed()).await.expect_err("the program hangs");
+    let script = "echo start >> HERE/starts; sleep 1000 & echo $! > HERE/child; wait";
+    let timeout = Duration::from_millis(300);
+    let settings =
+        shell_script(&folder, script).with_value("timeout", ChannelFieldValue::Duration(timeout));
+
+    let delivery = async { deliver(settings, &network(), &changed()).await };
+    let result = time_out_when_ready(timeout, folder.path().join("child"), delivery).await;
+    let fault = result.expect_err("the program hangs");
     assert_eq!(fault.to_string(), "/bin/sh did not end within 0.3 s and was killed");
     assert_eq!(
         (fault.class, file_text(&folder, "starts").lines().count()),
         (FaultClass::Unconfirmed, 1)
     );
-    let dead = tokio::time::timeout(Duration::from_secs(60), dead)
-        .await
-        .expect("all processes have ended");
-    assert_eq!(dead.expect("the task does not panic").expect("a pipe"), b"");
+
+    let child = file_text(&folder, "child").trim().parse().expect("a process ID");
+    wait_for_end_of_orphan(child);
 }
 
 #[dynflare_testkit::test]

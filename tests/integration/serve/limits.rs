@@ -86,7 +86,7 @@ async fn refuses_a_request_whose_head_is_too_large() {
     assert!(!many.starts_with("HTTP/1.1 200"), "{many}");
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(start_paused)]
 async fn disconnects_idle_and_slow_clients_in_favour_of_others() {
     let limits = HttpServerLimits {
         connections: 2,

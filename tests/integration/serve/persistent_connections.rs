@@ -53,7 +53,7 @@ async fn a_connection_accepts_a_limited_number_of_requests() {
     assert_eq!(answers.matches("connection: close").count(), 1, "{answers}");
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(start_paused)]
 async fn closes_an_idle_connection() {
     let (server, _) = serve(HttpServerLimits {
         step_timeout: Duration::from_millis(100),
@@ -92,7 +92,7 @@ async fn limits_the_number_of_connections_per_address() {
     );
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(start_paused)]
 async fn incomplete_forms_do_not_block_other_clients() {
     let (server, _) =
         serve(HttpServerLimits { connections: 4, ..HttpServerLimits::for_public_listener() }).await;
@@ -159,7 +159,7 @@ async fn reads_forms_only_at_their_paths_and_up_to_their_maximum_size() {
     assert!(put.starts_with("HTTP/1.1 405") && put.contains("allow: GET, POST"), "{put}");
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(start_paused)]
 async fn answers_an_incomplete_form_after_a_timeout() {
     let (server, _) = serve(HttpServerLimits {
         step_timeout: Duration::from_millis(100),

@@ -6,10 +6,11 @@ use dynflare::report::status::{Confirmation, ConfirmationState, DaemonStatus};
 use dynflare::status_server::{metrics, status_pages};
 use dynflare_testkit::requirements::ipv6_loopback;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpSocket;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 #[dynflare_testkit::test]
 async fn healthz_returns_200_for_a_healthy_daemon_and_503_with_the_reason_otherwise() {
@@ -27,7 +28,7 @@ async fn healthz_returns_200_for_a_healthy_daemon_and_503_with_the_reason_otherw
     assert!(why.ends_with("; 1 hostname failing"), "{why}");
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(start_paused)]
 async fn health_checks_are_answered_quickly_despite_many_slow_connections() {
     // Only Linux assigns all addresses in 127.0.0.0/8 to the loopback interface by default.
     let addresses: &[&str] =

@@ -2,6 +2,7 @@
 
 use crate::source::{alone, detect, network, result_of};
 use crate::support::detection::{TRUE, filters, opinion, panel};
+use crate::support::program_timeout::time_out_when_ready;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{Opinion, QuorumOutcome, QuorumTimeouts};
 use dynflare_source::{DetectionContext, Source};
@@ -97,7 +98,7 @@ async fn stops_a_program_with_endless_output() {
     }
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(start_paused)]
 async fn kills_a_program_after_the_timeout() {
     let folder = Folder::new();
     let pid = folder.file("pid", "");
@@ -105,7 +106,9 @@ async fn kills_a_program_after_the_timeout() {
     let times =
         QuorumTimeouts { source_timeout: Duration::from_millis(300), ..QuorumTimeouts::default() };
     let rules = panel(1).with_timeouts(times).expect("rules");
-    let detection = detect(&[hang], &rules).await;
+    let detection =
+        time_out_when_ready(times.source_timeout, pid.clone(), detect(&[hang], &rules)).await;
+    tokio::time::resume();
     assert!(result_of(&detection).is_err());
     let pid = std::fs::read_to_string(&pid).expect("the program began");
 

@@ -306,3 +306,6 @@ impl TcpConnection {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -2,18 +2,11 @@
 //! and transfer these by IXFR.
 
 use crate::secondaries::{self, expect_answer_to_be_accepted, until};
-use crate::{ZONE, key, name, name_server, question, serve, set, sockets};
-use dynflare_authoritative_dns::net::{
-    DnsListener, DnsListenerSettings, SecondaryServer, TcpLimits,
-};
-use dynflare_authoritative_dns::{
-    NameServer, NameServerSettings, ServedZoneSettings, StorageLocation, TransferPermission,
-};
-use dynflare_core::record::RecordType;
+use crate::{ZONE, key, name, name_server, serve};
+use dynflare_authoritative_dns::net::{DnsListenerSettings, SecondaryServer};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, PrimaryZone, TestNameServer, dig};
-use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpStream, UdpSocket};
-use std::time::{Duration, Instant};
+use std::net::UdpSocket;
+use std::time::Duration;
 
 /// Whether a line of the log reports an incremental transfer.
 fn is_part(kind: NameServerKind, line: &str) -> bool {
@@ -141,53 +134,4 @@ fn dig_can_transfer_the_zone_with_axfr_and_ixfr() {
         refused.contains("Transfer failed") || refused.contains("REFUSED"),
         "this address has no permission: {refused}"
     );
-}
-
-/// A name server with a zone of 6 MB.
-fn large_server(limits: TcpLimits) -> DnsListener {
-    let mut zone = ServedZoneSettings::new(name(ZONE), name("ns1.example.net"));
-    let texts: Vec<String> = (0..100).map(|number| format!("{number:0500}")).collect();
-    let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
-    zone.initial =
-        (0..120).map(|number| set(&format!("n{number}.{ZONE}"), RecordType::Txt, &texts)).collect();
-    zone.transfer = vec![TransferPermission { key: None, from: "127.0.0.0/8".parse().ok() }];
-    let settings =
-        NameServerSettings { zones: vec![zone], keys: Vec::new(), store: StorageLocation::Memory };
-    let server = NameServer::open(settings).expect("it opens");
-    DnsListener::start(server, sockets(), limits, DnsListenerSettings::default())
-        .expect("it starts")
-}
-
-/// Requests the zone and reads it slowly for this long, then fast. Returns the number of bytes.
-fn transfer_slowly(server: SocketAddr, duration: Duration) -> usize {
-    let socket =
-        socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None).expect("a socket");
-    socket.set_recv_buffer_size(1 << 14).expect("the option is supported");
-    socket.connect(&server.into()).expect("it listens");
-    let mut stream = TcpStream::from(socket);
-    let request = question(ZONE, 252);
-    let length = u8::try_from(request.len()).expect("the length fits");
-    stream.write_all(&[&[0, length], request.as_slice()].concat()).expect("the server reads");
-    stream.shutdown(std::net::Shutdown::Write).expect("it is open");
-    let (start, mut count, mut buffer) = (Instant::now(), 0, [0; 8192]);
-    while start.elapsed() < duration {
-        count += stream.read(&mut buffer).expect("the server sends");
-        std::thread::sleep(Duration::from_millis(50));
-    }
-    let mut rest = Vec::new();
-    stream.read_to_end(&mut rest).expect("the server sends");
-    count + rest.len()
-}
-
-#[test]
-fn a_transfer_continues_as_long_as_the_client_reads() {
-    let timeout = Duration::from_secs(2);
-    let limits =
-        TcpLimits { progress_timeout: timeout, transfer_timeout: timeout, ..TcpLimits::default() };
-    let server = large_server(limits);
-    let address = server.addresses()[0];
-    let complete = transfer_slowly(address, Duration::ZERO);
-    assert!(complete > 6_000_000, "{complete}");
-    // At this speed, a third of the largest default send buffer takes longer than the time limit.
-    assert_eq!(transfer_slowly(address, timeout * 3), complete);
 }
