@@ -2,13 +2,13 @@
 //! the environment variables that a test sets.
 
 use crate::support::program::dynflare;
-use dynflare_core::quorum::QuorumTimeouts;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::{TestCommand, TestOutput};
 use dynflare_testkit::http_server::TestHttpServer;
 use std::fmt::Write as _;
+use tokio::sync::watch;
 
 /// A token with all permissions.
 pub(crate) const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
@@ -48,11 +48,12 @@ impl Lab {
         self.sources[source].set_answer(said(OPERATED[source], address));
     }
 
-    /// The same, but so late that a further source is asked and answers first.
-    pub(crate) fn say_later(&self, source: usize, address: &str) {
-        let answer = Box::new(said(OPERATED[source], address));
-        self.sources[source]
-            .set_answer(EchoAnswer::After(2 * QuorumTimeouts::default().hedge, answer));
+    /// The same, but the source only answers after the test has dropped the returned value.
+    #[must_use]
+    pub(crate) fn say_later(&self, source: usize, address: &str) -> watch::Sender<()> {
+        let (answer, hold) = said(OPERATED[source], address).held();
+        self.sources[source].set_answer(answer);
+        hold
     }
 
     /// The configuration for the test servers, with `more` at the top.

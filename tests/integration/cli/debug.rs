@@ -7,7 +7,7 @@ use crate::support::lab::{Lab, TOKEN};
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::echo::EchoAnswer;
 use dynflare_testkit::harness::wait_for;
-use std::time::Duration;
+use dynflare_testkit::harness::wait_until;
 
 const WARNING: &str = "debug: the debug lines hide secrets, but not hostnames and IP addresses; \
                        read all output before you share it\n";
@@ -94,12 +94,14 @@ async fn a_request_that_the_detection_abandons_gets_an_entry() {
     let lab = lab().await;
 
     // Only three sources are asked at first. If they take their time, the others are asked, too.
-    for (source, seconds) in lab.sources.iter().zip([60, 2, 2, 2, 2]) {
-        let answer = Box::new(EchoAnswer::address("203.0.113.7"));
-        source.set_answer(EchoAnswer::After(Duration::from_secs(seconds), answer));
-    }
+    lab.sources[0].set_answer(EchoAnswer::Nothing);
+    let holds = [1, 2, 3, 4].map(|source| lab.say_later(source, "203.0.113.7"));
+    let release = async {
+        wait_until("the silent source is asked", async || lab.sources[0].request_count() > 0).await;
+        drop(holds);
+    };
 
-    let ran = lab.run(HOME, &["update", "--debug"]).await.exits(0);
+    let ran = tokio::join!(lab.run(HOME, &["update", "--debug"]), release).0.exits(0);
     let server = lab.sources[0].base().trim_start_matches("http://");
     assert_matches(&ran.stderr, &format!(r"GET {server}: cancelled, \d+ ms"));
 }

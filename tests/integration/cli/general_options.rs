@@ -153,8 +153,12 @@ async fn a_smaller_vote_only_gets_a_warning_if_the_sources_have_not_all_agreed()
 
     // The others answer later, so the vote always includes the dissent.
     home.lab.say(0, "203.0.113.8");
-    (1..3).for_each(|source| home.lab.say_later(source, "203.0.113.7"));
-    assert!(home.run(&add).await.exits(0).stderr.contains("not saved"));
+    let holds = [1, 2].map(|source| home.lab.say_later(source, "203.0.113.7"));
+    let mut task = home.spawn(&[], &add.join(" "), &[("DYNFLARE_DEBUG", "true")]);
+    let dissenter = home.lab.sources[0].base().trim_start_matches("http://");
+    task.warns(&format!("GET {dissenter}: 200")).await;
+    drop(holds);
+    assert!(task.finish().await.exits(0).stderr.contains("not saved"));
 }
 
 #[dynflare_testkit::test]

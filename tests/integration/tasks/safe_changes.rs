@@ -5,12 +5,11 @@ use crate::support::configured_user::{
     ADDRESS, ConfiguredUser, HOME, NEW_TOKEN, ORG_TOKEN, assert_says, ntfy,
 };
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
-use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::harness::{TestProcess, wait_for, wait_until};
 use dynflare_testkit::signal::Signal;
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
-use std::time::Duration;
 
 #[dynflare_testkit::test]
 async fn an_option_only_goes_to_the_records_that_can_have_it_and_other_options_stay() {
@@ -362,11 +361,18 @@ async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
     lock.lock().expect("no other process has it");
     let mut child = home.spawn(&[], "set home.example.org ttl=120", &[]);
 
-    // The task plans, and then waits for the lock. A slower machine cancels an earlier step.
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    wait_until("the task has planned, and waits for the lock", async || {
+        let files = fs::read_dir(format!("/proc/{}/fd", child.id())).expect("the task runs");
+        let mut paths = files.flatten().filter_map(|file| fs::read_link(file.path()).ok());
+        paths.any(|path| path.ends_with("config.lock"))
+    })
+    .await;
+
+    let requests = || home.lab.sources.iter().map(FakeEcho::request_count).sum::<usize>();
+    let requests_of_plan = requests();
     home.lab.sources.iter().for_each(|source| source.set_answer(EchoAnswer::Nothing));
     drop(lock);
-    tokio::time::sleep(Duration::from_millis(300)).await;
+    wait_until("the task asks the sources again", async || requests() > requests_of_plan).await;
     child.signal(Signal::TERM);
 
     let output = child.finish().await;

@@ -9,6 +9,7 @@ use hyper::{Request, Response};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+use tokio::sync::watch;
 
 /// The answer of the service.
 #[derive(Clone, Debug)]
@@ -19,6 +20,8 @@ pub enum EchoAnswer {
     Reply(u16, Vec<u8>),
     /// This answer after a delay.
     After(Duration, Box<EchoAnswer>),
+    /// This answer once the test has released it. See [`EchoAnswer::held`].
+    Held(watch::Receiver<()>, Box<EchoAnswer>),
     /// This answer with another time in the `Date` header.
     At(String, Box<EchoAnswer>),
     /// No response.
@@ -29,6 +32,12 @@ impl EchoAnswer {
     /// An address as plain text with a newline.
     pub fn address(address: &str) -> Self {
         Self::Text(format!("{address}\n"))
+    }
+
+    /// Holds this answer back until the test drops the returned value.
+    pub fn held(self) -> (Self, watch::Sender<()>) {
+        let (hold, released) = watch::channel(());
+        (Self::Held(released, Box::new(self)), hold)
     }
 
     async fn answer(mut self) -> Response<Bytes> {
@@ -43,6 +52,10 @@ impl EchoAnswer {
                 }
                 Self::After(wait, then) => {
                     tokio::time::sleep(wait).await;
+                    self = *then;
+                }
+                Self::Held(mut released, then) => {
+                    let _dropped = released.changed().await;
                     self = *then;
                 }
                 Self::Nothing => std::future::pending().await,

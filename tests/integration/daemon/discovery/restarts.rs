@@ -13,9 +13,8 @@ async fn the_daemon_notices_a_restart_of_docker_without_a_failed_request() {
     let daemon = daemon(lab().await, &docker.setting());
     reaches(&daemon.lab, &BOTH).await;
     docker.restart_without("b");
+    daemon.shows("no longer requested by container b").await;
     keeps(&daemon.lab, &BOTH).await;
-    let status = daemon.asked(&["status"]).await;
-    assert!(status.stdout.contains("no longer requested by container b"), "{}", status.stdout);
     docker.stop("a");
     reaches(&daemon.lab, &BOTH[1..]).await;
     let log = daemon.stop().await;
