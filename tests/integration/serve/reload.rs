@@ -4,6 +4,7 @@
 use crate::support::serving::{Serving, get, write_config};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::uninterrupted;
 use dynflare_testkit::harness::wait_until_blocking;
 use dynflare_testkit::port;
 use dynflare_testkit::requirements::ipv6_loopback;
@@ -33,8 +34,8 @@ fn asked(socket: &UdpSocket, (number, zone): (u16, &str)) -> (u8, u8) {
     socket.send(&question(number, zone)).expect("loopback accepts datagrams");
     let mut answer = [0; 512];
     loop {
-        let length =
-            socket.recv(&mut answer).unwrap_or_else(|error| panic!("{zone}, {number}: {error}"));
+        let length = uninterrupted(|| socket.recv(&mut answer))
+            .unwrap_or_else(|error| panic!("{zone}, {number}: {error}"));
         if length > 12 && answer[..2] == number.to_be_bytes() {
             return (answer[3] & 15, answer[7]);
         }

@@ -16,6 +16,7 @@ use dynflare_provider::rfc2136::Rfc2136;
 use dynflare_provider::rfc2136::settings::{Rfc2136Settings, Rfc2136Transport, TsigKey};
 use dynflare_provider::{Adapter, ProviderAccount, RequestBudgets, registry, rest};
 use dynflare_testkit::cloudflare::{self, FakeCloudflare, FakePermissions, FakeResponse, FakeZone};
+use dynflare_testkit::harness::uninterrupted;
 use dynflare_testkit::http_server::{Handler, TestHttpServer, reply};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, TestTsigKey};
 use hyper::Request;
@@ -222,7 +223,7 @@ impl Provider for NameServer {
         let (socket, mut response) = (UdpSocket::bind("127.0.0.1:0").expect("a socket"), [0; 4096]);
         socket.set_read_timeout(Some(Duration::from_secs(30))).expect("a time limit");
         socket.send_to(request.body(), self.server.v4()).expect("the server listens");
-        let length = socket.recv(&mut response).expect("the server responds");
+        let length = uninterrupted(|| socket.recv(&mut response)).expect("the server responds");
         Reply::new(Bytes::copy_from_slice(&response[..length]))
     }
 

@@ -197,6 +197,7 @@ fn wait(socket: &Socket, stop_receiver: &StopReceiver) {
 mod tests {
     use super::*;
     use crate::bind;
+    use dynflare_testkit::harness::uninterrupted;
 
     fn served(address: &str, count: usize) -> (DatagramServer, u16) {
         let sockets =
@@ -224,7 +225,7 @@ mod tests {
     fn ask(socket: &UdpSocket, octets: &[u8]) -> String {
         socket.send(octets).expect("sending on loopback works");
         let mut answer = [0; 100];
-        let length = socket.recv(&mut answer).expect("an answer");
+        let length = uninterrupted(|| socket.recv(&mut answer)).expect("an answer");
         String::from_utf8_lossy(&answer[..length]).into_owned()
     }
 

@@ -27,4 +27,4 @@ pub use command::TestCommand;
 pub use output::TestOutput;
 pub use process::TestProcess;
 pub use runtime::{note_statement, run_test};
-pub use wait::{wait_for, wait_for_blocking, wait_until, wait_until_blocking};
+pub use wait::{uninterrupted, wait_for, wait_for_blocking, wait_until, wait_until_blocking};

@@ -3,6 +3,7 @@
 use super::*;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::status::{AddressStatus, RecordState, RecordStatus, RoundStatus};
+use dynflare_testkit::harness::uninterrupted;
 use std::os::unix::net::UnixDatagram;
 use std::path::PathBuf;
 use tempfile::TempDir;
@@ -32,7 +33,8 @@ impl Manager {
     /// Receives the next datagram.
     fn receive(&self) -> String {
         let mut bytes = [0; 1024];
-        let length = self.socket.recv(&mut bytes).expect("a notification arrives");
+        let length =
+            uninterrupted(|| self.socket.recv(&mut bytes)).expect("a notification arrives");
         String::from_utf8_lossy(&bytes[..length]).into_owned()
     }
 }
@@ -110,7 +112,7 @@ fn supports_abstract_socket_names() {
     ServiceManager::from_environment(&Environment::from([("NOTIFY_SOCKET", path.as_str())]))
         .ready();
     let mut bytes = [0; 16];
-    let length = socket.recv(&mut bytes).expect("a notification arrives");
+    let length = uninterrupted(|| socket.recv(&mut bytes)).expect("a notification arrives");
     assert_eq!(&bytes[..length], b"READY=1");
 }
 

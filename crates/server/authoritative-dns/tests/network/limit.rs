@@ -2,6 +2,7 @@
 
 use crate::{question, serve};
 use dynflare_authoritative_dns::net::ResponseRateLimits;
+use dynflare_testkit::harness::uninterrupted;
 use dynflare_testkit::nameserver::{clients_installed, dig};
 use std::net::UdpSocket;
 use std::time::Duration;
@@ -22,7 +23,8 @@ fn limits_a_flood_over_udp_but_still_answers_over_tcp() {
     let mut answer = [0; 512];
     // Waits for all answers that were sent: a burst of ten, and every second one of the others.
     while complete + cut < 100 {
-        let length = socket.recv(&mut answer).expect("at least every second query is answered");
+        let length = uninterrupted(|| socket.recv(&mut answer))
+            .expect("at least every second query is answered");
         assert!(length <= question.len() + 16);
         if answer[2] & 2 == 0 {
             complete += 1;

@@ -4,9 +4,16 @@ use crate::{ZONE, name, name_server, sockets};
 use dynflare_authoritative_dns::net::{
     DnsListener, DnsListenerSettings, SecondaryServer, TcpLimits,
 };
-use std::net::UdpSocket;
+use dynflare_testkit::harness::uninterrupted;
+use std::net::{SocketAddr, UdpSocket};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
+
+/// How long an expected notification may take on a busy machine.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// After this time without a notification, the server counts as silent.
+const SILENCE: Duration = Duration::from_secs(3);
 
 /// Waits until a condition holds, long enough for a busy machine.
 pub(crate) fn until(description: &str, mut so: impl FnMut() -> bool, log: impl Fn() -> String) {
@@ -20,18 +27,30 @@ pub(crate) fn until(description: &str, mut so: impl FnMut() -> bool, log: impl F
 /// A socket that receives the notifications of the test zone, with its settings.
 pub(crate) fn secondary() -> (UdpSocket, SecondaryServer) {
     let socket = UdpSocket::bind("127.0.0.1:0").expect("loopback has free ports");
-    socket.set_read_timeout(Some(Duration::from_secs(60))).expect("a time-out");
     let address = socket.local_addr().expect("bound");
     (socket, SecondaryServer { address, zones: vec![name(ZONE)], key: None })
+}
+
+/// The next notification and its sender. An interruption does not start the time again.
+fn receive(socket: &UdpSocket, limit: Duration) -> Option<(Vec<u8>, SocketAddr)> {
+    let start = Instant::now();
+    let mut octets = [0; 512];
+    let received = uninterrupted(|| {
+        let rest = limit.saturating_sub(start.elapsed()).max(Duration::from_millis(1));
+        socket.set_read_timeout(Some(rest)).expect("a time-out");
+        socket.recv_from(&mut octets)
+    });
+    received.ok().map(|(length, from)| (octets[..length].to_vec(), from))
 }
 
 /// Answers notifications until none arrives for three seconds, and fails unless the server accepts
 /// the answers. The waits between unanswered notifications only exceed that time after the fourth.
 pub(crate) fn expect_answer_to_be_accepted(socket: &UdpSocket, respond: impl Fn(&[u8]) -> Vec<u8>) {
-    let (mut octets, mut count) = ([0; 512], 0);
-    while let Ok((length, from)) = socket.recv_from(&mut octets) {
-        socket.send_to(&respond(&octets[..length]), from).expect("sending on loopback works");
-        socket.set_read_timeout(Some(Duration::from_secs(3))).expect("a time-out");
+    let mut count = 0;
+    let mut limit = PATIENCE;
+    while let Some((notification, from)) = receive(socket, limit) {
+        socket.send_to(&respond(&notification), from).expect("sending on loopback works");
+        limit = SILENCE;
         count += 1;
     }
     assert!((1..4).contains(&count), "{count} notifications");
@@ -47,18 +66,14 @@ fn start(secondary: SecondaryServer) -> DnsListener {
 fn repeats_unanswered_notifications_until_the_secondary_is_removed() {
     let (socket, settings) = secondary();
     let server = start(settings);
-    let receive = || {
-        let mut octets = [0; 512];
-        socket.recv(&mut octets).map(|length| octets[..length].to_vec())
-    };
-    let first = receive().expect("a notification is sent at the start");
+    let (first, _) = receive(&socket, PATIENCE).expect("a notification is sent at the start");
     assert_eq!(first[2..4], [0x24, 0]);
-    assert_eq!(receive().expect("the notification is repeated"), first, "the same message");
+    let (second, _) = receive(&socket, PATIENCE).expect("the notification is repeated");
+    assert_eq!(second, first, "the same message");
 
     server.replace_name_server(name_server(), DnsListenerSettings::default());
-    socket.set_read_timeout(Some(Duration::from_secs(3))).expect("a time-out");
     // On a busy machine, one more may have been sent before. Otherwise, two would follow.
-    assert!(std::iter::from_fn(|| receive().ok()).count() <= 1);
+    assert!(std::iter::from_fn(|| receive(&socket, SILENCE)).count() <= 1);
 }
 
 #[test]

@@ -4,6 +4,7 @@
 use crate::secondaries::{self, expect_answer_to_be_accepted, until};
 use crate::{ZONE, key, name, name_server, serve};
 use dynflare_authoritative_dns::net::{DnsListenerSettings, SecondaryServer};
+use dynflare_testkit::harness::uninterrupted;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, PrimaryZone, TestNameServer, dig};
 use std::net::UdpSocket;
 use std::time::Duration;
@@ -74,7 +75,7 @@ fn follows(kind: NameServerKind, signed: bool) {
             (UdpSocket::bind("127.0.0.1:0").expect("loopback has free ports"), [0; 512]);
         socket.set_read_timeout(Some(Duration::from_secs(60))).expect("a time-out");
         socket.send_to(notification, secondary.v4()).expect("sending on loopback works");
-        let length = socket.recv(&mut answer).expect("the secondary answers");
+        let length = uninterrupted(|| socket.recv(&mut answer)).expect("the secondary answers");
         assert_eq!(answer[3] & 15, 0, "{}", secondary.log());
         answer[..length].to_vec()
     });

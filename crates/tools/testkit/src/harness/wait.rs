@@ -1,6 +1,7 @@
 //! Waits for a condition, and fails the test if it is not met in time.
 
 use std::fmt::Debug;
+use std::io;
 use std::panic::Location;
 use std::time::{Duration, Instant};
 
@@ -40,6 +41,17 @@ pub fn wait_for_blocking<T: Debug>(read: impl FnMut() -> T, is_wanted: impl Fn(&
     let value = poll_blocking(PATIENCE, read, &is_wanted);
     assert!(is_wanted(&value), "timeout; the last value was {value:?}");
     value
+}
+
+/// Receives from a socket that has a read timeout. Linux interrupts such a call when the process or
+/// the machine is suspended (signal(7)), so this continues to wait afterwards.
+pub fn uninterrupted<T>(mut receive: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+    loop {
+        match receive() {
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            result => return result,
+        }
+    }
 }
 
 /// Returns the first wanted value, or the last value when the time is over.
