@@ -8,6 +8,7 @@ use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::EchoAnswer;
 use dynflare_testkit::harness::wait_for;
 use dynflare_testkit::port;
+use dynflare_testkit::skipped::{MachineLimit, skip};
 use std::fs;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -138,13 +139,21 @@ async fn refuses_to_start_a_second_daemon_with_the_same_state_directory() {
         .await
         .exits(1)
         .says("");
+    daemon.asked(&["status", "--check"]).await.exits(0);
+
+    // Some kernels report the caller itself as the peer of a socket.
+    let socket = tokio::net::UnixStream::connect(daemon.state.join("control.sock")).await;
+    let peer = socket.and_then(|socket| socket.peer_cred()).expect("the daemon listens");
+    if peer.pid() == i32::try_from(std::process::id()).ok() {
+        return skip(MachineLimit::NoPeerProcess);
+    }
+
     let pid = daemon.process.id();
     let expected = format!(
         "error: cannot start\n  cause: already running (pid {pid}) with the state directory \
          {state}\n  hint: stop the other daemon, or give each daemon its own `state_dir`\n"
     );
     assert_eq!(second.stderr, expected);
-    daemon.asked(&["status", "--check"]).await.exits(0);
     daemon.stop().await;
 }
 

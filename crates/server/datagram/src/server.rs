@@ -198,6 +198,7 @@ mod tests {
     use super::*;
     use crate::bind;
     use dynflare_testkit::harness::uninterrupted;
+    use dynflare_testkit::skipped::{MachineLimit, skip};
 
     fn served(address: &str, count: usize) -> (DatagramServer, u16) {
         let sockets =
@@ -229,8 +230,30 @@ mod tests {
         String::from_utf8_lossy(&answer[..length]).into_owned()
     }
 
+    /// Whether the kernel lets a socket with a wildcard address choose the source of a datagram.
+    fn can_choose_source_address() -> bool {
+        let sender = UdpSocket::bind("0.0.0.0:0").expect("there are free ports");
+        let receiver = UdpSocket::bind("127.0.0.1:0").expect("there are free ports");
+        let source = IpAddr::from([127, 0, 0, 2]);
+        let transmit = Transmit {
+            destination: receiver.local_addr().expect("a bound socket has an address"),
+            ecn: None,
+            contents: b"probe",
+            segment_size: None,
+            src_ip: Some(source),
+        };
+
+        let state = UdpSocketState::new((&sender).into());
+        state.and_then(|state| state.try_send((&sender).into(), &transmit)).is_ok()
+            && receiver.recv_from(&mut [0; 5]).expect("loopback delivers").1.ip() == source
+    }
+
     #[test]
     fn answers_from_the_address_that_received_the_request() {
+        if !can_choose_source_address() {
+            return skip(MachineLimit::NoSourceAddress);
+        }
+
         for (address, peers) in [
             ("0.0.0.0:0", &["127.0.0.1", "127.0.0.2", "127.1.2.3"][..]),
             ("[::]:0", &["127.0.0.2", "::1"]),

@@ -33,6 +33,10 @@ pub enum MachineLimit {
     NoNamespaces,
     /// The test needs a kernel that supports the preference of routers (RFC 4191).
     NoRouterPreference,
+    /// The test needs a kernel that sends a datagram from the address in `IP_PKTINFO`.
+    NoSourceAddress,
+    /// The test needs a kernel that reports the peer of a Unix socket in `SO_PEERCRED`.
+    NoPeerProcess,
 }
 
 /// Reports that the running test is skipped.
@@ -45,6 +49,8 @@ pub fn skip(limit: MachineLimit) {
         MachineLimit::NoLandlock => "the kernel has no Landlock",
         MachineLimit::NoNamespaces => "this machine does not allow network namespaces",
         MachineLimit::NoRouterPreference => "the kernel ignores the preference of routers",
+        MachineLimit::NoSourceAddress => "the kernel ignores the source address of a datagram",
+        MachineLimit::NoPeerProcess => "the kernel does not report the process behind a socket",
     });
 }
 
