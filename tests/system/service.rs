@@ -14,6 +14,7 @@ mod own_server_guide;
 mod packages;
 mod quick_start;
 mod replaced_config;
+mod reverse_proxy;
 mod sandbox;
 mod serve_service;
 mod servers;

@@ -177,6 +177,6 @@ impl Drop for Vps {
 }
 
 #[track_caller]
-fn as_root(machine: &SystemdMachine, command: &str) -> String {
+pub(crate) fn as_root(machine: &SystemdMachine, command: &str) -> String {
     machine.run_checked(&["sh", "-c", &format!("cd /root && PATH=/opt:$PATH && {command}")])
 }

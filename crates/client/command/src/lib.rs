@@ -32,4 +32,5 @@ pub mod runtime;
 pub mod state_dirs;
 pub mod status;
 pub mod table;
+pub mod taken_ports;
 pub mod terminal;

@@ -15,6 +15,11 @@ pub(super) const TABLES: &[&[ConfigKey]] = &[];
 pub enum ServeSettings {}
 
 impl ServeSettings {
+    /// All addresses on which the server listens.
+    pub fn listen_addresses(&self) -> Vec<std::net::SocketAddr> {
+        match *self {}
+    }
+
     /// The names of its zones.
     pub fn zone_names(&self) -> Vec<DomainName> {
         match *self {}

@@ -141,6 +141,7 @@ pub async fn run(
         return Exit::Usage;
     }
 
+    let taken_ports = config.settings().map(service::check_server_ports).unwrap_or_default();
     if let Some(settings) = config.settings() {
         confine(settings);
     }
@@ -156,6 +157,7 @@ pub async fn run(
     let config_file = config::config_path(environment, &invocation.arguments);
     let daemon_config = DaemonConfig::find_in(&folders, config_file.as_deref()).await;
     findings.extend(service::judge_daemon_config(&daemon_config));
+    findings.extend(taken_ports);
     findings.extend(service::check_version(machine));
     #[cfg(unix)]
     findings.extend(service::check_handover());

@@ -321,6 +321,12 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         WALKED,
     ),
     ("docs/guide/own-server.md", "curl https://dyn.example.org/ip", "it needs the server", WALKED),
+    (
+        "docs/guide/own-server.md",
+        "sed -i -E ",
+        "it needs the server's files",
+        Some(("tests/system/service/reverse_proxy.rs", "commands(\"Use a reverse proxy\")")),
+    ),
     ("docs/reference/several-servers.md", "createuser --pwprompt ", CLUSTER_SERVERS, CLUSTER),
     ("docs/reference/several-servers.md", "createdb --owner ", CLUSTER_SERVERS, CLUSTER),
     ("docs/reference/several-servers.md", "psql --host db.example.org ", CLUSTER_SERVERS, CLUSTER),

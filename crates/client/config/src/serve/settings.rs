@@ -144,6 +144,12 @@ impl ServeSettings {
         self.zones.keys().cloned().collect()
     }
 
+    /// All addresses on which the server listens.
+    pub fn listen_addresses(&self) -> Vec<SocketAddr> {
+        [self.listen.value.as_slice(), &self.dns.value, &self.status.value, &self.stun.value]
+            .concat()
+    }
+
     /// The zone that contains a name. If there are several, the longest.
     pub fn zone_of(&self, name: &DomainName) -> Option<&DomainName> {
         name.longest_zone(self.zones.keys())

@@ -9,6 +9,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
+use dynflare_command::taken_ports::TakenPorts;
 use dynflare_config::ConfigEditor;
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;
@@ -20,7 +21,7 @@ use dynflare_net::{SocketBinding, local_address};
 use dynflare_report::words::join_and;
 use itertools::Itertools;
 use serde_json::json;
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 use toml_edit::Value;
 
@@ -58,6 +59,10 @@ pub struct Args {
 const SERVICE: &str = include_str!("../../../../../etc/serve/dynflare-serve.service");
 const SOCKET: &str = include_str!("../../../../../etc/serve/dynflare-serve.socket");
 const CONTAINER: &str = include_str!("../../../../../etc/serve/Containerfile");
+
+const HTTPS: SocketAddr = SocketAddr::new(IpAddr::V6(Ipv6Addr::UNSPECIFIED), 443);
+const HTTP: SocketAddr = SocketAddr::new(IpAddr::V6(Ipv6Addr::UNSPECIFIED), 80);
+const STATUS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9354);
 
 /// The properties of the new server.
 struct NewServer {
@@ -119,6 +124,11 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Result<(), Exit> {
             "exit": 0,
         })),
         OutputFormat::Text => output.line(&instructions(&plan, arguments, &delegation, &account)),
+    }
+
+    // These are only warnings, because the files may be meant for another machine.
+    for taken in TakenPorts::find(&[&[HTTPS, HTTP, STATUS], plan.dns.as_slice()].concat()) {
+        output.problem(&taken.warning());
     }
     Ok(())
 }
@@ -191,9 +201,9 @@ fn configuration(new_server: &NewServer, arguments: &Args, account: &ConfigEdito
     file.set(&["serve", "name"], zone.as_str());
     file.set(&["serve", "addresses"], addresses.iter().map(ToString::to_string).collect::<Value>());
     file.comment(&["serve", "addresses"], "The public IP addresses of this server.");
-    file.set(&["serve", "listen"], Value::from_iter(["[::]:443", "[::]:80"]));
+    file.set(&["serve", "listen"], Value::from_iter([HTTPS.to_string(), HTTP.to_string()]));
     file.set(&["serve", "dns"], dns.iter().map(ToString::to_string).collect::<Value>());
-    file.set(&["serve", "status"], Value::from_iter(["127.0.0.1:9354"]));
+    file.set(&["serve", "status"], Value::from_iter([STATUS.to_string()]));
     file.add_table(&["serve", "tls"]);
     file.comment(
         &["serve", "tls"],
@@ -224,10 +234,8 @@ fn socket(new_server: &NewServer) -> String {
         .dns
         .iter()
         .map(|address| format!("ListenStream={address}\nListenDatagram={address}\n"));
-    let lines = format!(
-        "ListenStream=[::]:443\nListenStream=[::]:80\n{}ListenStream=127.0.0.1:9354",
-        dns.join("")
-    );
+    let lines =
+        format!("ListenStream={HTTPS}\nListenStream={HTTP}\n{}ListenStream={STATUS}", dns.join(""));
     SOCKET.replace("@LISTEN@", &lines)
 }
 
@@ -272,6 +280,9 @@ fn instructions(
     let NewServer { zone, host, .. } = plan;
     let folder = shell::quote_path(&arguments.into);
     let parent = zone.parent().map(|parent| parent.to_string()).unwrap_or_default();
+    // `enable --now` would leave the units enabled if another server has their ports. After a reboot,
+    // they would start first, and that server would fail.
+    let units = "dynflare-serve.socket dynflare-serve.service";
     format!(
         "Created in {}: serve.toml, dynflare-serve.service, dynflare-serve.socket, Containerfile\n\
          \n\
@@ -286,7 +297,7 @@ fn instructions(
          install -m 0644 {folder}/dynflare-serve.service {folder}/dynflare-serve.socket \
          /etc/systemd/system/\n\
          systemctl daemon-reload\n\
-         systemctl enable --now dynflare-serve.socket dynflare-serve.service\n\
+         systemctl start {units} && systemctl enable {units}\n\
          \n\
          3. In your router (dynamic DNS, user-defined provider; dyndns2):\n\
          \n\

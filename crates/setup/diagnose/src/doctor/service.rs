@@ -6,6 +6,8 @@ use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::machine_report::MachineReport;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
+use dynflare_command::taken_ports::TakenPorts;
+use dynflare_config::Settings;
 use dynflare_messages::problem::{Problem, ProblemLevel};
 
 /// Adds the daemon's problems that are not among the findings yet, or that the service does not
@@ -94,4 +96,16 @@ pub(super) fn add_other_instances(findings: &mut Vec<Finding>, machine: &Machine
         });
         findings.push(Finding::warning(OtherClients, other.message()).hint(other.hint()));
     }
+}
+
+/// Warns about ports of `dynflare serve` that another program has taken.
+pub(super) fn check_server_ports(settings: &Settings) -> Vec<Finding> {
+    let Some(serve) = &settings.serve else { return Vec::new() };
+
+    let mut taken = TakenPorts::find(&serve.listen_addresses());
+    // An unknown program is most likely the server itself.
+    taken.retain(|ports| ports.program.is_some());
+
+    let finding = |problem| Finding { subject: Service, problem, is_prominent: false };
+    taken.iter().map(TakenPorts::warning).map(finding).collect()
 }
