@@ -32,6 +32,11 @@ pub(super) fn refusal_fault(address: IpAddr, refusal: AddressRefusal) -> Fault {
              that proxy, or use other services"
                 .to_owned()
         }
+        AddressRefusal::Special(_) if address.is_loopback() => {
+            "if this source is a server behind a reverse proxy, let it trust that proxy; for \
+             Dynflare's server, set `trusted_proxies`"
+                .to_owned()
+        }
         AddressRefusal::Special(special) => {
             format!("to publish this address anyway, {}", allow_hint(address, special))
         }
@@ -41,4 +46,24 @@ pub(super) fn refusal_fault(address: IpAddr, refusal: AddressRefusal) -> Fault {
     };
     let description = format!("answered with {address}, which is not accepted: {refusal}");
     unexpected(description).with_hint(hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::address::check_publishable;
+
+    #[test]
+    fn advises_to_allow_a_private_address_but_no_loopback_address() {
+        for (address, expected) in [
+            ("127.0.0.1", "set `trusted_proxies`"),
+            ("::1", "set `trusted_proxies`"),
+            ("10.0.0.5", "`--allow 10.0.0.0/8`"),
+        ] {
+            let address = address.parse().expect("an address");
+            let block = check_publishable(address).expect_err("the address is not public");
+            let hint = refusal_fault(address, AddressRefusal::Special(block)).hint.expect("a hint");
+            assert!(hint.contains(expected), "{hint}");
+        }
+    }
 }
