@@ -227,18 +227,11 @@ fn following_the_guide_creates_a_server_whose_names_follow_the_home_address() {
 
 /// Runs ddclient with the printed settings. It gets its address from the server's echo service.
 fn ddclient_sets(home: &HomeAndServer<'_>, lines: &str) {
-    let own = format!(
-        "daemon=0\nssl_ca_file={}\nuse=web, web=https://dyn.example.org/ip\n",
-        home.vps.roots.display()
-    );
+    let own = format!("daemon=0\nssl_ca_file={}\n", home.vps.roots.display());
     let file = write_private(&home.folder, "ddclient.conf", &(own + lines + "\n"));
     let cache = home.folder.path().join("ddclient.cache").display().to_string();
-    // The name of the server has only an IPv4 address here. Otherwise ddclient might send an IPv6
-    // address.
-    home.lab.hosts(LabHost::HOME, &[("dyn.example.org", ADDRESSES[0])]);
     let line = format!("ddclient -daemon=0 -noquiet -verbose -file {file} -cache {cache}");
     let output = home.run(LabHost::HOME, &line);
-    home.lab.hosts(LabHost::HOME, &[]);
     let text = output.text();
     assert!(output.code == 0 && text.contains("good"), "{text}");
 }

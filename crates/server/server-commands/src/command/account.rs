@@ -298,6 +298,7 @@ fn router_examples(server: &str, name: &str, hosts: &[String], secret: &str) -> 
     // UniFi passes its fields to inadyn, which takes the text after the server's name as the path.
     // The Security Gateway uses ddclient, which appends the path itself.
     let path = "/nic/update?hostname=%h&myip=%i";
+    // With `use=web`, ddclient may reach the server over IPv6, and then never updates the A record.
     format!(
         "# FRITZ!Box: provider \"user-defined\", domain name {host}, user name {name}, the \
          password, and the update URL\n\
@@ -315,7 +316,7 @@ fn router_examples(server: &str, name: &str, hosts: &[String], secret: &str) -> 
          \n\
          # ddclient\n\
          ssl=yes\n\
-         use=web\n\
+         use=cmd, cmd='curl -4 -fsS https://{server}/ip'\n\
          protocol=dyndns2\n\
          server={server}\n\
          login={name}\n\
