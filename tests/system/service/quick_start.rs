@@ -210,6 +210,21 @@ fn add_name_with_long_ttl(home: &NewHome) {
 }
 
 #[dynflare_testkit::test(multi_thread)]
+async fn the_service_gets_the_privacy_of_a_variable() {
+    let Some(home) = NewHome::start() else { return };
+
+    let variables =
+        format!("DYNFLARE_PRIVACY=provider-only CLOUDFLARE_API_TOKEN={}", ServiceNetwork::TOKEN);
+    let shown =
+        home.talk(&format!("sudo {variables} dynflare service install home.example.org"), &[], 0);
+    assert!(!shown.contains("does not use"), "{shown}");
+
+    let config = succeed(&home.machine, "cat /etc/dynflare/dynflare.toml");
+    assert!(config.contains("privacy = \"provider-only\""), "{config}");
+    assert_eq!(home.cloudflare.contents("example.org", "home.example.org", "A"), [ADDRESS]);
+}
+
+#[dynflare_testkit::test(multi_thread)]
 async fn init_and_later_hints_work_if_sudo_does_not_search_the_folder_of_the_program() {
     let Some(home) = NewHome::start() else { return };
     succeed(&home.machine, "sed -i s,/usr/local/bin:,, /etc/sudoers");

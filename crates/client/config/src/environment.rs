@@ -141,7 +141,8 @@ impl Environment {
 
     /// The value of a variable that is no secret, without quotes around it: `docker run --env-file`
     /// keeps them.
-    pub(crate) fn setting(&self, name: &str) -> Option<&str> {
+    #[doc(hidden)]
+    pub fn setting(&self, name: &str) -> Option<&str> {
         let value = self.get(name)?;
         let Some(inner) = crate::pasted::unquoted(value.trim()) else { return Some(value) };
 

@@ -30,6 +30,8 @@ use std::path::{Path, PathBuf};
 /// The last line of every error message.
 const NOT_CHANGED: &str = "the service was not changed";
 
+const PRIVACY_VARIABLE: &str = "DYNFLARE_PRIVACY";
+
 /// The names and accounts that the user has given.
 struct NewParts {
     source: ConfigSource,
@@ -57,6 +59,7 @@ pub fn change_config(
     output: &Output,
 ) -> Result<ConfigChange, Exit> {
     let report = |error: EditError| error.report(NOT_CHANGED, output);
+    let invocation = &with_privacy_variable(invocation, environment);
     let mut change = ConfigChange::default();
     let new = read_new_parts(invocation, environment, &mut change.notes);
     let Some(new) = new.map_err(|errors| report(EditError::Invalid(errors)))? else {
@@ -82,6 +85,23 @@ pub fn change_config(
         Ok(change)
     };
     with_service_rights(prepare).map_err(|problem| output.fail(&problem, Exit::Failed))?
+}
+
+/// Treats the variable for `privacy` like its option. Other variables only get a note at the end, but
+/// by then, the installation would have contacted the third parties that the user wants to avoid.
+fn with_privacy_variable(invocation: &Invocation, environment: &Environment) -> Invocation {
+    let mut invocation = invocation.clone();
+    let has_option = invocation.arguments.values().any(|(key, _)| key == "privacy");
+    let saves_options =
+        matches!(find_source(&invocation, environment), Ok(ConfigSource::CommandLine));
+
+    if saves_options
+        && !has_option
+        && let Some(privacy) = environment.setting(PRIVACY_VARIABLE)
+    {
+        invocation.arguments.set_values("privacy", PRIVACY_VARIABLE, vec![privacy.to_owned()]);
+    }
+    invocation
 }
 
 /// Saves the draft unless the steps are only shown. Returns a line for each file.
@@ -239,8 +259,12 @@ fn ignored_settings(
 ) -> Vec<String> {
     let mut origins = Vec::new();
     for name in environment.setting_variables() {
-        if name.starts_with("DYNFLARE_") && !matches!(name, "DYNFLARE_CONFIG" | "DYNFLARE_RECORDS")
-        {
+        let is_used = match name {
+            "DYNFLARE_CONFIG" | "DYNFLARE_RECORDS" => true,
+            PRIVACY_VARIABLE => *source == ConfigSource::CommandLine,
+            _ => false,
+        };
+        if name.starts_with("DYNFLARE_") && !is_used {
             origins.push(format!("${name}"));
         }
     }
