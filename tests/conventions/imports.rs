@@ -235,7 +235,7 @@ fn sources_and_providers_do_not_sleep() {
         let translating = path.starts_with("crates/client/provider/src/")
             || path.starts_with("crates/client/source/src/");
         // These files control the timing of detections.
-        let driving = path == "crates/client/source/src/detection.rs"
+        let driving = path == "crates/client/source/src/detection/asking.rs"
             || path == "crates/client/source/src/retry_timer.rs";
         // This file waits for asynchronous changes on behalf of all REST providers.
         let driving = driving || path == "crates/client/provider/src/rest/api_client.rs";

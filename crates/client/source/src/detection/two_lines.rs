@@ -4,6 +4,7 @@
 //! further questions. So fewer false operators than the quorum cannot keep an old address.
 
 use crate::Source;
+use crate::detection::counting::OperatorId;
 use crate::detection::{Detection, DetectionContext, SourceAnswer};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{
@@ -55,7 +56,7 @@ impl DetectionContext<'_> {
     async fn find_quorum(&self, vote: &Detection, kept: Opinion) -> Option<Detection> {
         let is_kept = |answer: &SourceAnswer| answer.result == Ok(kept);
         let answered = vote.answers.iter().filter(|answer| answer.result.is_ok());
-        let mut answers: BTreeMap<usize, SourceAnswer> =
+        let mut answers: BTreeMap<OperatorId, SourceAnswer> =
             answered.map(|answer| (self.operator(answer.source), answer.clone())).collect();
 
         let voters = self
@@ -96,28 +97,15 @@ impl DetectionContext<'_> {
     fn with_result(
         &self,
         vote: &Detection,
-        answers: &BTreeMap<usize, SourceAnswer>,
+        answers: &BTreeMap<OperatorId, SourceAnswer>,
         kept: Opinion,
     ) -> Option<Detection> {
-        let ballot = |(operator, answer): (&usize, &SourceAnswer)| {
-            Some(Ballot {
-                source: answer.source,
-                operator: *operator,
-                opinion: *answer.result.as_ref().ok()?,
-            })
-        };
-        let ballots: Vec<Ballot> = answers.iter().filter_map(ballot).collect();
-
-        // The pool only counts the sources of this family.
-        let serving = self.serving(vote.family);
-        let in_pool = |ballot: &Ballot| {
-            Some(Ballot { source: serving.binary_search(&ballot.source).ok()?, ..*ballot })
-        };
-        let counted: Vec<Ballot> = ballots.iter().filter_map(in_pool).collect();
-        let supporters = counted.iter().filter(|ballot| ballot.opinion == kept).count();
+        let ballots: Vec<Ballot> =
+            answers.values().filter_map(|answer| self.ballot(answer)).collect();
+        let supporters = ballots.iter().filter(|ballot| ballot.opinion == kept).count();
         let (pool, agreed) = (self.pool(vote.family).ok()?, QuorumOutcome::Agreed(kept));
         if supporters < self.rules.quorum()
-            || pool.check_independence(agreed, (&counted, AddressPart::Whole), self.rules) != agreed
+            || pool.check_independence(agreed, (&ballots, AddressPart::Whole), self.rules) != agreed
         {
             return None;
         }
