@@ -226,7 +226,7 @@ struct Global {
     /// DNS provider and your own devices) [default: open]
     #[arg(long, value_name = "MODE")]
     privacy: Option<String>,
-    /// Number of IP lookup services to ask [default: 5]
+    /// Number of IP lookup services to ask [default: 5, and 7 or more for a new IP address]
     #[arg(long, value_name = "NUMBER")]
     panel: Option<String>,
     /// Number of IP lookup services that must agree [default: more than half of those asked]

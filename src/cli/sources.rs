@@ -61,6 +61,12 @@ fn print_json(settings: &Settings, breakers: &SourceBreakers, now: u64, output: 
 fn print_text(settings: &Settings, breakers: &SourceBreakers, now: u64, output: &Output) {
     let introduction = match settings.rules.panel_size() {
         1 => "Dynflare asks one of these sources for your IP address".to_owned(),
+        _ if settings.has_wide_vote() => format!(
+            "Dynflare chooses among these sources at random, with one vote for each organization; \
+             {} must confirm an unchanged IP address, and a new one is checked with a majority of \
+             all",
+            settings.rules.quorum()
+        ),
         size => format!(
             "Dynflare asks {size} of these sources for your IP address, and {} must agree; they \
              are chosen at random, and no two are run by the same organization",

@@ -19,7 +19,7 @@ use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::event::{OutcomeSeverity, RecordOutcome};
 use dynflare_engine::round::{
     AddressInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode,
-    UnsavedFailures,
+    UnsavedFailures, VoteScope,
 };
 use dynflare_engine::state::{StateHandle, StateStore};
 use dynflare_engine::state_file;
@@ -320,6 +320,7 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         network,
         uplinks: BTreeMap::new(),
         seed: 1,
+        scope: VoteScope::Panel,
         review: ReviewSetup::default(),
     };
     Round {

@@ -129,6 +129,11 @@ impl Prefix {
     pub fn length(&self) -> u8 {
         self.length
     }
+
+    /// Whether all addresses of this prefix are also in `outer`.
+    pub(crate) fn is_within(&self, outer: Self) -> bool {
+        self.length() >= outer.length() && outer.contains(self.address())
+    }
 }
 
 const fn mask32(length: u8) -> u32 {

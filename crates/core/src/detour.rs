@@ -94,14 +94,14 @@ pub struct RouteHistory(
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-struct PathKey {
+pub(crate) struct PathKey {
     family: Family,
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     uplink: Option<String>,
 }
 
 impl PathKey {
-    fn of(path: &DetectionPath) -> Self {
+    pub(crate) fn of(path: &DetectionPath) -> Self {
         Self { family: path.family, uplink: path.uplink.as_deref().map(str::to_owned) }
     }
 }

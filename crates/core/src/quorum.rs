@@ -20,9 +20,11 @@ use core::net::IpAddr;
 mod accept;
 mod count;
 mod draw;
+mod majority;
 mod part;
 mod rules;
 mod vote;
+mod wide_vote;
 
 pub use accept::{AddressRefusal, check_address};
 pub use count::{VoteTally, count_votes, count_votes_for_part};
@@ -30,6 +32,8 @@ pub use draw::{OperatorGroups, Pool, PoolError, SourceCandidate, VotingRight};
 pub use part::AddressPart;
 pub use rules::{QuorumRules, QuorumRulesError, QuorumTimeouts, VotingRule};
 pub use vote::{QuorumAction, QuorumEvent, QuorumVote};
+#[doc(hidden)]
+pub use wide_vote::WideVote;
 
 #[doc(hidden)]
 pub use crate::renamed::quorum::*;

@@ -40,6 +40,7 @@ mod release;
 #[cfg(test)]
 mod tests;
 mod unfinished;
+mod wide_votes;
 
 use apps::Adoption;
 use details::UnmanagedValues;
@@ -52,6 +53,8 @@ pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRe
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
 #[doc(hidden)]
 pub use release::ReleaseScope;
+#[doc(hidden)]
+pub use wide_votes::WideVoteResults;
 
 /// The name of the file in which the program keeps it.
 #[doc(hidden)]
@@ -142,6 +145,8 @@ pub struct SavedState {
     pub uplinks: UplinkHistory,
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     routes: RouteHistory,
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    wide_votes: WideVoteResults,
     /// The history of each source.
     #[cfg_attr(
         feature = "serde",
@@ -552,6 +557,7 @@ impl SavedState {
         self.places == other.places
             && self.uplinks == other.uplinks
             && self.routes == other.routes
+            && self.wide_votes == other.wide_votes
             && self.stops == other.stops
             && self.refusals == other.refusals
             && self.waits == other.waits

@@ -1,7 +1,7 @@
-//! Serialization of the saved state. Names, record types and fault classes are strings, and an
-//! address family is the number 4 or 6.
+//! Serialization of the saved state. Names, prefixes, record types and fault classes are strings,
+//! and an address family is the number 4 or 6.
 
-use crate::address::Family;
+use crate::address::{Family, Prefix};
 use crate::fault::FaultClass;
 use crate::name::DomainName;
 use crate::record::RecordType;
@@ -42,6 +42,19 @@ impl<'de> Deserialize<'de> for DomainName {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         checked(Self::parse(&text).ok(), text, "name")
+    }
+}
+
+impl Serialize for Prefix {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Prefix {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        checked(text.parse().ok(), text, "prefix")
     }
 }
 

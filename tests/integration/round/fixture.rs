@@ -6,7 +6,7 @@ use dynflare::daemon::{LateResultSender, run_with_late_results};
 use dynflare::report::event::RecordOutcome;
 use dynflare::round::{
     AddressInput, DetectionSetup, DnsAccess, Interrupt, ManagedRecord, ReviewSetup, Round,
-    RoundMode, UnsavedFailures, Uplink,
+    RoundMode, UnsavedFailures, Uplink, VoteScope,
 };
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::desired::{DesiredRrSet, OwnerMark, RecordTemplate};
@@ -447,6 +447,7 @@ impl Play {
             network: Network::new(NetworkSettings::default()),
             uplinks: (0..).zip(&self.uplinks).map(uplink).collect(),
             seed: 1,
+            scope: VoteScope::Panel,
             review: self.review.clone(),
         }
     }

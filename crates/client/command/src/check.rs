@@ -107,6 +107,9 @@ fn vote_summary(settings: &Settings) -> String {
     let vote = if quorum == 1 {
         "a single source can decide your IP address, so a wrong answer could be published"
             .to_owned()
+    } else if settings.has_wide_vote() {
+        let operators = settings.pool.value.iter().unique_by(|source| &source.operator).count();
+        format!("a new IP address is checked with a majority of {operators} IP lookup services")
     } else {
         let asked = settings.rules.panel_size().min(services);
         format!(

@@ -108,7 +108,10 @@ declare_settings! {
     panel {
         default: "5",
         argument: "--panel",
-        description: "how many IP lookup services are asked for your IP address",
+        description:
+            "how many IP lookup services are asked for your IP address; unless you set this, \
+             `pool`, `quorum`, `rule` or `privacy`, a new address is checked with a majority of \
+             all services",
     }
     quorum {
         default: "more than half of those asked",

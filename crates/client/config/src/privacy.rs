@@ -127,12 +127,6 @@ impl AllowedOperators {
         let voting = || pool.iter().filter(|source| source.vote == VotingRight::Full);
         let operators = voting().map(|source| source.operator.as_str()).unique().collect_vec();
 
-        let default_rules = QuorumRules::default();
-        let default_rules = format!(
-            "{} of {} independent IP lookup services must agree",
-            default_rules.quorum(),
-            default_rules.panel_size()
-        );
         let router = voting().any(Source::is_router);
         let router_warning =
             if router { "; answers of the router can be forged on the local network" } else { "" };
@@ -156,8 +150,8 @@ impl AllowedOperators {
         };
 
         ConfigNotice::new_note(message, self.location.as_ref()).with_hint(format!(
-            "a wrong answer would be published; without this setting, \
-             {default_rules}{router_warning}"
+            "a wrong answer would be published; without this setting, a majority of the IP lookup \
+             services decides{router_warning}"
         ))
     }
 }

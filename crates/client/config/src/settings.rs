@@ -3,7 +3,7 @@
 use crate::calendar::Schedule;
 use crate::diagnostic::Diagnostic;
 use crate::discovery::{DiscoverySettings, PlatformSettings};
-use crate::general::GeneralSettings;
+use crate::general::{AddressDisclosure, GeneralSettings};
 use crate::installation::Installation;
 use crate::origin::{Origin, Setting};
 use crate::page_address::{DEFAULT_PAGE_PORT, PageAddress};
@@ -199,6 +199,15 @@ impl Settings {
     /// A warning for each account whose quota the generated cron line would exceed.
     pub fn cron_quota_warnings(&self) -> Vec<Problem> {
         self.quota_usage.iter().filter_map(QuotaUsage::cron_warning).collect()
+    }
+
+    /// Whether a majority of all sources decides about a new address. A user who has chosen the
+    /// sources or the rules gets exactly those, even if they equal the defaults.
+    pub fn has_wide_vote(&self) -> bool {
+        let origins =
+            [&self.pool.origin, &self.panel.origin, &self.quorum.origin, &self.general.rule.origin];
+        origins.into_iter().all(|origin| *origin == Origin::Default)
+            && self.general.privacy.value == AddressDisclosure::Open
     }
 
     /// A note for each account whose quota the daemon would exceed.

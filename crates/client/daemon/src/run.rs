@@ -428,6 +428,9 @@ impl Daemon {
         if cause == RoundCause::Schedule {
             round.regular_check = Some(self.regular_check(&records));
         }
+        if cause == RoundCause::Sentinel {
+            round.detection.scope = round.detection.scope.for_expected_change();
+        }
         if self.may_have_other_name_servers(cause) {
             self.name_servers.forget_servers();
         }

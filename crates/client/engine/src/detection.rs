@@ -44,6 +44,9 @@ pub struct DetectionReport {
     pub temporary: Option<TemporaryAddress>,
     /// Whether a single source has only confirmed the result of an earlier vote.
     pub is_confirmation: bool,
+    /// The address or network that this or an earlier wide vote has accepted, as the services have
+    /// seen it.
+    pub wide_vote_result: Option<Prefix>,
     /// Whether the result is the published address, and services have recently also seen another
     /// one.
     pub has_two_lines: bool,
@@ -125,6 +128,7 @@ impl DetectionReport {
             detour: None,
             temporary: None,
             is_confirmation: false,
+            wide_vote_result: None,
             has_two_lines: false,
             equivalent_addresses: Vec::new(),
             other_interfaces: Vec::new(),

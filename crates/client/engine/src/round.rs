@@ -41,6 +41,7 @@ use address::detections::{DetectionTasks, RunningDetections};
 pub use address::expected_addresses::ExpectedAddresses;
 pub use address::named_source::accepted_blocks;
 pub use address::review::{LocalNetworkReader, ReviewSetup};
+pub use address::vote_scope::VoteScope;
 use address::{breakers, detours};
 use context::RoundContext;
 use desired::evidence::UplinkSelector;
@@ -144,7 +145,7 @@ fn spawn_all(tasks: DetectionTasks) {
     }
 }
 
-/// Saves what the detections showed about uplinks and sources.
+/// Saves what the detections showed about addresses, uplinks and sources.
 fn note_detections(
     context: &RoundContext,
     detections: &[Arc<DetectionReport>],
@@ -162,6 +163,9 @@ fn note_detections(
         opened.extend(breakers::note(&mut state.tracks, report, now));
         detours::note_route(state.routes_mut(), report, now);
         note_uplink(&mut state.uplinks, report, now);
+        if let Some(seen) = report.wide_vote_result {
+            state.wide_votes_mut().note(&report.path(), seen);
+        }
     }
     opened
 }

@@ -20,7 +20,7 @@ use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::{
     AddressInput, DetectionHistory, DetectionSetup, DnsAccess, DnsView, Interrupt, ManagedRecord,
-    ReviewSetup, Round, RoundMode, UnsavedFailures, Uplink,
+    ReviewSetup, Round, RoundMode, UnsavedFailures, Uplink, VoteScope,
 };
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{self, LoadedState, StateFile};
@@ -93,6 +93,7 @@ pub fn detection_setup(
     DetectionSetup {
         sources: sources.into(),
         rules: settings.rules,
+        scope: if settings.has_wide_vote() { VoteScope::WideIfNew } else { VoteScope::Panel },
         filters: AddressFilters {
             allow: settings.general.allow.value.clone(),
             deny: settings.general.deny.value.clone(),

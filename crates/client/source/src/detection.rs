@@ -1,28 +1,30 @@
 //! Detects the address of one family with real sources, in real time.
 //!
-//! [`QuorumVote`] decides which source to ask next, [`asking`] sends the questions, and
-//! [`counting`] turns sources and answers into the terms of the vote. A source is identified by its
+//! `voting` runs the vote that decides which source to ask next, `asking` sends the questions, and
+//! `counting` turns sources and answers into the terms of the vote. A source is identified by its
 //! index in [`DetectionContext::sources`] everywhere, also in the vote.
 
 mod asking;
 mod counting;
 mod routes;
 mod two_lines;
+mod voting;
 
 pub use routes::{is_out_of_reach, route, system_route};
+pub use voting::Widening;
 
 use crate::filters::AddressFilters;
 use crate::{AnswerDetails, Source, SourceError};
 use asking::DetectionRun;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{
-    AddressPart, Opinion, PoolError, QuorumAction, QuorumEvent, QuorumOutcome, QuorumRules,
-    QuorumVote, Verdict,
+    AddressPart, Opinion, PoolError, QuorumOutcome, QuorumRules, QuorumVote, Verdict,
 };
 use dynflare_net::{Network, is_unanswered_lookup};
 use itertools::Itertools;
 use std::net::IpAddr;
 use std::time::Duration;
+use voting::RunningVote;
 
 /// Everything a detection needs except the address family and the random seed.
 #[derive(Clone, Copy, Debug)]
@@ -117,30 +119,21 @@ impl DetectionContext<'_> {
         parts: &[AddressPart],
         seed: u64,
     ) -> Result<Detection, PoolError> {
-        let mut vote =
-            QuorumVote::new(self.pool(family)?, *self.rules, seed).with_address_parts(parts);
-        let mut run = DetectionRun::new(*self, family).await;
-        let mut wake = Duration::ZERO;
-        let mut event = QuorumEvent::Start;
-        loop {
-            for (source, extra_time) in run.extra_times() {
-                vote.set_extra_time(source, extra_time);
-            }
-            // The last sources may need no name. They tell a broken resolver from a dead line.
-            if run.answers().last().is_some_and(SourceAnswer::is_unresolved) {
-                vote.wait_for_an_answer();
-            }
+        self.vote(family, parts, seed, Widening::Never).await
+    }
 
-            for action in vote.handle_event(run.elapsed(), event) {
-                match action {
-                    QuorumAction::Ask(source) => run.ask(source),
-                    QuorumAction::WakeAt(time) => wake = time,
-                    QuorumAction::Drop(source) => run.drop(source),
-                    QuorumAction::Decided(verdict) => return Ok(run.finish(verdict)),
-                }
-            }
-            event = run.next(wake).await;
-        }
+    /// Like [`Self::detect_parts`], but further operators may correct the panel.
+    pub async fn vote(
+        &self,
+        family: Family,
+        parts: &[AddressPart],
+        seed: u64,
+        widening: Widening,
+    ) -> Result<Detection, PoolError> {
+        let panel =
+            QuorumVote::new(self.pool(family)?, *self.rules, seed).with_address_parts(parts);
+        let run = DetectionRun::new(*self, family).await;
+        Ok(RunningVote::new(panel, widening).decide(run).await)
     }
 
     /// Asks every source that serves the family once and waits for all of them. Used to show every

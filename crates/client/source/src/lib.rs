@@ -40,7 +40,7 @@ mod text;
 pub mod time_limits;
 mod tunnel;
 
-pub use detection::{Detection, DetectionContext, SourceAnswer};
+pub use detection::{Detection, DetectionContext, SourceAnswer, Widening};
 pub use echo::ConnectBackServer;
 pub use failure::SourceError;
 pub use filters::AddressFilters;

@@ -153,18 +153,26 @@ impl Pool {
                 counts.take(self, ballot.source);
             }
         }
-        let is_in_every_ballot = |group: usize| {
-            agreeing.iter().all(|ballot| self.candidates[ballot.source].groups.holds(group))
-        };
         if operators.len() >= rules.quorum() {
             outcome
         } else if !others.is_empty() {
             QuorumOutcome::Split
-        } else if (0..self.limits.len()).any(is_in_every_ballot) {
+        } else if self.has_shared_group(&agreeing.iter().copied()) {
             QuorumOutcome::TooFew
         } else {
             outcome
         }
+    }
+
+    /// Whether one group contains the operators of all these ballots.
+    pub(super) fn has_shared_group<'a>(
+        &self,
+        ballots: &(impl Iterator<Item = &'a Ballot> + Clone),
+    ) -> bool {
+        let is_in_every_ballot = |group: usize| {
+            ballots.clone().all(|ballot| self.candidates[ballot.source].groups.holds(group))
+        };
+        (0..self.limits.len()).any(is_in_every_ballot)
     }
 
     /// The candidates, in the order given.

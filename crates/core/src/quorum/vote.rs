@@ -60,12 +60,12 @@ enum CandidateState {
 /// The state of a vote.
 #[derive(Clone, Debug)]
 pub struct QuorumVote {
-    rules: QuorumRules,
+    pub(super) rules: QuorumRules,
     /// The parts of the address that need a result.
-    parts: Vec<AddressPart>,
-    pool: Pool,
+    pub(super) parts: Vec<AddressPart>,
+    pub(super) pool: Pool,
     /// The candidates in the order in which they are asked.
-    order: Vec<usize>,
+    pub(super) order: Vec<usize>,
     /// The state of each candidate, by its index in the pool.
     states: Vec<CandidateState>,
     /// How much longer than the rules allow each candidate may take.
@@ -192,7 +192,7 @@ impl QuorumVote {
     }
 
     /// When a candidate that was asked at this time counts as failed.
-    fn expiry(&self, candidate: usize, since: Duration) -> Duration {
+    pub(super) fn expiry(&self, candidate: usize, since: Duration) -> Duration {
         since
             .saturating_add(self.rules.times().source_timeout)
             .saturating_add(self.extra_times[candidate])

@@ -17,7 +17,7 @@ use dynflare_core::safety::SafetyLimits;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::round::{
     AddressInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode,
-    RoundOutcome, UnsavedFailures,
+    RoundOutcome, UnsavedFailures, VoteScope,
 };
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::problem::Problem;
@@ -151,6 +151,7 @@ impl DemoEnvironment {
             network: self.network.clone(),
             uplinks: BTreeMap::new(),
             seed: getrandom::u64().map_err(io::Error::other)?,
+            scope: VoteScope::Panel,
             review: ReviewSetup::default(),
         })
     }

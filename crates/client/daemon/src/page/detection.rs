@@ -30,6 +30,7 @@ pub(super) fn render_detection(
     let columns = [("service", "Source"), ("answer", "Answer"), ("number", "Duration")];
     let ballots =
         address.ballots.iter().sorted_by_key(|ballot| (!ballot.is_opinion(), ballot.took_ms));
+    let answers = address.ballots.iter().filter(|ballot| ballot.is_opinion()).count();
     let rows = html! { @for ballot in ballots { (render_answer(ballot)) } };
     html! {
         details id=(id) open[address.verdict != AddressVerdict::Agreed] {
@@ -37,7 +38,9 @@ pub(super) fn render_detection(
                 "Last lookup of " (address.label()) span.quiet { (Vote::of(address).summary()) }
             }
             (table(&title, &columns, &rows))
-            @if address.panel > 0 {
+            @if address.panel > 0 && answers > address.panel as usize {
+                p.quiet { "Dynflare has asked more sources than usual to check this IP address." }
+            } @else if address.panel > 0 {
                 p.quiet {
                     "Dynflare accepts an IP address if at least " (address.quorum) " of "
                     (address.panel) " sources report it."

@@ -274,7 +274,7 @@ mod tests {
     use super::*;
     use async_trait::async_trait;
     use dynflare_core::quorum::QuorumRules;
-    use dynflare_engine::round::ReviewSetup;
+    use dynflare_engine::round::{ReviewSetup, VoteScope};
     use dynflare_net::NetworkSettings;
     use dynflare_source::{AddressFilters, Engine, SourceError};
     use std::collections::{BTreeSet, HashMap};
@@ -287,6 +287,7 @@ mod tests {
             network: Network::new(NetworkSettings::default()),
             uplinks: BTreeMap::new(),
             seed: 7,
+            scope: VoteScope::Panel,
             review: ReviewSetup::default(),
         })
     }

@@ -9,6 +9,7 @@ pub(super) fn merge(mut merged: SavedState, base: &SavedState, current: &SavedSt
     merged.zones.merge(&base.zones, &current.zones);
     merged.services.merge(&base.services, &current.services);
     merged.routes_mut().merge(base.routes(), current.routes());
+    merged.wide_votes_mut().merge(base.wide_votes(), current.wide_votes());
     merged.notices.merge(&base.notices, &current.notices);
 
     for (uplink, family, last_seen) in current.uplinks.observations() {

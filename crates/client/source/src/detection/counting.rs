@@ -1,7 +1,7 @@
 //! Turns sources into the candidates of a vote, and their answers into ballots. It sends nothing.
 
 use crate::SharedRiskGroup;
-use crate::detection::{DetectionContext, SourceAnswer};
+use crate::detection::{Detection, DetectionContext, SourceAnswer};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{
     AddressPart, Ballot, OperatorGroups, Pool, PoolError, QuorumOutcome, SourceCandidate, Verdict,
@@ -74,6 +74,22 @@ impl DetectionContext<'_> {
             late,
             dropped: Vec::new(),
             ballots,
+        }
+    }
+
+    /// Lets the majority of the answers to [`Self::ask_all`] decide, as it does in a wide vote.
+    pub fn apply_majority(&self, detection: &mut Detection) {
+        let Ok(pool) = self.pool(detection.family) else { return };
+        let Verdict { outcome, networks, ballots, .. } = &mut detection.verdict;
+        let correct = |outcome: &mut QuorumOutcome, part| {
+            if let Some(opinion) = pool.independent_majority(ballots, part, self.rules) {
+                *outcome = QuorumOutcome::Agreed(opinion);
+            }
+        };
+
+        correct(outcome, AddressPart::Whole);
+        for (length, outcome) in networks {
+            correct(outcome, AddressPart::Network(*length));
         }
     }
 

@@ -59,6 +59,12 @@ impl DetectionContext<'_> {
         let mut answers: BTreeMap<OperatorId, SourceAnswer> =
             answered.map(|answer| (self.operator(answer.source), answer.clone())).collect();
 
+        // A wide vote may have enough answers already, and deSEC only allows three requests a
+        // minute.
+        if let Some(detection) = self.with_result(vote, &answers, kept) {
+            return Some(detection);
+        }
+
         let voters = self
             .serving(vote.family)
             .into_iter()

@@ -131,6 +131,7 @@ fn context(provider: &Arc<Held>) -> ZoneContext {
             network,
             uplinks: BTreeMap::new(),
             seed: 1,
+            scope: dynflare_engine::round::VoteScope::Panel,
             review: dynflare_engine::round::ReviewSetup::default(),
         },
         local_zone: None,

@@ -4,7 +4,7 @@ use crate::detection::{DetectionKey, DetectionReport};
 use crate::round::managed_record::ManagedRecord;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::detour::{PublishedMatch, RouteHistory};
-use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::{SavedState, WideVoteResults};
 use dynflare_core::uplink::DetectionPath;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -19,6 +19,7 @@ pub(crate) type AddressConfirmations = BTreeMap<DetectionPath, (IpAddr, String)>
 #[derive(Clone, Debug, Default)]
 pub struct DetectionHistory {
     pub(crate) routes: RouteHistory,
+    pub(super) wide_votes: WideVoteResults,
     /// For each detection, its records that have addresses.
     published: BTreeMap<DetectionKey, Vec<RecordAddresses>>,
     /// The detections of records that have no other uplink.
@@ -30,7 +31,11 @@ pub struct DetectionHistory {
 impl DetectionHistory {
     /// The history of these records.
     pub fn new(records: &[ManagedRecord], state: &SavedState) -> Self {
-        let mut history = Self { routes: state.routes().clone(), ..Self::default() };
+        let mut history = Self {
+            routes: state.routes().clone(),
+            wide_votes: state.wide_votes().clone(),
+            ..Self::default()
+        };
         for managed in records {
             let values = state.managed_values(&managed.account_rrset_key());
             for key in managed.detection_keys() {

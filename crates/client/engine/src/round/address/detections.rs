@@ -5,9 +5,10 @@ use crate::detection::{DetectionKey, DetectionReport};
 use crate::round::address::detection_history::DetectionHistory;
 use crate::round::address::detours::NetworkSnapshots;
 use crate::round::address::review::ReviewSetup;
+use crate::round::address::vote_scope::VoteScope;
 use crate::round::interrupt::Interrupt;
 use crate::round::managed_record::ManagedRecord;
-use dynflare_core::address::Family;
+use dynflare_core::address::{Family, Prefix};
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumRules};
 pub use dynflare_core::uplink::DetectionPath;
 use dynflare_net::{BoxFuture, Network, SocketBinding};
@@ -34,6 +35,8 @@ pub struct DetectionSetup {
     pub sources: Arc<[Source]>,
     /// The rules for the quorum.
     pub rules: QuorumRules,
+    /// Whether further operators can correct the panel.
+    pub scope: VoteScope,
     /// Which addresses are accepted.
     pub filters: AddressFilters,
     /// The network settings with the default route.
@@ -78,7 +81,7 @@ impl DetectionSetup {
         Some(setup)
     }
 
-    /// Asks sources until the vote is decided. `None` if too few support the family, which the
+    /// Asks a panel until its vote is decided. `None` if too few support the family, which the
     /// configuration check only accepts if no record requires it.
     pub(super) async fn vote(&self, family: Family, parts: &[AddressPart]) -> Option<Detection> {
         self.detection_context().detect_parts(family, parts, self.seed).await.ok()
@@ -93,15 +96,23 @@ impl DetectionSetup {
     ) -> Option<DetectionReport> {
         let key = DetectionKey { named_source: None, path: path.clone() };
         let setup = self.for_key(&key, history)?;
-        let detection =
-            async { Some(setup.detection_context().ask_all_for_parts(path.family, parts).await) };
+        let detection = async {
+            let context = setup.detection_context();
+            let mut detection = context.ask_all_for_parts(path.family, parts).await;
+            if self.scope != VoteScope::Panel {
+                context.apply_majority(&mut detection);
+            }
+            Some(detection)
+        };
         setup.run_and_review(detection, &key, parts, history).await
     }
 
-    /// Detects the address of the default route, although no record needs it.
+    /// Detects the address of the default route, although no record needs it. It is only shown, so
+    /// a panel is enough.
     pub async fn detect_family(&self, family: Family) -> Option<DetectionReport> {
         let key = DetectionKey { named_source: None, path: DetectionPath { family, uplink: None } };
-        self.detect_one(&key, &[AddressPart::Whole], &DetectionHistory::default()).await
+        let setup = Self { scope: VoteScope::Panel, ..self.clone() };
+        setup.detect_one(&key, &[AddressPart::Whole], &DetectionHistory::default()).await
     }
 
     /// Asks the sources that these records name, as a round does.
@@ -139,18 +150,37 @@ impl DetectionSetup {
         if let Some(report) = self.confirm(key, parts, history).await {
             return Some(report);
         }
+        self.ask_pool(key, parts, history).await
+    }
 
+    /// Lets the pool vote, and keeps the published address if that still works.
+    async fn ask_pool(
+        &self,
+        key: &DetectionKey,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        let context = self.detection_context();
+        let widening = self.scope.widening(&key.path, &history.wide_votes);
+        let published = history.addresses(key);
+
+        // The review may replace the address that the services have seen.
+        let mut seen = None;
         let vote = async {
-            let detection = self.vote(key.path.family, parts).await?;
-            let published = history.addresses(key);
-            let has_two_lines = history.has_two_lines(key);
-            Some(
-                self.detection_context()
-                    .prefer_published(detection, &published, has_two_lines)
-                    .await,
-            )
+            let voted = context.vote(key.path.family, parts, self.seed, widening).await.ok()?;
+            let detection =
+                context.prefer_published(voted, &published, history.has_two_lines(key)).await;
+
+            let agreed = parts.iter().filter_map(|part| detection.verdict.agreed_prefix(*part));
+            seen = agreed.max_by_key(Prefix::length);
+            Some(detection)
         };
-        self.run_and_review(vote, key, parts, history).await
+        let mut report = self.run_and_review(vote, key, parts, history).await?;
+
+        if self.scope != VoteScope::Panel {
+            report.wide_vote_result = seen;
+        }
+        Some(report)
     }
 
     /// Asks one source whether the address of the last vote is still the current one. `None` unless
