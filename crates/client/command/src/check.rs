@@ -10,6 +10,7 @@ use crate::table::table;
 use dynflare_config::{
     Diagnostic, EffectiveSetting, Environment, RecordSettings, ServeSettings, Settings,
 };
+use dynflare_daemon::trigger::sentinel;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::words::{join_and, pluralize};
 use itertools::Itertools;
@@ -20,6 +21,8 @@ const MAX_LISTED_SOURCES: usize = 5;
 
 /// Runs `dynflare check`. With `-v`, it also shows the access that the configuration needs.
 pub fn run(settings: &Settings, environment: &Environment, output: &Output) -> Exit {
+    print_notices(sentinel::ineffective_setting_note(settings).as_slice(), output);
+
     let access = (output.detail >= DetailLevel::Verbose)
         .then(|| AccessReport::new(settings, environment, output));
     print_result(settings, access.as_ref(), output)

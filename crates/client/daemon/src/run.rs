@@ -27,7 +27,7 @@ use crate::lease::{LeaseStateWriter, Replica};
 use crate::record_tracker::SavedWrite;
 use crate::recorder::{RecordNews, Recorder};
 use crate::translate;
-use crate::trigger::{self, Sentinel, Trigger};
+use crate::trigger::{Sentinel, Trigger};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::lease::LeaseRole;
 use dynflare_core::name::DomainName;
@@ -689,9 +689,6 @@ impl Daemon {
 
 /// Creates the sentinel, which checks the address between rounds.
 fn sentinel(settings: &Settings, setup: &RoundSetup) -> Sentinel {
-    let mut detection =
-        round_setup::detection_setup(settings, setup.network(), &SavedState::default());
-    detection.sources =
-        trigger::sentinel::sources(&settings.pool, settings.general.privacy.value).into();
-    Sentinel::new(&detection)
+    let detection = round_setup::detection_setup(settings, setup.network(), &SavedState::default());
+    Sentinel::for_pool(&settings.pool, settings.general.privacy.value, detection)
 }

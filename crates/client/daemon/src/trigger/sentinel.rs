@@ -10,8 +10,12 @@
 //!
 //! Some networks block UDP. If a question over UDP has no answer after a second, another operator
 //! is asked over TCP, and the silent source is avoided for an hour.
+//!
+//! With `privacy = "provider-only"`, there are too few operators to take turns. If Cloudflare is a
+//! provider, its STUN server therefore gets every question, even after it has been silent: a
+//! connection is often down for a moment before it gets a new address.
 
-use dynflare_config::{AddressDisclosure, Origin, Setting};
+use dynflare_config::{AddressDisclosure, ConfigNotice, Origin, Setting, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{Opinion, VotingRight, check_address};
 use dynflare_engine::round::{DetectionPath, DetectionSetup};
@@ -19,6 +23,7 @@ use dynflare_net::Network;
 use dynflare_report::words::group;
 use dynflare_source::table::SOURCES;
 use dynflare_source::{BuiltInSource, Source, SourceQuestion, detection, time_limits};
+use itertools::Itertools;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -36,6 +41,10 @@ const MIN_UDP_INTERVAL: Duration = Duration::from_secs(60);
 /// The built-in source that is meant for the users of another program.
 const NOT_FOR_GENERAL_USE: &str = "stun-nextcloud";
 
+/// The built-in source that Cloudflare's TURN FAQ calls free and unlimited. Cloudflare's name
+/// server is no alternative, because many routers intercept port 53.
+const UNLIMITED_SOURCE: &str = "stun-cloudflare";
+
 /// How long to wait for an answer over UDP before a source is asked over TCP as well.
 const UDP_WAIT: Duration = Duration::from_secs(1);
 
@@ -45,6 +54,8 @@ const UDP_PAUSE: Duration = Duration::from_secs(60 * 60);
 /// Selects and asks the sources.
 pub struct Sentinel {
     operators: Vec<OperatorSources>,
+    /// The source that gets every question, instead of the operators in turn.
+    unlimited: Option<Source>,
     setup: DetectionSetup,
     /// When each operator was last asked for each detection path.
     last_asked: Mutex<BTreeMap<(DetectionPath, usize), Instant>>,
@@ -60,17 +71,27 @@ struct OperatorSources {
 }
 
 impl Sentinel {
-    /// Creates a sentinel that asks the remote sources in `setup`, which should come from
-    /// [`sources`]. The seed determines which operator is first.
-    pub fn new(setup: &DetectionSetup) -> Self {
-        let remote = |source: &&Source| source.is_remote() && source.kind() != "tunnel";
+    /// Creates a sentinel that asks the [`sources`] for this pool, with the other settings of
+    /// `setup`.
+    pub fn for_pool(
+        pool: &Setting<Vec<Source>>,
+        privacy: AddressDisclosure,
+        mut setup: DetectionSetup,
+    ) -> Self {
+        setup.sources = sources(pool, privacy).into();
+        Self { unlimited: unlimited_source(pool, privacy), ..Self::new(&setup) }
+    }
+
+    /// Creates a sentinel that asks the remote sources in `setup` in turn. The seed determines
+    /// which operator is first.
+    fn new(setup: &DetectionSetup) -> Self {
         let operator_sources = |(_, mut sources): (&String, Vec<Source>)| {
             let built_in = sources[0].is_built_in();
             sources.sort_by_key(cost);
             OperatorSources { sources, built_in }
         };
-        let sources =
-            setup.sources.iter().filter(remote).map(|source| (&source.operator, source.clone()));
+        let suitable = setup.sources.iter().filter(|source| is_suitable(source));
+        let sources = suitable.map(|source| (&source.operator, source.clone()));
         let mut operators: Vec<OperatorSources> =
             group(sources).into_iter().map(operator_sources).collect();
         // Different installations start with different operators.
@@ -79,6 +100,7 @@ impl Sentinel {
         operators.rotate_left(first);
         Self {
             operators,
+            unlimited: None,
             setup: setup.clone(),
             last_asked: Mutex::default(),
             udp_failures: Mutex::default(),
@@ -124,6 +146,10 @@ impl Sentinel {
 
     /// Selects the next source. UDP needs a thirtieth of the traffic of TLS, so it comes first.
     fn choose(&self, path: &DetectionPath) -> Option<&Source> {
+        if let Some(source) = &self.unlimited {
+            return Some(source);
+        }
+
         let failures = self.udp_failures.lock().clone();
         let has_failed = |source: &Source| {
             failures
@@ -238,6 +264,10 @@ impl Sentinel {
     }
 }
 
+fn is_suitable(source: &Source) -> bool {
+    source.is_remote() && source.kind() != "tunnel"
+}
+
 fn uses_udp(source: &Source) -> bool {
     cost(source) == 0
 }
@@ -252,15 +282,56 @@ fn cost(source: &Source) -> u8 {
     }
 }
 
-/// The sources for the sentinel: the pool and, if the user has neither changed it nor limited
-/// privacy, the cheap built-in sources outside of it. Their answers can be forged on the way, but
-/// the sentinel makes no decision.
+/// The sources for the sentinel: the pool and, if the user has not changed it, the cheap built-in
+/// sources outside of it that `privacy` allows. Their answers can be forged on the way, but the
+/// sentinel makes no decision.
 pub fn sources(pool: &Setting<Vec<Source>>, privacy: AddressDisclosure) -> Vec<Source> {
     let mut found = pool.value.clone();
     if (&pool.origin, privacy) == (&Origin::Default, AddressDisclosure::Open) {
         found.extend(udp_sources());
     }
+    found.extend(unlimited_source(pool, privacy));
     found
+}
+
+/// Cloudflare's STUN server, if `privacy` has chosen the pool and allows Cloudflare.
+fn unlimited_source(pool: &Setting<Vec<Source>>, privacy: AddressDisclosure) -> Option<Source> {
+    if pool.origin != Origin::Default || privacy != AddressDisclosure::ProviderOnly {
+        return None;
+    }
+
+    let row = BuiltInSource::find(UNLIMITED_SOURCE)?;
+    let is_allowed = pool.value.iter().any(|source| source.operator == row.operator);
+    is_allowed.then(|| row.source())
+}
+
+/// A note if the user has set `sentinel`, but no source may be asked that often.
+pub fn ineffective_setting_note(settings: &Settings) -> Option<ConfigNotice> {
+    let Setting { value: Some(interval), origin } = &settings.general.sentinel else { return None };
+    let privacy = settings.general.privacy.value;
+    if *origin == Origin::Default || unlimited_source(&settings.pool, privacy).is_some() {
+        return None;
+    }
+
+    let mut asked = sources(&settings.pool, privacy);
+    asked.retain(is_suitable);
+    let operators = asked.iter().unique_by(|source| &source.operator).count();
+    let has_frequent_source =
+        asked.iter().any(|source| !source.is_built_in() || (uses_udp(source) && operators > 1));
+    let rotation = interval.saturating_mul(u32::try_from(operators).unwrap_or(u32::MAX));
+    if has_frequent_source || rotation >= MIN_INTERVAL {
+        return None;
+    }
+
+    let problem = if asked.is_empty() {
+        "has no effect, because Dynflare does not ask routers, tunnels or sources on this machine \
+         between update checks"
+    } else {
+        "is shorter than your sources allow, because Dynflare only asks each of these public \
+         services every 5 minutes between update checks"
+    };
+    let note = ConfigNotice::new_note(format!("`sentinel` ({origin}) {problem}"), None);
+    Some(note.with_hint("to notice a new IP address sooner, shorten `interval` instead"))
 }
 
 /// The built-in services that only the sentinel asks by default.
@@ -298,11 +369,6 @@ mod tests {
 
     fn usual() -> Vec<Source> {
         let pool = Setting { value: Source::default_pool(), origin: Origin::Default };
-        assert_eq!(
-            sources(&pool, AddressDisclosure::ProviderOnly).len(),
-            pool.value.len(),
-            "no other source may be asked"
-        );
         sources(&pool, AddressDisclosure::Open)
     }
 
@@ -344,6 +410,35 @@ mod tests {
         let own = Source::parse_spec("url:https://ip.example.org/").expect("a source");
         let own = sentinel(vec![own]);
         assert!((0..9).all(|_| own.choose(&line(Family::V4)).is_some()));
+    }
+
+    /// The sentinel with `privacy = "provider-only"` and records at these providers.
+    fn provider_only(operators: &[&str]) -> Sentinel {
+        let pool = Setting::from_default(Source::pool_for_operators(operators));
+        Sentinel::for_pool(&pool, AddressDisclosure::ProviderOnly, sentinel(Vec::new()).setup)
+    }
+
+    #[dynflare_testkit::test(start_paused)]
+    async fn provider_only_asks_cloudflare_each_time_even_after_a_lost_packet() {
+        let path = line(Family::V4);
+        for operators in [&["cloudflare"][..], &["cloudflare", "desec"]] {
+            let sentinel = provider_only(operators);
+            let lost = (path.clone(), "stun-cloudflare".to_owned());
+            sentinel.udp_failures.lock().insert(lost, Instant::now());
+
+            for _ in 0..3 {
+                assert_eq!(sentinel.choose(&path).expect("a source").id, "stun-cloudflare");
+            }
+            let over_tcp = sentinel.choose_rested(&path, |source| !uses_udp(source));
+            assert!(over_tcp.is_some(), "HTTPS remains if UDP is blocked");
+        }
+    }
+
+    #[dynflare_testkit::test(start_paused)]
+    async fn provider_only_does_not_ask_cloudflare_for_another_provider() {
+        let sentinel = provider_only(&["desec"]);
+        assert_eq!(sentinel.choose(&line(Family::V4)).expect("a source").id, "desec");
+        assert!(sentinel.choose(&line(Family::V4)).is_none());
     }
 
     #[test]
