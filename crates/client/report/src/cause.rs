@@ -10,7 +10,7 @@ use crate::words::{
 use dynflare_core::address::Family;
 use dynflare_core::detour::{Detour, DetourDecision};
 use dynflare_core::plan::PlanNote;
-use dynflare_core::quorum::{AddressRefusal, QuorumOutcome};
+use dynflare_core::quorum::{AddressRefusal, QuorumOutcome, Verdict, VoteTally};
 use dynflare_core::record::RecordType;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety::SafetyRefusal;
@@ -512,5 +512,23 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
         .join(", ");
     let failed =
         if failures.is_empty() { String::new() } else { format!(", {} failed", failures.len()) };
-    format!("{problem}: {answers} ({} must agree{failed})", verdict.quorum)
+    format!("{problem}: {answers} ({}{failed})", unmet_requirement(verdict))
+}
+
+/// What the most frequent answer lacks in a vote without a result.
+fn unmet_requirement(verdict: &Verdict) -> String {
+    let quorum = verdict.quorum;
+    let tally = VoteTally::of(&verdict.ballots);
+    let votes = tally.most_votes();
+
+    if verdict.outcome != QuorumOutcome::Split || votes < quorum {
+        format!("{quorum} must agree")
+    } else if 2 * votes <= tally.voters() {
+        "no address has a majority".to_owned()
+    } else {
+        format!(
+            "{quorum} independent services must agree, but some of the {votes} in the majority are \
+             related, for example through the same network or country"
+        )
+    }
 }
