@@ -159,6 +159,25 @@ impl ProcessGroup {
         command.env_remove(UNIT_INPUT_VARIABLE).kill_on_drop(true).spawn().map(Self)
     }
 
+    /// Whether the program has exited with an error. It keeps its process ID, so that dropping the
+    /// group still ends its child processes.
+    #[cfg(unix)]
+    pub fn has_failed(&mut self) -> bool {
+        use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
+        let id = self.0.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
+        let Some(id) = id else { return false };
+
+        let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+        let status = waitid(WaitId::Pid(id), options).ok().flatten();
+        status.is_some_and(|status| status.exit_status() != Some(0))
+    }
+
+    /// Whether the program has exited with an error.
+    #[cfg(not(unix))]
+    pub fn has_failed(&mut self) -> bool {
+        self.0.try_wait().ok().flatten().is_some_and(|status| !status.success())
+    }
+
     async fn end(
         &mut self,
         input: Option<&str>,

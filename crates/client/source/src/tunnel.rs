@@ -111,7 +111,13 @@ impl TunnelEngine {
                 Ok(received) => return Ok(self.read(&received, family)?),
                 Err(error) => error,
             };
-            if self.settings.command.is_none() || error.no_route || !timer.wait().await {
+            if self.settings.command.is_none() || error.no_route {
+                return Err(error);
+            }
+            if let Some(fault) = listener.program_failure() {
+                return Err(fault.into());
+            }
+            if !timer.wait().await {
                 return Err(error);
             }
         }

@@ -26,7 +26,7 @@ pub(super) struct TunnelListener {
     pub(super) url: BaseUrl,
     expected: ExpectedPaths,
     // Declared before the server, so that the program ends before the listener closes.
-    _program: Option<TunnelProcess>,
+    program: Option<Mutex<TunnelProcess>>,
     _server: HttpServer,
 }
 
@@ -138,7 +138,12 @@ impl TunnelListener {
         let url = known_url
             .or_else(|| program.as_ref()?.url.clone())
             .ok_or_else(|| Fault::invalid("a tunnel needs a URL or a command"))?;
-        Ok(Self { url, expected, _program: program, _server: server })
+        Ok(Self { url, expected, program: program.map(Mutex::new), _server: server })
+    }
+
+    /// Why there is no tunnel, if its program has exited with an error.
+    pub(super) fn program_failure(&self) -> Option<Fault> {
+        self.program.as_ref()?.lock().failure()
     }
 
     /// Registers a new one-time path.

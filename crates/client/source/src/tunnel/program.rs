@@ -9,6 +9,7 @@ use dynflare_net::error::os_error_text;
 use dynflare_net::http::BaseUrl;
 use dynflare_net::program::ProcessGroup;
 use std::process::Stdio;
+use std::sync::{Arc, OnceLock};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader};
 use tokio::process::{ChildStderr, ChildStdout, Command};
 use tokio::task::JoinSet;
@@ -16,14 +17,17 @@ use tokio::task::JoinSet;
 /// A running program. Dropping it kills the process group.
 #[derive(Debug)]
 pub(super) struct TunnelProcess {
+    name: String,
     group: ProcessGroup,
+    /// The last line of the error output, once that has ended.
+    last_error: Arc<OnceLock<String>>,
     /// The URL of the tunnel, if it had to be read from the output.
     pub(super) url: Option<BaseUrl>,
     /// Tasks that keep reading the output, so that the program never blocks on a full pipe.
     drains: JoinSet<()>,
 }
 
-/// How many bytes of each output stream are searched for the URL.
+/// How many bytes of each output stream are searched for the URL or an error.
 const MAX_OUTPUT: u64 = 64 * 1024;
 
 impl TunnelProcess {
@@ -47,7 +51,13 @@ impl TunnelProcess {
         }
         let group =
             ProcessGroup::spawn(&mut command).map_err(|error| fault(&os_error_text(&error)))?;
-        let mut process = Self { group, url: None, drains: JoinSet::new() };
+        let mut process = Self {
+            name: name.to_owned(),
+            group,
+            last_error: Arc::default(),
+            url: None,
+            drains: JoinSet::new(),
+        };
 
         let output = process.group.0.stdout.take().zip(process.group.0.stderr.take());
         let (mut out, mut err) = output.ok_or_else(|| fault("cannot read its output"))?;
@@ -55,9 +65,27 @@ impl TunnelProcess {
             process.url = Some(wait_for_url(name, &mut out, &mut err, url_part).await?);
         }
         process.drains.spawn(drain(out));
-        process.drains.spawn(drain(err));
+        process.drains.spawn(keep_last_line(err, Arc::clone(&process.last_error)));
         Ok(Some(process))
     }
+
+    /// Why there is no tunnel, if the program has exited with an error.
+    pub(super) fn failure(&mut self) -> Option<Fault> {
+        let last_line = self.last_error.get()?;
+        if !self.group.has_failed() {
+            return None;
+        }
+        Some(program_fault(format!("{} cannot open the tunnel", self.name), last_line))
+    }
+}
+
+/// The fault of a program that has given up, with the last line that it has printed.
+fn program_fault(description: String, last_line: &str) -> Fault {
+    let fault = unavailable(description).with_hint(
+        "check that the tunnel's command works for the user who runs Dynflare; in a service, ssh \
+         needs `-i KEY` and `-o UserKnownHostsFile=FILE`",
+    );
+    if last_line.is_empty() { fault } else { fault.with_reply(excerpt(last_line.trim())) }
 }
 
 /// Waits until the program prints a URL without a path that contains `url_part`.
@@ -87,8 +115,18 @@ async fn wait_for_url(
         }
     }
 
-    let fault = unavailable(format!("{program} did not print the URL of the tunnel"));
-    Err(if last.is_empty() { fault } else { fault.with_reply(excerpt(last.trim())) })
+    Err(program_fault(format!("{program} did not print the URL of the tunnel"), &last))
+}
+
+/// Reads the error output to its end, and then stores the last line that is not empty.
+async fn keep_last_line(mut output: ChildStderr, last_line: Arc<OnceLock<String>>) {
+    let mut bytes = Vec::new();
+    // A read error counts as the end of the output.
+    let _ = (&mut output).take(MAX_OUTPUT).read_to_end(&mut bytes).await;
+    drain(output).await;
+
+    let text = String::from_utf8_lossy(&bytes);
+    last_line.get_or_init(|| text.trim_end().lines().last().unwrap_or_default().to_owned());
 }
 
 async fn drain(mut output: impl AsyncRead + Unpin) {
