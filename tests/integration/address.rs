@@ -9,3 +9,5 @@ mod named_sources;
 mod prefix;
 mod privacy;
 mod quorum;
+mod sentinel_setting;
+mod wide_answers;

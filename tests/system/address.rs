@@ -6,6 +6,7 @@ mod change_during_detection;
 mod choice;
 mod dead_line;
 mod home_ipv6;
+mod majority;
 mod named_interfaces;
 mod panel;
 mod quorum;

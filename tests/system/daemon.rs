@@ -1,7 +1,7 @@
 //! `dynflare run` with real servers, and in simulated networks.
 
 #[cfg(target_os = "linux")]
-mod clock;
+pub(crate) mod clock;
 mod discovery;
 #[cfg(target_os = "linux")]
 mod idle;

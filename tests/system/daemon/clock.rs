@@ -11,7 +11,7 @@ use std::fs;
 use std::path::PathBuf;
 
 /// The variant of libfaketime for multi-threaded programs (Debian package faketime).
-fn library() -> Option<PathBuf> {
+pub(crate) fn library() -> Option<PathBuf> {
     if !installed(&["faketime"]) {
         return None;
     }

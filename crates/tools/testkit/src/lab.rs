@@ -28,7 +28,7 @@ pub use bind::LabBind;
 pub use dns_hierarchy::DnsHierarchy;
 pub use echo_source::{echo, echo_tls};
 pub use miniupnpd::Miniupnpd;
-pub use public_services::{LabUnbound, PublicServices};
+pub use public_services::{LabUnbound, PublicServices, ServiceAnswer, ServiceScript};
 pub use server::{LabServer, PemFiles};
 pub use tunnel::{LabLocaltunnelServer, LabSshServer};
 

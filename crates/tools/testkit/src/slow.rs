@@ -71,7 +71,7 @@ pub async fn https(
 }
 
 /// The server's end of a connection with this latency.
-fn far(tcp: TcpStream, latency: Latency) -> DuplexStream {
+pub(crate) fn far(tcp: TcpStream, latency: Latency) -> DuplexStream {
     let connected = Instant::now() + latency.round_trip;
     let (server, wire) = tokio::io::duplex(WINDOW);
     let (from_client, mut to_client) = tcp.into_split();

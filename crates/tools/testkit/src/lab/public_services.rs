@@ -6,14 +6,17 @@ use crate::http_server::{TestHttpServer, handler, reply, serve_http};
 use crate::lab::{Lab, LabBind, LabHost};
 use crate::nameserver::ZONE;
 use crate::requirements::installed;
+use crate::slow::{self, Latency};
 use crate::tls::TestCertificate;
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::{Request, Response};
 use std::future::ready;
 use std::net::{IpAddr, SocketAddr};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpListener;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
@@ -30,6 +33,17 @@ const NAME_SERVERS: [&str; 6] = [
     "2620:119:35::35",
 ];
 
+/// What a service reports over TLS, and when.
+pub struct ServiceAnswer {
+    /// The reported address.
+    pub address: IpAddr,
+    /// How long the service waits before it answers.
+    pub delay: Duration,
+}
+
+/// Chooses an answer, from the hostname of the service and the address of the client.
+pub type ServiceScript = Arc<dyn Fn(&str, IpAddr) -> ServiceAnswer + Send + Sync>;
+
 /// The services. They end when the value is dropped.
 pub struct PublicServices {
     _tcp: Vec<TestHttpServer>,
@@ -40,6 +54,28 @@ impl PublicServices {
     /// Starts them with a certificate for all of their names. Must be called inside a tokio
     /// runtime.
     pub fn start(lab: &Lab, identity: &TestCertificate) -> Self {
+        let honest = |_: &str, address| ServiceAnswer { address, delay: Duration::ZERO };
+        Self::with_script(lab, identity, Arc::new(honest))
+    }
+
+    /// Starts only the services with TLS, on a listener for HTTPS and one for DNS over TLS.
+    pub fn on_listeners(
+        [web, dns]: [TcpListener; 2],
+        identity: &TestCertificate,
+        latency: Option<Latency>,
+        script: ServiceScript,
+    ) -> Self {
+        let behaviour = Behaviour { script, latency };
+        let tcp = vec![
+            web_server(web, identity, behaviour.clone()),
+            dns_over_tls(dns, identity, behaviour),
+        ];
+        Self { _tcp: tcp, _udp: JoinSet::new() }
+    }
+
+    /// Like [`Self::start`], with other answers over TLS. Those over UDP stay correct.
+    pub fn with_script(lab: &Lab, identity: &TestCertificate, script: ServiceScript) -> Self {
+        let behaviour = Behaviour { script, latency: None };
         lab.ip(
             LabHost::INTERNET,
             &NAME_SERVERS.map(|address| format!("addr add {address} dev lo")).join("\n"),
@@ -52,10 +88,18 @@ impl PublicServices {
         let mut udp = JoinSet::new();
         for address in NAME_SERVERS.into_iter().chain(NAMED) {
             udp.spawn(answer_datagrams(lab.udp(LabHost::INTERNET, &at(address, 53)), dns_response));
-            tcp.push(dns_over_tls(lab.listen(LabHost::INTERNET, &at(address, 853)), identity));
+            tcp.push(dns_over_tls(
+                lab.listen(LabHost::INTERNET, &at(address, 853)),
+                identity,
+                behaviour.clone(),
+            ));
         }
         for address in NAMED {
-            tcp.push(web_server(lab.listen(LabHost::INTERNET, &at(address, 443)), identity));
+            tcp.push(web_server(
+                lab.listen(LabHost::INTERNET, &at(address, 443)),
+                identity,
+                behaviour.clone(),
+            ));
             for port in [3478, 19302] {
                 udp.spawn(answer_datagrams(
                     lab.udp(LabHost::INTERNET, &at(address, port)),
@@ -126,14 +170,50 @@ fn octets(address: IpAddr) -> Vec<u8> {
     }
 }
 
-fn web_server(listener: TcpListener, identity: &TestCertificate) -> TestHttpServer {
+trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
+
+/// How the services with TLS behave.
+#[derive(Clone)]
+struct Behaviour {
+    script: ServiceScript,
+    latency: Option<Latency>,
+}
+
+impl Behaviour {
+    /// Accepts a connection, and waits until the answer is due. Returns the address to report.
+    async fn accept(
+        &self,
+        acceptor: TlsAcceptor,
+        tcp: TcpStream,
+    ) -> std::io::Result<(SocketAddr, impl Stream + use<>)> {
+        let peer = tcp.peer_addr()?;
+        let stream: Box<dyn Stream> = match self.latency {
+            Some(latency) => Box::new(slow::far(tcp, latency)),
+            None => Box::new(tcp),
+        };
+        let stream = acceptor.accept(stream).await?;
+
+        let answer = (self.script)(stream.get_ref().1.server_name().unwrap_or_default(), peer.ip());
+        if !answer.delay.is_zero() {
+            tokio::time::sleep(answer.delay).await;
+        }
+        Ok((SocketAddr::new(answer.address, peer.port()), stream))
+    }
+}
+
+fn web_server(
+    listener: TcpListener,
+    identity: &TestCertificate,
+    behaviour: Behaviour,
+) -> TestHttpServer {
     let acceptor = TlsAcceptor::from(identity.server_config());
     TestHttpServer::with_connection_handler("https", listener, move |tcp| {
         let acceptor = acceptor.clone();
+        let behaviour = behaviour.clone();
         async move {
-            let (Ok(peer), Ok(stream)) = (tcp.peer_addr(), acceptor.accept(tcp).await) else {
-                return;
-            };
+            let Ok((peer, stream)) = behaviour.accept(acceptor, tcp).await else { return };
             let respond = move |request| ready(web_response(&request, peer));
             serve_http(stream, handler(respond)).await;
         }
@@ -164,13 +244,18 @@ fn web_response(request: &Request<Bytes>, peer: SocketAddr) -> Response<Bytes> {
     reply(200, text)
 }
 
-fn dns_over_tls(listener: TcpListener, identity: &TestCertificate) -> TestHttpServer {
+fn dns_over_tls(
+    listener: TcpListener,
+    identity: &TestCertificate,
+    behaviour: Behaviour,
+) -> TestHttpServer {
     let acceptor = TlsAcceptor::from(identity.clone().without_alpn().server_config());
     TestHttpServer::with_connection_handler("tls", listener, move |tcp| {
         let acceptor = acceptor.clone();
+        let behaviour = behaviour.clone();
         async move {
             let exchange = async {
-                let (peer, mut stream) = (tcp.peer_addr()?, acceptor.accept(tcp).await?);
+                let (peer, mut stream) = behaviour.accept(acceptor, tcp).await?;
                 let mut query = vec![0; stream.read_u16().await?.into()];
                 stream.read_exact(&mut query).await?;
 
