@@ -40,6 +40,13 @@ pub(crate) const FILLED: &[(&str, &str)] = &[
 /// and the test that runs it, with a part of its text. Their arguments are checked nevertheless.
 pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
     (
+        "docs/guide/service.md",
+        "CLOUDFLARE_API_KEY=… CLOUDFLARE_API_SECRET=… ",
+        "it needs a global API key",
+        "tests/integration/update/original_program.rs",
+        "(\"CLOUDFLARE_API_SECRET\", KEY)",
+    ),
+    (
         "",
         "dynflare notify test",
         "it needs a notification target",
@@ -243,6 +250,9 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
 pub(crate) const FOREIGN: &[Foreign] = &[
     ("docs/development/systems.md", "printf '#!/bin/sh", CROSS, OTHER_SYSTEMS),
     ("docs/development/systems.md", "export CC_aarch64_apple_darwin=", CROSS, OTHER_SYSTEMS),
+    ("docs/guide/configuration.md", "ssh-keygen ", "it writes to the system", None),
+    ("docs/guide/configuration.md", "chown dynflare ", "it writes to the system", None),
+    ("docs/guide/configuration.md", "ssh-keyscan ", "it needs the reader's server", None),
     ("", "git clone ", DOWNLOAD, None),
     ("", "install -m 755 target/quick/dynflare /usr/local/bin/$", "it writes to the system", None),
     (

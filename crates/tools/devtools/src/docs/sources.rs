@@ -22,7 +22,8 @@ const OTHERS: &str = "
 To use one of these, add its ID to `pool`, or use `--source ID`. If an answer could be forged on \
 its way, it is shown, but not counted. Unless you set `pool` or `privacy`, the daemon also \
 [asks](../guide/how-it-works.md#how-often-dynflare-checks) those with UDP between its \
-checks, except `stun-nextcloud`.
+checks, except `stun-nextcloud`. With `privacy = \"provider-only\"` at Cloudflare, it asks \
+`stun-cloudflare`.
 ";
 
 const CUSTOM: &str = r#"
@@ -99,7 +100,8 @@ separated by `&`:
 
 ### Tunnel
 
-Dynflare sends itself a request through a tunnel, and the tunnel's server reports where the request came from.
+Dynflare sends itself a request through a tunnel, and the tunnel's server reports where the request came from. The guide has
+[a complete example with `ssh -R`](../guide/configuration.md#find-your-address-through-an-ssh-tunnel).
 
 | form | tunnel |
 |---|---|
