@@ -7,6 +7,7 @@ mod cluster;
 mod daemon;
 mod dns;
 mod home;
+mod lookup_services;
 mod name_servers;
 mod page;
 mod probe;
@@ -52,11 +53,13 @@ struct BenchOutcome {
     title: &'static str,
     runs: Vec<RunMeasurement>,
     requests: usize,
+    /// The most IP lookup services that a run has asked.
+    lookups: usize,
     floor: Duration,
     limit: Duration,
 }
 
-const REMOTE_CASES: [BenchCase; 6] = [
+const REMOTE_CASES: [BenchCase; 7] = [
     BenchCase {
         title: "one record, no change",
         start: InitialRecords::Correct,
@@ -74,6 +77,12 @@ const REMOTE_CASES: [BenchCase; 6] = [
         start: InitialRecords::Stale,
         records: BenchRecords::One,
         floor: 5,
+    },
+    BenchCase {
+        title: "one record, change, repeated",
+        start: InitialRecords::KnownStale,
+        records: BenchRecords::One,
+        floor: 7,
     },
     BenchCase {
         title: "one record, `zone_id`, no change",
@@ -246,6 +255,7 @@ async fn measure(
             if round > 0 {
                 outcome.runs.push(run);
                 outcome.requests = outcome.requests.max(requests);
+                outcome.lookups = outcome.lookups.max(servers.sources.lookups());
             }
         }
     }
@@ -258,7 +268,7 @@ fn outcome(case: &BenchCase, away: Duration) -> BenchOutcome {
         BenchRecords::One | BenchRecords::OneWithZoneId => floor.mul_f64(1.1),
         BenchRecords::Hundred => floor.mul_f64(1.2),
     };
-    BenchOutcome { title: case.title, runs: Vec::new(), requests: 0, floor, limit }
+    BenchOutcome { title: case.title, runs: Vec::new(), requests: 0, lookups: 0, floor, limit }
 }
 
 impl BenchOutcome {

@@ -4,6 +4,7 @@
 //! The program reads `/etc/resolv.conf`, only uses port 53, and distrusts name servers with local
 //! addresses. So the measurement runs on a host of the lab.
 
+use crate::bench::lookup_services;
 use domain::base::iana::Rcode;
 use domain::base::{Message, MessageBuilder, Name, Rtype};
 use domain::rdata::{A, Ns};
@@ -29,6 +30,7 @@ pub(super) fn run_in_lab(arguments: &[&str]) -> Result<(), String> {
     for (_, address) in SERVERS {
         lab.ip(LabHost::HOME, &format!("addr add {address}/32 dev lo"));
     }
+    lookup_services::prepare_host(&lab);
 
     let failed = |error: std::io::Error| format!("cannot start the measurement: {error}");
     let mut command = lab.command_in(LabHost::HOME, "env");

@@ -60,8 +60,11 @@ pub(super) fn section(
     let mut text = format!("Measured on {}.\n\n", machine());
     let r = ROUND_TRIP.as_millis();
     line(&mut text, &format!("### Time, with every server {r} ms away\n"));
-    line(&mut text, "| case | floor | target | median | least | 9 in 10 below | API requests | |");
-    line(&mut text, "|---|--:|--:|--:|--:|--:|--:|---|");
+    line(
+        &mut text,
+        "| case | floor | target | median | least | 9 in 10 below | API requests | lookups | |",
+    );
+    line(&mut text, "|---|--:|--:|--:|--:|--:|--:|--:|---|");
     for outcome in remote {
         let wall = outcome.wall();
         let is_met = wall.median <= outcome.limit && outcome.requests <= REQUEST_LIMIT;
@@ -71,9 +74,10 @@ pub(super) fn section(
         line(
             &mut text,
             &format!(
-                "| {} | {cells} | {} | {} |",
+                "| {} | {cells} | {} | {} | {} |",
                 outcome.title,
                 outcome.requests,
+                outcome.lookups,
                 verdict(is_met)
             ),
         );

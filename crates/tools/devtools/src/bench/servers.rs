@@ -1,17 +1,16 @@
-//! The servers for single runs: five echo sources of five operators, a fake Cloudflare and DNS for
+//! The servers for single runs: the built-in IP lookup services, a fake Cloudflare and DNS for
 //! its zones, all with the same simulated round trip.
 
 use crate::bench::child::{self, RunMeasurement};
+use crate::bench::lookup_services::BenchLookupServices;
 use crate::bench::name_servers::BenchZones;
 use crate::bench::{BenchCase, BenchRecords};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
-use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::slow::{self, Latency};
 use dynflare_testkit::tls::CertificateAuthority;
 use serde_json::Value;
-use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
@@ -25,6 +24,8 @@ pub(super) enum InitialRecords {
     /// The current address, as in a cron job: earlier runs have read it, seen it in DNS, and saved
     /// their state.
     Known,
+    /// The same, but the address has changed since those runs.
+    KnownStale,
 }
 
 const CONFIG_FILE: &str = "dynflare.toml";
@@ -34,8 +35,6 @@ const STALE: &str = "203.0.113.200";
 const TOKEN: &str = "cfut_loopbackTokenOfTheBenchmark0123456789abcdefghijk";
 const ZONE: &str = "example.org";
 const ZONES: [&str; 5] = ["a.example", "b.example", "c.example", "d.example", "e.example"];
-/// Built-in sources of five operators that answer with the bare address.
-const SOURCES: [&str; 5] = ["amazon", "desec", "hetzner", "ipify", "ipinfo"];
 
 /// How many runs precede a repeated one. A run that changes a record may leave the look at DNS to
 /// the next one.
@@ -44,7 +43,7 @@ const EARLIER_RUNS: usize = 2;
 pub(super) struct BenchServers {
     cloudflare: FakeCloudflare,
     api: TestHttpServer,
-    sources: Vec<FakeEcho>,
+    pub(super) sources: BenchLookupServices,
     authority: CertificateAuthority,
     zone_id: String,
     folder: Folder,
@@ -66,15 +65,7 @@ impl BenchServers {
         } else {
             TestHttpServer::https(&identity, cloudflare.handler()).await
         };
-        let mut sources = Vec::new();
-        for _ in SOURCES {
-            let answer = EchoAnswer::address(ADDRESS);
-            sources.push(if is_remote {
-                FakeEcho::slow(&identity, Latency::exact(away), answer).await
-            } else {
-                FakeEcho::https(&identity, answer).await
-            });
-        }
+        let sources = BenchLookupServices::start(&authority, away).await?;
 
         let names = zones().map(|(zone, _)| zone).collect();
         BenchZones { names, cloudflare: cloudflare.clone() }.serve(away).await?;
@@ -96,7 +87,7 @@ impl BenchServers {
         looks_at_dns: bool,
     ) -> Result<(RunMeasurement, usize), String> {
         self.prepare(case.start, case.records)?;
-        if case.start == InitialRecords::Known {
+        if matches!(case.start, InitialRecords::Known | InitialRecords::KnownStale) {
             let mut has_agreement = false;
             for _ in 0..EARLIER_RUNS {
                 has_agreement |= self.has_dns_agreement(program, "update").await?;
@@ -105,6 +96,7 @@ impl BenchServers {
                 return Err("the earlier runs have not looked at DNS".to_owned());
             }
             self.cloudflare.clear_log();
+            self.sources.reset(ADDRESS);
         }
 
         let (program, arguments, variables) =
@@ -165,10 +157,13 @@ impl BenchServers {
     }
 
     fn restore(&self, start: InitialRecords) {
-        let content = match start {
-            InitialRecords::Correct | InitialRecords::Known => ADDRESS,
-            InitialRecords::Stale => STALE,
+        let (content, reported) = match start {
+            InitialRecords::Correct | InitialRecords::Known => (ADDRESS, ADDRESS),
+            InitialRecords::Stale => (STALE, ADDRESS),
+            InitialRecords::KnownStale => (STALE, STALE),
         };
+        self.sources.reset(reported);
+
         for (zone, count) in zones() {
             for record in self.cloudflare.records(zone) {
                 self.cloudflare.remove_record(&record.id);
@@ -205,21 +200,15 @@ impl BenchServers {
                 ZONES.into_iter().flat_map(of).collect()
             }
         };
-        let mut text = format!(
+        format!(
             "version = 1\n\
              records = {records:?}\n\
-             pool = {SOURCES:?}\n\
              allow = [\"203.0.113.0/24\"]\n\
              \n\
              [providers.cloudflare]\n\
              base_url = \"{}/client/v4\"\n",
             named(self.api.base())
-        );
-        for (id, source) in SOURCES.iter().zip(&self.sources) {
-            write!(text, "\n[sources.{id}]\nurl = \"{}\"\n", named(source.base()))
-                .expect("writing to a String");
-        }
-        text
+        )
     }
 }
 

@@ -1,0 +1,76 @@
+//! The built-in IP lookup services for single runs, so that the program uses its default pool.
+
+use dynflare_source::SOURCES;
+use dynflare_testkit::lab::{Lab, LabHost, PublicServices, ServiceAnswer};
+use dynflare_testkit::slow::Latency;
+use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::net::TcpListener;
+
+const WEB_SERVER: &str = "192.0.2.80";
+
+/// The only default source that is not reached by a name.
+const OPENDNS: &str = "208.67.222.222";
+
+fn hostnames() -> Vec<&'static str> {
+    let pool = SOURCES.iter().filter(|source| source.in_default_pool);
+    pool.filter_map(|source| source.v4?.split('/').nth(2)?.rsplit('#').next()).collect()
+}
+
+/// Gives the host of the measurement the names and addresses of the services.
+pub(super) fn prepare_host(lab: &Lab) {
+    for address in [WEB_SERVER, OPENDNS] {
+        lab.ip(LabHost::HOME, &format!("addr add {address}/32 dev lo"));
+    }
+    let entries: Vec<_> = hostnames().into_iter().map(|name| (name, WEB_SERVER)).collect();
+    lab.hosts(LabHost::HOME, &entries);
+}
+
+struct State {
+    address: IpAddr,
+    lookups: usize,
+}
+
+/// The running services, which all report the same address.
+pub(super) struct BenchLookupServices {
+    state: Arc<Mutex<State>>,
+    _servers: PublicServices,
+}
+
+impl BenchLookupServices {
+    pub(super) async fn start(
+        authority: &CertificateAuthority,
+        round_trip: Duration,
+    ) -> Result<Self, String> {
+        let listen = async |address: &str, port: u16| {
+            let listener = TcpListener::bind((address, port)).await;
+            listener.map_err(|error| format!("cannot listen at {address}: {error}"))
+        };
+        let listeners = [listen(WEB_SERVER, 443).await?, listen(OPENDNS, 853).await?];
+
+        let state = Arc::new(Mutex::new(State { address: [0; 4].into(), lookups: 0 }));
+        let shared = Arc::clone(&state);
+        let script = move |_: &str, _| {
+            let mut state = shared.lock().expect("no server panics");
+            state.lookups += 1;
+            ServiceAnswer { address: state.address, delay: Duration::ZERO }
+        };
+
+        let identity = authority.issue(&hostnames(), CertificateValidity::Current);
+        let latency = (!round_trip.is_zero()).then(|| Latency::exact(round_trip));
+        let servers = PublicServices::on_listeners(listeners, &identity, latency, Arc::new(script));
+        Ok(Self { state, _servers: servers })
+    }
+
+    /// Reports this address from now on, and starts to count the lookups again.
+    pub(super) fn reset(&self, address: &str) {
+        let address = address.parse().expect("an address");
+        *self.state.lock().expect("no server panics") = State { address, lookups: 0 };
+    }
+
+    pub(super) fn lookups(&self) -> usize {
+        self.state.lock().expect("no server panics").lookups
+    }
+}
