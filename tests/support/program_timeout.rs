@@ -22,11 +22,9 @@ pub(crate) async fn time_out_when_ready<T>(
     tokio::join!(work, expire).0
 }
 
-/// Waits until the child of a killed program has ended. In a container without an init process, it
-/// remains as a zombie.
-pub(crate) fn wait_for_end_of_orphan(process: u32) {
-    wait_until_blocking("the child process has ended", || {
-        let status = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
-        status.is_empty() || status.contains(") Z ")
-    });
+/// Whether the child of a killed program still runs. In a container without an init process, it
+/// remains as a zombie after its end.
+pub(crate) fn is_orphan_running(process: u32) -> bool {
+    let status = std::fs::read_to_string(format!("/proc/{process}/stat"));
+    status.is_ok_and(|status| !status.contains(") Z "))
 }

@@ -78,7 +78,8 @@ async fn reading_a_name_or_the_whole_zone_returns_a_conflicting_cname() {
     assert_eq!(keys_at(&setting, &keys[..1]).await, ["a.example.org CNAME elsewhere.example.com"]);
 }
 
-#[dynflare_testkit::test]
+/// The clock is paused, because the fake can need longer for 10,000 records than a request may take.
+#[dynflare_testkit::test(start_paused)]
 async fn reads_all_pages_of_a_name_and_of_a_zone() {
     let setting = Setting::new().await;
     for number in 1..=101 {

@@ -2,13 +2,14 @@
 
 use crate::custom_providers::{key, name};
 use crate::support::custom_provider::run_with_config;
-use crate::support::program_timeout::{time_out_when_ready, wait_for_end_of_orphan};
+use crate::support::program_timeout::{is_orphan_running, time_out_when_ready};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Txt};
 use dynflare_provider::exec::{ExecAdapter, ExecProviderSettings};
 use dynflare_provider::{ProviderZone, RrSetAdapter};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_until_blocking;
 use std::time::Duration;
 
 /// A program that stores one RRset in a file and logs all requests in another.
@@ -229,7 +230,7 @@ async fn kills_a_program_and_its_child_processes_after_a_timeout() {
     assert_eq!(fault.class, FaultClass::Unavailable);
 
     let child = file_text(&folder, "child").trim().parse().expect("a process ID");
-    wait_for_end_of_orphan(child);
+    wait_until_blocking("the child process has ended", || !is_orphan_running(child));
 }
 
 #[dynflare_testkit::test]

@@ -258,17 +258,14 @@ async fn too_few_operators_are_an_error_and_just_enough_a_warning() {
     let said = "warning: ip-address: IPv4: confirmed by 3 independent sources (3 required); if \
                 one fails, Dynflare cannot detect your IP address";
     assert_eq!(about(&ran, "ip-address"), [said]);
-    let silent = format!(
-        "no usable answer from {} and {}: temporarily unavailable (HTTP 503)",
-        OPERATED[0], OPERATED[1]
-    );
-    assert!(
-        about(&ran, "sources")
-            .iter()
-            .any(|line| line.starts_with("note:") && line.contains(&silent)),
-        "{}",
-        ran.stdout
-    );
+    // The sources are listed in the order of their answers.
+    let notes = [[0, 1], [1, 0]].map(|order| {
+        let [first, second] = order.map(|source| OPERATED[source]);
+        format!("no usable answer from {first} and {second}: temporarily unavailable (HTTP 503)")
+    });
+    let is_note =
+        |line: &&str| line.starts_with("note:") && notes.iter().any(|note| line.contains(note));
+    assert!(about(&ran, "sources").iter().any(is_note), "{}", ran.stdout);
 
     lab.sources[2].set_answer(EchoAnswer::Reply(503, Vec::new()));
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 1);

@@ -1,10 +1,11 @@
 //! Notifications by running a program: its input, its exit code, and the end of all its processes.
 
 use crate::support::notifications::{WithValue, changed, deliver, network, of};
-use crate::support::program_timeout::{time_out_when_ready, wait_for_end_of_orphan};
+use crate::support::program_timeout::{is_orphan_running, time_out_when_ready};
 use dynflare_core::fault::FaultClass;
 use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_until_blocking;
 use std::time::Duration;
 
 /// The text of a file. It is empty if the file does not exist.
@@ -103,7 +104,7 @@ async fn kills_a_program_and_its_child_processes_after_a_timeout_and_does_not_re
     );
 
     let child = file_text(&folder, "child").trim().parse().expect("a process ID");
-    wait_for_end_of_orphan(child);
+    wait_until_blocking("the child process has ended", || !is_orphan_running(child));
 }
 
 #[dynflare_testkit::test]

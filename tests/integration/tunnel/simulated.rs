@@ -1,6 +1,7 @@
 //! Tunnels with a simulated public end: the headers it adds, headers that clients forge, and
 //! missing requests.
 
+use crate::support::program_timeout::is_orphan_running;
 use crate::support::tunnel_source::{ask, ask_trusting, free_port, source};
 use dynflare_core::quorum::VotingRight;
 use dynflare_net::http_server::client_address::ForwardingMethod;
@@ -9,7 +10,6 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::wait_until;
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
 use dynflare_testkit::port::wait_until_closed;
-use dynflare_testkit::signal::is_running;
 use dynflare_testkit::tls::CertificateAuthority;
 use std::net::Ipv4Addr;
 use std::num::NonZeroUsize;
@@ -231,7 +231,7 @@ async fn simultaneous_requests_share_one_listener() {
 
 /// Whether a process exists.
 fn alive(pid: &str) -> bool {
-    is_running(pid.trim().parse().expect("a process ID"))
+    is_orphan_running(pid.trim().parse().expect("a process ID"))
 }
 
 #[dynflare_testkit::test]
