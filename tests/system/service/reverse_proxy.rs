@@ -99,4 +99,9 @@ fn an_existing_site_survives_the_setup_and_becomes_the_reverse_proxy() {
 
     let findings = as_root(&machine, DOCTOR);
     assert!(!findings.contains("already listens"), "{findings}");
+
+    // Only root can see that the remaining ports belong to Dynflare's own server.
+    as_root(&machine, "systemctl stop nginx");
+    let told = as_root(&machine, &format!("cd /tmp && setpriv --reuid nobody {init}"));
+    assert!(!told.contains("already listens"), "{told}");
 }

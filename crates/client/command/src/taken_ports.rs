@@ -38,7 +38,8 @@ const INTERMEDIARIES: &[&str] = &[
 pub struct TakenPorts {
     /// `None` if the program is unknown, and could therefore also be Dynflare's own server.
     pub program: Option<String>,
-    ports: Vec<u16>,
+    /// The ports among those that the server needs.
+    pub ports: Vec<u16>,
 }
 
 impl TakenPorts {
@@ -46,6 +47,8 @@ impl TakenPorts {
     /// processes, so call this before it starts.
     pub fn find(addresses: &[SocketAddr]) -> Vec<Self> {
         let listeners = read_listeners();
+        // The user may have renamed the binary.
+        let own_name = fs::read_to_string("/proc/self/comm").unwrap_or_default();
 
         let mut by_program: BTreeMap<Option<String>, Vec<u16>> = BTreeMap::new();
         for address in addresses {
@@ -56,7 +59,8 @@ impl TakenPorts {
             }
 
             let programs = find_programs(&in_the_way);
-            if programs.iter().any(|name| name.contains("dynflare")) {
+            if programs.iter().any(|name| name.contains("dynflare") || name == own_name.trim_end())
+            {
                 continue;
             }
 
@@ -124,13 +128,16 @@ fn parse_address(digits: &str) -> Option<IpAddr> {
     <[u8; 16]>::try_from(octets).ok().map(|ipv6| IpAddr::from(ipv6).to_canonical())
 }
 
-/// Whether two sockets cannot both listen. `[::]` usually includes the IPv4 addresses.
-fn overlap(first: SocketAddr, second: SocketAddr) -> bool {
-    let includes = |outer: IpAddr, inner: IpAddr| {
-        outer == inner || outer.is_unspecified() && (outer.is_ipv6() || inner.is_ipv4())
-    };
-    first.port() == second.port()
-        && (includes(first.ip(), second.ip()) || includes(second.ip(), first.ip()))
+/// Whether the server certainly cannot listen at `wanted`. Its own `[::]` includes IPv4, but the
+/// kernel's table does not show whether that of another program does.
+fn overlap(wanted: SocketAddr, taken: SocketAddr) -> bool {
+    if wanted.port() != taken.port() {
+        return false;
+    }
+    if wanted.is_ipv4() != taken.is_ipv4() {
+        return wanted.is_ipv6() && wanted.ip().is_unspecified();
+    }
+    wanted.ip() == taken.ip() || wanted.ip().is_unspecified() || taken.ip().is_unspecified()
 }
 
 /// The names of the processes that have these sockets. Only root sees those of other users.
@@ -168,6 +175,7 @@ mod tests {
             // systemd-resolved
             ("192.0.2.53:53", "127.0.0.53:53", false),
             ("[2001:db8::53]:53", "0.0.0.0:53", false),
+            ("192.0.2.53:53", "[::]:53", false),
             ("[::]:443", "[::]:80", false),
         ] {
             let [wanted, taken] = [wanted, taken].map(|text| text.parse().expect("an address"));

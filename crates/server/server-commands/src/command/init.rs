@@ -128,7 +128,10 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Result<(), Exit> {
 
     // These are only warnings, because the files may be meant for another machine.
     for taken in TakenPorts::find(&[&[HTTPS, HTTP, STATUS], plan.dns.as_slice()].concat()) {
-        output.problem(&taken.warning());
+        let is_own_server = taken.program.is_none() && taken.ports.contains(&STATUS.port());
+        if !is_own_server {
+            output.problem(&taken.warning());
+        }
     }
     Ok(())
 }
