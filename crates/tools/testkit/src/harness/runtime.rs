@@ -83,8 +83,8 @@ mod tests {
             answer.await;
         }
 
-        let expected = format!("it waits at {}:{}:13: answer.await;", file!(), line!() - 3);
         let report = describe_hang(Duration::ZERO);
+        let expected = format!("it waits at {}:{}:13: answer.await;", file!(), line!() - 4);
         assert!(report.ends_with(&expected), "{report}");
     }
 }
