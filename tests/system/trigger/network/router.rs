@@ -3,6 +3,7 @@
 use super::{PATIENCE, Watched, at};
 use dynflare::daemon::trigger::{RouterEventMode, Trigger, TriggerKind};
 use dynflare_testkit::deadline::LoopDeadline;
+use dynflare_testkit::harness::wait_until_blocking;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, Miniupnpd, PacketAction};
 use socket2::SockRef;
 use std::net::{IpAddr, Ipv4Addr};
@@ -37,11 +38,24 @@ impl Watched {
     }
 }
 
+/// Waits for the answer to a NAT-PMP request. miniupnpd reports its start before it watches its
+/// interfaces, so it can miss an earlier change.
+fn wait_until_router_answers(lab: &Lab) {
+    let socket = lab.udp(LabHost::HOME, "0.0.0.0:0");
+    socket.set_nonblocking(true).expect("the option is supported");
+    wait_until_blocking("the router answers", || {
+        socket.send_to(&[0, 0], "192.168.77.1:5351").expect("the packet can be sent");
+        socket.recv(&mut [0; 16]).is_ok()
+    });
+}
+
 #[test]
 fn receives_the_announcements_of_a_real_router() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     lab.set_wan(wan(0));
     let Some(_router) = Miniupnpd::start(&lab) else { return };
+    wait_until_router_answers(&lab);
+
     at(&lab, LabHost::HOME, async || {
         let mut watched = Watched::start(RouterEventMode::Listen);
         watched.watches(TriggerKind::Router).await;
