@@ -21,10 +21,3 @@ pub(crate) async fn time_out_when_ready<T>(
     };
     tokio::join!(work, expire).0
 }
-
-/// Whether the child of a killed program still runs. In a container without an init process, it
-/// remains as a zombie after its end.
-pub(crate) fn is_orphan_running(process: u32) -> bool {
-    let status = std::fs::read_to_string(format!("/proc/{process}/stat"));
-    status.is_ok_and(|status| !status.contains(") Z "))
-}

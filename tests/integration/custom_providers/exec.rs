@@ -2,7 +2,7 @@
 
 use crate::custom_providers::{key, name};
 use crate::support::custom_provider::run_with_config;
-use crate::support::program_timeout::{is_orphan_running, time_out_when_ready};
+use crate::support::program_timeout::time_out_when_ready;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Txt};
@@ -10,6 +10,7 @@ use dynflare_provider::exec::{ExecAdapter, ExecProviderSettings};
 use dynflare_provider::{ProviderZone, RrSetAdapter};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::wait_until_blocking;
+use dynflare_testkit::signal::is_orphan_running;
 use std::time::Duration;
 
 /// A program that stores one RRset in a file and logs all requests in another.

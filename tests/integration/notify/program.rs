@@ -1,11 +1,12 @@
 //! Notifications by running a program: its input, its exit code, and the end of all its processes.
 
 use crate::support::notifications::{WithValue, changed, deliver, network, of};
-use crate::support::program_timeout::{is_orphan_running, time_out_when_ready};
+use crate::support::program_timeout::time_out_when_ready;
 use dynflare_core::fault::FaultClass;
 use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::wait_until_blocking;
+use dynflare_testkit::signal::is_orphan_running;
 use std::time::Duration;
 
 /// The text of a file. It is empty if the file does not exist.

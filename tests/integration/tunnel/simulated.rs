@@ -1,7 +1,6 @@
 //! Tunnels with a simulated public end: the headers it adds, headers that clients forge, and
 //! missing requests.
 
-use crate::support::program_timeout::is_orphan_running;
 use crate::support::tunnel_source::{ask, ask_trusting, free_port, source};
 use dynflare_core::quorum::VotingRight;
 use dynflare_net::http_server::client_address::ForwardingMethod;
@@ -10,6 +9,7 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::wait_until;
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
 use dynflare_testkit::port::wait_until_closed;
+use dynflare_testkit::signal::is_orphan_running;
 use dynflare_testkit::tls::CertificateAuthority;
 use std::net::Ipv4Addr;
 use std::num::NonZeroUsize;

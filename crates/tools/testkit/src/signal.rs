@@ -20,6 +20,13 @@ pub fn is_running(process: u32) -> bool {
     pid(process).is_some_and(|pid| test_kill_process(pid).is_ok())
 }
 
+/// Whether the child of a killed program still runs. In a container without an init process, it
+/// remains as a zombie after its end.
+pub fn is_orphan_running(process: u32) -> bool {
+    let status = std::fs::read_to_string(format!("/proc/{process}/stat"));
+    status.is_ok_and(|status| !status.contains(") Z "))
+}
+
 fn pid(process: u32) -> Option<Pid> {
     Pid::from_raw(process.try_into().ok()?)
 }

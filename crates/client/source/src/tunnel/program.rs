@@ -226,20 +226,19 @@ mod tests {
         assert!(flood.is_err());
     }
 
-    #[cfg(unix)]
+    #[cfg(target_os = "linux")]
     #[dynflare_testkit::test]
     async fn dropping_a_program_also_ends_its_child_processes() {
-        let script = "sleep 600 & echo http://127.0.0.1:{port} $!; wait";
+        use dynflare_testkit::harness::wait_until;
+        use dynflare_testkit::signal::is_orphan_running;
+
+        let script = "sleep 600 & echo http://child-$!:{port}; wait";
         let (process, url) = spoken(&shell(script)).await.expect("the program prints a URL");
-        assert_eq!(url.to_string(), "http://127.0.0.1:4711");
-        let leader = process.group.0.id().expect("it runs");
+        let child = url.to_string().replace("http://child-", "").replace(":4711", "");
+        let group = [process.group.0.id().expect("it runs"), child.parse().expect("a process ID")];
+        assert!(group.into_iter().all(is_orphan_running));
+
         drop(process);
-        // The process group must be gone: sending a signal to it fails.
-        let group = leader.try_into().ok().and_then(rustix::process::Pid::from_raw).expect("an ID");
-        let start = std::time::Instant::now();
-        while rustix::process::test_kill_process_group(group).is_ok() {
-            assert!(start.elapsed().as_secs() < 60, "the group still exists");
-            tokio::time::sleep(std::time::Duration::from_millis(5)).await;
-        }
+        wait_until("both have ended", async || !group.into_iter().any(is_orphan_running)).await;
     }
 }
