@@ -150,7 +150,7 @@ impl AllowedOperators {
         };
 
         ConfigNotice::new_note(message, self.location.as_ref()).with_hint(format!(
-            "a wrong answer would be published; without this setting, a majority of the IP lookup \
+            "a wrong answer would be published; by default, a majority of the IP lookup \
              services decides{router_warning}"
         ))
     }

@@ -18,6 +18,7 @@ use tokio::task::JoinSet;
 #[derive(Debug)]
 pub(super) struct TunnelProcess {
     name: String,
+    failure_hint: String,
     group: ProcessGroup,
     /// The last line of the error output, once that has ended.
     last_error: Arc<OnceLock<String>>,
@@ -38,6 +39,7 @@ impl TunnelProcess {
         let name = command.first().map_or("the command", String::as_str);
         let fault = |reason: &str| Fault::invalid(format!("cannot start {name}: {reason}"));
         let arguments = command.get(1..).ok_or_else(|| fault("it is empty"))?;
+        let failure_hint = failure_hint(command);
 
         let port = port.to_string();
         let mut command = Command::new(name);
@@ -53,6 +55,7 @@ impl TunnelProcess {
             ProcessGroup::spawn(&mut command).map_err(|error| fault(&os_error_text(&error)))?;
         let mut process = Self {
             name: name.to_owned(),
+            failure_hint,
             group,
             last_error: Arc::default(),
             url: None,
@@ -62,7 +65,10 @@ impl TunnelProcess {
         let output = process.group.0.stdout.take().zip(process.group.0.stderr.take());
         let (mut out, mut err) = output.ok_or_else(|| fault("cannot read its output"))?;
         if let TunnelUrlSource::CommandOutput(url_part) = &settings.url_source {
-            process.url = Some(wait_for_url(name, &mut out, &mut err, url_part).await?);
+            let url = wait_for_url(&mut out, &mut err, url_part).await.map_err(|last_line| {
+                process.fault("did not print the URL of the tunnel", &last_line)
+            })?;
+            process.url = Some(url);
         }
         process.drains.spawn(drain(out));
         process.drains.spawn(keep_last_line(err, Arc::clone(&process.last_error)));
@@ -75,26 +81,41 @@ impl TunnelProcess {
         if !self.group.has_failed() {
             return None;
         }
-        Some(program_fault(format!("{} cannot open the tunnel", self.name), last_line))
+        Some(self.fault("cannot open the tunnel", last_line))
+    }
+
+    /// The fault if the program has given up, with the last line that it has printed.
+    fn fault(&self, problem: &str, last_line: &str) -> Fault {
+        let fault =
+            unavailable(format!("{} {problem}", self.name)).with_hint(self.failure_hint.clone());
+        if last_line.is_empty() { fault } else { fault.with_reply(excerpt(last_line.trim())) }
     }
 }
 
-/// The fault of a program that has given up, with the last line that it has printed.
-fn program_fault(description: String, last_line: &str) -> Fault {
-    let fault = unavailable(description).with_hint(
-        "check that the tunnel's command works for the user who runs Dynflare; in a service, ssh \
-         needs `-i KEY` and `-o UserKnownHostsFile=FILE`",
-    );
-    if last_line.is_empty() { fault } else { fault.with_reply(excerpt(last_line.trim())) }
+/// What to check if this command fails. A service has no home directory in which ssh would find its
+/// files.
+fn failure_hint(command: &[String]) -> String {
+    let hint = "check that the tunnel's command works for the user who runs Dynflare";
+    let is_ssh = command.first().is_some_and(|program| program.ends_with("ssh"));
+    let has_key =
+        command.iter().any(|word| word.starts_with("-i") || word.contains("IdentityFile"));
+    let has_known_hosts = command.iter().any(|word| word.contains("UserKnownHostsFile"));
+
+    if is_ssh && !(has_key && has_known_hosts) {
+        return format!(
+            "{hint}; in a service, ssh needs `-i KEY` and `-o UserKnownHostsFile=FILE`"
+        );
+    }
+    hint.to_owned()
 }
 
-/// Waits until the program prints a URL without a path that contains `url_part`.
+/// Waits until the program prints a URL without a path that contains `url_part`. The error is its
+/// last line.
 async fn wait_for_url(
-    program: &str,
     out: &mut ChildStdout,
     err: &mut ChildStderr,
     url_part: &str,
-) -> Result<BaseUrl, Fault> {
+) -> Result<BaseUrl, String> {
     let mut out_lines = BufReader::new(out.take(MAX_OUTPUT)).split(b'\n');
     let mut err_lines = BufReader::new(err.take(MAX_OUTPUT)).split(b'\n');
 
@@ -115,7 +136,7 @@ async fn wait_for_url(
         }
     }
 
-    Err(program_fault(format!("{program} did not print the URL of the tunnel"), &last))
+    Err(last)
 }
 
 /// Reads the error output to its end, and then stores the last line that is not empty.
@@ -196,6 +217,19 @@ mod tests {
             found("https://admin.example.org https://x.lhr.life", ".lhr.life").as_deref(),
             Some("https://x.lhr.life")
         );
+    }
+
+    #[test]
+    fn only_ssh_without_its_files_gets_the_hint_about_them() {
+        for (command, expected) in [
+            ("/usr/bin/ssh -R 80:localhost:{port} vps", true),
+            ("ssh -i key vps", true),
+            ("ssh -i key -o UserKnownHostsFile=hosts vps", false),
+            ("cloudflared tunnel", false),
+        ] {
+            let words: Vec<String> = command.split(' ').map(str::to_owned).collect();
+            assert_eq!(failure_hint(&words).contains("-i KEY"), expected, "{command}");
+        }
     }
 
     fn shell(script: &str) -> Vec<String> {
