@@ -99,6 +99,8 @@ pub struct Scheduler {
     requests: RoundRequests,
     regular: Option<MonotonicTime>,
     sentinel: Option<MonotonicTime>,
+    /// Whether the sentinel has requested its last round for an address that it had not seen yet.
+    is_sighting_new: bool,
     file: Debounce,
     /// Why the configuration file is invalid.
     config_wrong: Option<String>,
@@ -123,6 +125,7 @@ impl Scheduler {
             requests: RoundRequests::new(),
             regular: None,
             sentinel: None,
+            is_sighting_new: false,
             file: Debounce::new(timing::FILE_QUIET, timing::INTERFACE_LIMIT),
             config_wrong: None,
             lasting: timing::INCIDENT_DELAY,
@@ -146,7 +149,9 @@ impl Scheduler {
         match event {
             DaemonEvent::Noticed(notice) => self.notice(notice, now),
             DaemonEvent::Sighted(line, Some(address)) => {
+                let is_new = !self.detection.is_doubted(&line, address);
                 if self.detection.note_sighting(&line, address, now.at, &mut self.random) {
+                    self.is_sighting_new = is_new;
                     self.requests.ask(RoundCause::Sentinel, now.at);
                 }
             }
@@ -198,6 +203,13 @@ impl Scheduler {
             .into_iter()
             .flatten()
             .min()
+    }
+
+    /// Whether a round with this cause will probably find a new address. If the sentinel repeats an
+    /// address that the quorum has rejected, its packets probably take another route instead.
+    #[doc(hidden)]
+    pub fn expects_new_address(&self, cause: RoundCause) -> bool {
+        cause == RoundCause::Sentinel && self.is_sighting_new
     }
 
     /// Gives the wait for the failure of a record that the next event reports. The scheduler then

@@ -428,7 +428,7 @@ impl Daemon {
         if cause == RoundCause::Schedule {
             round.regular_check = Some(self.regular_check(&records));
         }
-        if cause == RoundCause::Sentinel {
+        if self.recorder.scheduler.expects_new_address(cause) {
             round.detection.scope = round.detection.scope.for_expected_change();
         }
         if self.may_have_other_name_servers(cause) {

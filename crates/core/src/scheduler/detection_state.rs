@@ -61,6 +61,12 @@ impl DetectionStates {
         other
     }
 
+    /// Whether this address has been reported before, and the quorum has not accepted it.
+    pub(super) fn is_doubted(&self, line: &DetectionPath, reported: IpAddr) -> bool {
+        let Some(state) = self.0.get(line) else { return false };
+        state.ignored.iter().any(|ignored| ignored.address == reported)
+    }
+
     /// Whether an address reported by a single source is a reason for a round.
     ///
     /// An address that the quorum did not accept is ignored for an increasing time. The source may

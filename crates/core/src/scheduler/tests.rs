@@ -150,6 +150,7 @@ fn only_a_different_reported_address_starts_a_round() {
         scheduler.handle_event(now(32), other()),
         [round(ReadPolicy::Always, RoundCause::Sentinel)]
     );
+    assert!(scheduler.expects_new_address(RoundCause::Sentinel));
     // The quorum did not accept this address, so it is ignored for a while.
     scheduler.handle_event(
         now(33),
@@ -160,6 +161,7 @@ fn only_a_different_reported_address_starts_a_round() {
         scheduler.handle_event(now(50), other()),
         [round(ReadPolicy::Always, RoundCause::Sentinel)]
     );
+    assert!(!scheduler.expects_new_address(RoundCause::Sentinel));
 }
 
 #[test]
@@ -184,6 +186,7 @@ fn a_repeated_wrong_address_does_not_delay_a_new_one() {
         let changed =
             scheduler.handle_event(now(512), DaemonEvent::Sighted(line(), Some(ip("203.0.113.9"))));
         assert_eq!(changed, [round(ReadPolicy::Always, RoundCause::Sentinel)], "seed {seed}");
+        assert!(scheduler.expects_new_address(RoundCause::Sentinel));
     }
 }
 
