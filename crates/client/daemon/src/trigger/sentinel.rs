@@ -13,7 +13,8 @@
 //!
 //! With `privacy = "provider-only"`, there are too few operators to take turns. If Cloudflare is a
 //! provider, its STUN server therefore gets every question, even after it has been silent: a
-//! connection is often down for a moment before it gets a new address.
+//! connection is often down for a moment before it gets a new address. Only after five minutes of
+//! silence is it asked as rarely as any other service.
 
 use dynflare_config::{AddressDisclosure, ConfigNotice, Origin, Setting, Settings};
 use dynflare_core::address::Family;
@@ -56,6 +57,8 @@ pub struct Sentinel {
     operators: Vec<OperatorSources>,
     /// The source that gets every question, instead of the operators in turn.
     unlimited: Option<Source>,
+    /// Since when no source has answered over UDP, for each detection path.
+    udp_silent_since: Mutex<BTreeMap<DetectionPath, Instant>>,
     setup: DetectionSetup,
     /// When each operator was last asked for each detection path.
     last_asked: Mutex<BTreeMap<(DetectionPath, usize), Instant>>,
@@ -101,6 +104,7 @@ impl Sentinel {
         Self {
             operators,
             unlimited: None,
+            udp_silent_since: Mutex::default(),
             setup: setup.clone(),
             last_asked: Mutex::default(),
             udp_failures: Mutex::default(),
@@ -147,6 +151,9 @@ impl Sentinel {
     /// Selects the next source. UDP needs a thirtieth of the traffic of TLS, so it comes first.
     fn choose(&self, path: &DetectionPath) -> Option<&Source> {
         if let Some(source) = &self.unlimited {
+            if self.seems_blocked(source, path) {
+                return self.choose_rested(path, |other| !uses_udp(other));
+            }
             return Some(source);
         }
 
@@ -165,6 +172,16 @@ impl Sentinel {
         over_udp
             .or_else(|| self.choose_rested(path, |source| !has_failed(source)))
             .or_else(|| self.choose_rested(path, |_| true))
+    }
+
+    /// Whether UDP has been silent for minutes, and this source has been tried recently.
+    fn seems_blocked(&self, source: &Source, path: &DetectionPath) -> bool {
+        let silent_since = self.udp_silent_since.lock().get(path).copied();
+        let last_failure =
+            self.udp_failures.lock().get(&(path.clone(), source.id.clone())).copied();
+
+        silent_since.is_some_and(|since| since.elapsed() >= MIN_INTERVAL)
+            && last_failure.is_some_and(|at| at.elapsed() < MIN_INTERVAL)
     }
 
     /// Whether this operator got the last question.
@@ -218,7 +235,14 @@ impl Sentinel {
         path: &DetectionPath,
         network: &Network,
     ) -> Option<IpAddr> {
-        let mut over_udp = pin!(self.ask_source(source, path.family, network));
+        let ask = async {
+            self.udp_silent_since.lock().entry(path.clone()).or_insert_with(Instant::now);
+            let address = self.ask_source(source, path.family, network).await?;
+            self.udp_silent_since.lock().remove(path);
+            Some(address)
+        };
+
+        let mut over_udp = pin!(ask);
         let is_pending = match tokio::time::timeout(UDP_WAIT, &mut over_udp).await {
             Ok(Some(address)) => return Some(address),
             Ok(None) => false,
@@ -513,6 +537,23 @@ mod tests {
             tokio::time::sleep_until(start + Duration::from_secs(30)).await;
         }
         assert_eq!(delayed, [UDP_WAIT; 3 * 6], "each source with UDP is tried once an hour");
+    }
+
+    #[dynflare_testkit::test(start_paused)]
+    async fn provider_only_tries_blocked_udp_rarely() {
+        let stun = Source::new(UNLIMITED_SOURCE, BehindFirewall("stun", 0));
+        let sentinel = Sentinel { unlimited: Some(stun), ..behind_firewall(0) };
+
+        let mut over_udp = Vec::new();
+        for question in 0..40 {
+            let start = Instant::now();
+            assert_eq!(sentinel.ask(&line(Family::V4)).await, Some(ADDRESS));
+            if start.elapsed() == UDP_WAIT {
+                over_udp.push(question);
+            }
+            tokio::time::sleep_until(start + Duration::from_secs(30)).await;
+        }
+        assert_eq!(over_udp, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 20, 31]);
     }
 
     #[dynflare_testkit::test(start_paused)]
