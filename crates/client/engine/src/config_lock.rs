@@ -125,8 +125,15 @@ mod tests {
     use std::fs;
     use tokio::time::timeout;
 
-    #[dynflare_testkit::test(start_paused)]
-    async fn checks_and_tasks_exclude_each_other_and_a_replaced_configuration_writes_nothing() {
+    #[test]
+    fn checks_and_tasks_exclude_each_other_and_a_replaced_configuration_writes_nothing() {
+        // The harness would wait for the network after each of 30,000 attempts to get the lock.
+        let mut builder = tokio::runtime::Builder::new_current_thread();
+        let runtime = builder.enable_time().start_paused(true).build().expect("a runtime");
+        runtime.block_on(compete_for_the_lock());
+    }
+
+    async fn compete_for_the_lock() {
         let parent = tempfile::tempdir().expect("a temporary folder");
         let folder = parent.path().join("state");
         let (config, mut files) = (folder.join("dynflare.toml"), FileVersions::default());
