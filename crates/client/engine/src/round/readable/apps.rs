@@ -10,6 +10,7 @@ mod conflicts;
 mod existing_names;
 mod planned_records;
 mod updated_names;
+mod wildcards;
 
 use crate::event::{AppFinding, ProviderFacts, RecordEvent, RecordOutcome};
 use crate::round::desired::evidence::KnownAddresses;
@@ -25,7 +26,7 @@ use dynflare_core::app_names::{AppAddress, AppDecision, AppNameFacts, LeftName, 
 use dynflare_core::fault::Fault;
 use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
-use existing_names::ExistingNames;
+use existing_names::ExistingName;
 use std::collections::BTreeMap;
 use std::mem::take;
 use updated_names::UpdatedNames;
@@ -42,7 +43,8 @@ pub(super) struct AdmittedRecords<'a> {
 pub(super) struct ZoneApps<'a, 'z> {
     zone: &'z ReadableZone<'a>,
     listing: &'z ExistingRecords,
-    existing: ExistingNames<'a, 'z>,
+    /// Has an entry for each record of a running app.
+    existing: BTreeMap<RoundRecord<'a>, ExistingName>,
     /// The state at the time of the listing. Once the A record is written, the current state no
     /// longer knows its listed value, and the hostname would look foreign to the AAAA record.
     listed_state: SavedState,
@@ -62,7 +64,7 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
         let listed_state =
             if apps.is_empty() { SavedState::default() } else { zone.context.state().clone() };
 
-        let existing = ExistingNames::read(zone, listing, &apps).await;
+        let existing = existing_names::read(zone, listing, &apps).await;
         Self {
             zone,
             listing,
@@ -160,9 +162,18 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
         self.unwritten
     }
 
-    fn decide(&self, record: RoundRecord, addresses: &NameAddresses) -> Result<AppDecision, Fault> {
-        let records = self.existing.records(record)?;
-        let wildcard = self.existing.wildcard(record.name())?;
+    fn decide(
+        &self,
+        record: RoundRecord<'a>,
+        addresses: &NameAddresses,
+    ) -> Result<AppDecision, Fault> {
+        let (records, wildcard): (&[_], _) = match &self.existing[&record] {
+            ExistingName::Records(records) => (records, None),
+            ExistingName::Wildcard(wildcard) => (&[], Some(wildcard)),
+            ExistingName::Nothing => (&[], None),
+            ExistingName::Unreadable(fault) => return Err(fault.clone()),
+        };
+
         let facts = AppNameFacts {
             account: &record.account,
             name: record.name(),
@@ -171,15 +182,16 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
             has_proxy_option: record.template.empty_rrset().attributes.proxied.is_some(),
             ipv4: &addresses.ipv4,
             ipv6: &addresses.ipv6,
-            records: &records,
-            wildcard: wildcard.as_ref(),
+            records,
+            wildcard,
             state: &self.listed_state,
         };
         Ok(decide_app_name(&facts, addresses.family))
     }
 
     fn is_alias(&self, record: RoundRecord) -> bool {
-        let records = self.existing.records(record).unwrap_or_default();
+        let records =
+            existing_names::listed_records(self.zone, self.listing, record).unwrap_or_default();
         records.iter().any(|record| record.key.rtype == RecordType::Cname)
     }
 }
