@@ -20,6 +20,20 @@
 //! A row is chosen for A and AAAA together, because the first record of either type hides the
 //! wildcard for both. An address of a family that the app lacks proves nothing, so it is ignored
 //! if the other family matches.
+//!
+//! These exceptions change the result of a row:
+//!
+//! | situation | rows | result |
+//! |---|---|---|
+//! | `take_over = true`, and the hostname has addresses | 3, 4, 6 | update |
+//! | `take_over = true`, and only a wildcard answers | 2, 3, 6 | create, with its proxy |
+//! | `take_over = false` | 4 | fail |
+//! | a label asks for a hostname below a wildcard that is left to Dynflare | 2, 3, 5, 6 | create, without its proxy |
+//! | OPNsense cannot have a record below the wildcard | 2, 3, 5, 6 | leave, even with a label or `take_over` |
+//! | the alias leads to Porkbun's parking page | 2 | fail |
+//!
+//! A wildcard is left to Dynflare with `take_over = true`, or if Dynflare updates it and it is not
+//! a proxied alias.
 
 mod facts;
 mod outcome;

@@ -33,6 +33,12 @@ impl<'a> RecordTarget<'a> {
         Self { absent: Some(family), ..Self::new(record, record.template.empty_rrset()) }
     }
 
+    /// The target of a record that is deleted now. This replaces a deletion after `grace`.
+    pub(crate) fn for_deletion(record: RoundRecord<'a>) -> Self {
+        cancel_deletion(record);
+        Self::new(record, record.template.empty_rrset())
+    }
+
     /// The target of a record with these addresses. Also schedules or cancels its deletion.
     pub(crate) fn derive(
         record: RoundRecord<'a>,

@@ -3,23 +3,30 @@
 //! The table decides for A and AAAA together, but the two detections end at different times, and a
 //! broken IPv6 must not delay an A record. So a record is admitted as soon as the known addresses
 //! allow that. The others are postponed until both detections have ended.
+//!
+//! Each step returns the input of the next one:
+//!
+//! 1. [`ZoneApps::read`] finds what the provider has for the hostnames.
+//! 2. [`ZoneApps::admit`] runs after each detection, and returns the postponed records.
+//! 3. [`ZoneApps::admit_postponed`] decides about those, and returns the unwritten ones.
+//! 4. [`UnwrittenApps::into_events`] completes their events, after the writes of the zone.
 
 mod addresses;
 mod admission;
 mod conflicts;
 mod existing_names;
 mod planned_records;
+mod unwritten;
 mod updated_names;
 mod wildcards;
 
-use crate::event::{AppFinding, ProviderFacts, RecordEvent, RecordOutcome};
+use crate::event::RecordEvent;
 use crate::round::desired::evidence::KnownAddresses;
-use crate::round::desired::target::{RecordTarget, add_evidence};
 use crate::round::desired::waiting_records::ReadyRecords;
 use crate::round::managed_record::AddressInput;
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
-use crate::round::record::{RecordEvents, RoundRecord};
+use crate::round::record::RoundRecord;
 use addresses::NameAddresses;
 use admission::AdmittedApp;
 use dynflare_core::app_names::{AppAddress, AppDecision, AppNameFacts, LeftName, decide_app_name};
@@ -28,8 +35,7 @@ use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
 use existing_names::ExistingName;
 use std::collections::BTreeMap;
-use std::mem::take;
-use updated_names::UpdatedNames;
+use unwritten::UnwrittenApps;
 
 /// The records that may be updated now.
 #[derive(Default)]
@@ -37,9 +43,25 @@ pub(super) struct AdmittedRecords<'a> {
     pub(super) ready: ReadyRecords<'a>,
     /// What the table has decided for those of apps.
     pub(super) apps: BTreeMap<RoundRecord<'a>, AdmittedApp>,
+    /// The records whose created values are deleted.
+    pub(super) deletions: ReadyRecords<'a>,
 }
 
-/// The records of the apps in one zone, on their way through the table.
+/// What happens to a postponed record.
+enum Verdict {
+    /// It gets the app's address.
+    Write(AdmittedApp),
+    /// It is deleted, because the app's new source only has the other family.
+    Delete,
+    /// It has no address, and is treated like a configured record without one.
+    MissingAddress,
+    /// Its hostname works without it.
+    Leave(LeftName),
+    /// It must not be written, for the reason in this event.
+    Fail(Box<RecordEvent>),
+}
+
+/// The facts from which the table decides about the apps in one zone.
 pub(super) struct ZoneApps<'a, 'z> {
     zone: &'z ReadableZone<'a>,
     listing: &'z ExistingRecords,
@@ -48,9 +70,6 @@ pub(super) struct ZoneApps<'a, 'z> {
     /// The state at the time of the listing. Once the A record is written, the current state no
     /// longer knows its listed value, and the hostname would look foreign to the AAAA record.
     listed_state: SavedState,
-    postponed: ReadyRecords<'a>,
-    /// The events of the records that are not written.
-    unwritten: RecordEvents<'a>,
 }
 
 impl<'a, 'z> ZoneApps<'a, 'z> {
@@ -65,103 +84,101 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
             if apps.is_empty() { SavedState::default() } else { zone.context.state().clone() };
 
         let existing = existing_names::read(zone, listing, &apps).await;
-        Self {
-            zone,
-            listing,
-            existing,
-            listed_state,
-            postponed: Vec::new(),
-            unwritten: RecordEvents::new(),
-        }
+        Self { zone, listing, existing, listed_state }
     }
 
-    /// Returns the records that can be updated without waiting for a further detection.
-    pub(super) fn admit(&mut self, ready: ReadyRecords<'a>) -> AdmittedRecords<'a> {
+    /// Splits records into those that can be updated now, and those that are postponed.
+    pub(super) fn admit(&self, ready: ReadyRecords<'a>) -> (AdmittedRecords<'a>, ReadyRecords<'a>) {
         let mut admitted = AdmittedRecords::default();
+        let mut postponed = ReadyRecords::new();
         for (record, known) in ready {
-            if is_running_app(record) {
-                self.admit_or_postpone(record, known, &mut admitted);
-            } else if record.template.is_for_service() && self.is_alias(record) {
-                // The app has ended, and there is no record to delete.
-                self.unwritten.insert(record, record.event(RecordOutcome::Unchanged(Vec::new())));
-            } else {
+            if self.is_alias_of_ended_app(record) {
+                postponed.push((record, known));
+            } else if !is_running_app(record) {
                 admitted.ready.push((record, known));
-            }
-        }
-        admitted
-    }
-
-    fn admit_or_postpone(
-        &mut self,
-        record: RoundRecord<'a>,
-        known: KnownAddresses,
-        admitted: &mut AdmittedRecords<'a>,
-    ) {
-        let addresses = NameAddresses::of(record, &known, self.listing);
-        let decision = self.decide(record, &addresses).ok();
-
-        let decision = decision.filter(|decision| addresses.are_sufficient_for(record, decision));
-        match decision.and_then(|decision| AdmittedApp::note(record, &decision, addresses.own())) {
-            Some(app) => {
+            } else if let Some(app) = self.admit_early(record, &known) {
                 admitted.apps.insert(record, app);
                 admitted.ready.push((record, known));
+            } else {
+                postponed.push((record, known));
             }
-            None => self.postponed.push((record, known)),
         }
+        (admitted, postponed)
     }
 
-    /// Waits for the remaining detections, and returns the postponed records that can be updated.
-    pub(super) async fn admit_postponed(&mut self) -> AdmittedRecords<'a> {
+    /// Waits for the remaining detections, and splits the postponed records into those that can be
+    /// updated, and those that are not written.
+    pub(super) async fn admit_postponed(
+        self,
+        postponed: ReadyRecords<'a>,
+    ) -> (AdmittedRecords<'a>, UnwrittenApps<'a>) {
         let mut admitted = AdmittedRecords::default();
-        for (record, mut known) in take(&mut self.postponed) {
-            addresses::wait_for_other_family(record).await;
-            let addresses = NameAddresses::of(record, &known, self.listing);
-            let decision = self.decide(record, &addresses);
-
-            if let Some(mut event) = unwritten_event(record, &decision, &addresses) {
-                if !event.outcome.is_left_alone()
-                    && let Ok(target) = RecordTarget::derive(record, &known)
-                {
-                    add_evidence(&mut event, target.desired, known);
-                }
-                self.unwritten.insert(record, event);
+        let mut unwritten = UnwrittenApps::new(self.zone.context);
+        for (record, known) in postponed {
+            if self.is_alias_of_ended_app(record) {
+                unwritten.add_ended(record);
                 continue;
             }
 
-            if let Ok(decision) = &decision
-                && let Some(app) = AdmittedApp::note(record, decision, addresses.own())
-            {
-                admitted.apps.insert(record, app);
-            }
-            if addresses.has_lost_family_with_source(record) {
-                // Without any addresses, a record has no values, so the created ones are deleted.
-                known.addresses.clear();
-            }
-            admitted.ready.push((record, known));
-        }
-        admitted
-    }
-
-    /// The events of the records that are not written. `others` are those of the zone's remaining
-    /// records, to which an alias may lead.
-    pub(super) fn finish(mut self, others: &RecordEvents<'a>) -> RecordEvents<'a> {
-        let updated = UpdatedNames::after(self.zone.context, others);
-        for (record, event) in &mut self.unwritten {
-            let RecordOutcome::LeftAlone(left) = &mut event.outcome else { continue };
-            left.is_target_updated = updated.has_target_of(&record.account, left);
-
-            // Without a state file, each run from cron would report the hostname again.
-            let is_new = record.left_name().as_ref() != Some(left);
-            if is_new
-                && record.round().state.is_usable()
-                && let ProviderFacts::Readable(facts) = &mut event.provider
-            {
-                facts.app_finding = Some(AppFinding::NewlyLeft);
+            addresses::wait_for_other_family(record).await;
+            match self.judge_postponed(record, &known) {
+                Verdict::Write(app) => {
+                    admitted.apps.insert(record, app);
+                    admitted.ready.push((record, known));
+                }
+                Verdict::Delete => admitted.deletions.push((record, known)),
+                Verdict::MissingAddress => admitted.ready.push((record, known)),
+                Verdict::Leave(left) => unwritten.add_left(record, left),
+                Verdict::Fail(event) => unwritten.add_failed(record, *event, known),
             }
         }
-        self.unwritten
+        (admitted, unwritten)
     }
 
+    /// Admits a record if the table allows a write, whatever the other detection will find.
+    fn admit_early(&self, record: RoundRecord<'a>, known: &KnownAddresses) -> Option<AdmittedApp> {
+        let addresses = NameAddresses::of(record, known, self.listing);
+        let decision = self.decide(record, &addresses).ok()?;
+        if !addresses.are_sufficient_for(record, &decision) {
+            return None;
+        }
+        AdmittedApp::admit(record, &decision, addresses.own())
+    }
+
+    /// Decides about a record after both detections. Only a record with an address can fail here.
+    fn judge_postponed(&self, record: RoundRecord<'a>, known: &KnownAddresses) -> Verdict {
+        let addresses = NameAddresses::of(record, known, self.listing);
+        let decision = self.decide(record, &addresses);
+        if let Ok(AppDecision::Fail(_)) = decision {
+            admission::release_ended_adoption(record);
+        }
+
+        let fail = |event| Verdict::Fail(Box::new(event));
+        match (decision, addresses.own()) {
+            (Ok(AppDecision::Leave(left)), _) => Verdict::Leave(left),
+            (Ok(AppDecision::OmitFamily), AppAddress::Known(_) | AppAddress::Unknown) => {
+                Verdict::Leave(LeftName::OMITTED_FAMILY)
+            }
+
+            _ if addresses.has_lost_family_with_source(record) => Verdict::Delete,
+            (_, AppAddress::Absent | AppAddress::Unknown) => Verdict::MissingAddress,
+
+            (Err(fault), _) => fail(record.failed_event(fault)),
+            (Ok(AppDecision::Fail(conflict)), _) => {
+                fail(conflicts::conflict_event(record, &conflict, &addresses))
+            }
+            (Ok(AppDecision::NeedsAddress(family)), _) => {
+                fail(record.failed_event(conflicts::undecided_fault(family)))
+            }
+
+            (Ok(decision), address) => {
+                let app = AdmittedApp::admit(record, &decision, address);
+                Verdict::Write(app.expect("invariant: the remaining decisions allow a write"))
+            }
+        }
+    }
+
+    /// Asks the table. That fails if the hostname could not be read.
     fn decide(
         &self,
         record: RoundRecord<'a>,
@@ -189,7 +206,12 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
         Ok(decide_app_name(&facts, addresses.family))
     }
 
-    fn is_alias(&self, record: RoundRecord) -> bool {
+    /// Whether an app has ended whose hostname is an alias, so that there is no record to delete.
+    fn is_alias_of_ended_app(&self, record: RoundRecord) -> bool {
+        if !record.template.is_for_service() || is_running_app(record) {
+            return false;
+        }
+
         let records =
             existing_names::listed_records(self.zone, self.listing, record).unwrap_or_default();
         records.iter().any(|record| record.key.rtype == RecordType::Cname)
@@ -200,34 +222,4 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
 fn is_running_app(record: RoundRecord) -> bool {
     record.template.is_for_service()
         && matches!(record.addresses, AddressInput::Pool | AddressInput::Source(_))
-}
-
-/// The event of a record that must not be written. `None` if it is admitted, or only lacks its
-/// address, for which the usual rules apply.
-fn unwritten_event(
-    record: RoundRecord,
-    decision: &Result<AppDecision, Fault>,
-    addresses: &NameAddresses,
-) -> Option<RecordEvent> {
-    let leave = |left| {
-        admission::note_unmanaged(record);
-        record.event(RecordOutcome::LeftAlone(left))
-    };
-
-    Some(match (decision, addresses.own()) {
-        (Ok(AppDecision::Leave(left)), _) => leave(left.clone()),
-        (Ok(AppDecision::OmitFamily), AppAddress::Known(_) | AppAddress::Unknown) => {
-            leave(LeftName::OMITTED_FAMILY)
-        }
-        (Ok(AppDecision::Fail(conflict)), own) => {
-            admission::note_conflict(record);
-            let AppAddress::Known(_) = own else { return None };
-            conflicts::conflict_event(record, conflict, addresses)
-        }
-        (Ok(AppDecision::NeedsAddress(family)), AppAddress::Known(_)) => {
-            record.failed_event(conflicts::undecided_fault(*family))
-        }
-        (Err(fault), AppAddress::Known(_)) => record.failed_event(fault.clone()),
-        _ => return None,
-    })
 }

@@ -85,15 +85,20 @@ impl<'a> ListedZone<'a> {
         let listed_values =
             |record: &ManagedRecord| Some(self.listing.values(&record.template)?.values);
 
-        let mut apps = ZoneApps::read(&self.zone, &self.listing, records).await;
+        let apps = ZoneApps::read(&self.zone, &self.listing, records).await;
         let mut events = RecordEvents::new();
+        let mut postponed = Vec::new();
         let mut waiting = WaitingRecords::new(records);
         while let Some(ready) = waiting.next_listed(listed_values).await {
-            events.extend(self.update_ready(apps.admit(ready)).await);
+            let (admitted, undecided) = apps.admit(ready);
+            postponed.extend(undecided);
+            events.extend(self.update_ready(admitted).await);
         }
 
-        events.extend(self.update_ready(apps.admit_postponed().await).await);
-        let mut unwritten = apps.finish(&events);
+        let (admitted, unwritten) = apps.admit_postponed(postponed).await;
+        events.extend(self.update_ready(admitted).await);
+
+        let mut unwritten = unwritten.into_events(&events);
         self.add_listed_facts(&mut unwritten);
         events.extend(unwritten);
 
@@ -105,10 +110,11 @@ impl<'a> ListedZone<'a> {
     /// Updates records whose detections have ended.
     async fn update_ready(&self, admitted: AdmittedRecords<'a>) -> RecordEvents<'a> {
         let Self { zone, listing, .. } = self;
-        let AdmittedRecords { ready, apps } = admitted;
-        let batch = UpdateBatch::new(ready, |basis| {
+        let AdmittedRecords { ready, apps, deletions } = admitted;
+        let mut batch = UpdateBatch::new(ready, |basis| {
             decide(zone, listing, basis, None, DecisionPurpose::Compare)
         });
+        batch.add_deletions(deletions);
 
         let mut targets = batch.targets();
         for target in &mut targets {

@@ -48,6 +48,13 @@ impl<'a> UpdateBatch<'a> {
         batch
     }
 
+    /// Adds records that lose their created values now, whichever addresses are known.
+    pub(crate) fn add_deletions(&mut self, records: ReadyRecords<'a>) {
+        for (record, known) in records {
+            self.derived.push((RecordTarget::for_deletion(record), known));
+        }
+    }
+
     /// The records to update.
     pub(crate) fn targets(&self) -> Vec<RecordTarget<'a>> {
         self.derived.iter().map(|(target, _)| target.clone()).collect()

@@ -1,4 +1,4 @@
-//! Notes the decision about an app's record in the saved state and in its event.
+//! Stores the decision about an app's record in the saved state and in its event.
 
 use crate::event::{AppFinding, ProviderFacts, RecordEvent};
 use crate::round::readable::saved_results;
@@ -18,7 +18,7 @@ pub(crate) struct AdmittedApp {
 impl AdmittedApp {
     /// Saves the start or the end of an adoption. `None` if the decision allows no write, or if the
     /// record has no address.
-    pub(super) fn note(
+    pub(super) fn admit(
         record: RoundRecord,
         decision: &AppDecision,
         address: &AppAddress,
@@ -76,16 +76,16 @@ fn adopt(record: RoundRecord, values: &[String]) -> AppFinding {
     }
 }
 
-/// Forgets the values of a record that is left alone, because the user has replaced them.
-pub(super) fn note_unmanaged(record: RoundRecord) {
+/// Gives a record back to the user: its values no longer count as managed or adopted.
+pub(super) fn release_record(record: RoundRecord) {
     saved_results::set_managed_values(record, &KnownValues::default());
     record.context.note(|state| state.forget_adoption(&record.account_rrset_key()));
 }
 
 /// Gives a record back to the user if a new label has ended its adoption.
-pub(super) fn note_conflict(record: RoundRecord) {
+pub(super) fn release_ended_adoption(record: RoundRecord) {
     let has_ended = record.state().has_ended_adoption(&record.account_rrset_key(), rules(record));
     if has_ended {
-        note_unmanaged(record);
+        release_record(record);
     }
 }
