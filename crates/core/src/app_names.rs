@@ -29,6 +29,7 @@
 //! | `take_over = true`, and only a wildcard answers | 2, 3, 6 | create, with its proxy |
 //! | `take_over = false` | 4 | fail |
 //! | a label asks for a hostname below a wildcard that is left to Dynflare | 2, 3, 5, 6 | create, without its proxy |
+//! | an app returns whose deleted record had a public address and no proxy | 5 | create, without the proxy |
 //! | OPNsense cannot have a record below the wildcard | 2, 3, 5, 6 | leave, even with a label or `take_over` |
 //! | the alias leads to Porkbun's parking page | 2 | fail |
 //!
@@ -166,7 +167,7 @@ fn decide_below_wildcard(facts: &AppNameFacts, wildcard: &CoveringWildcard) -> A
         return create(facts, wildcard, WildcardProxy::Lost);
     }
     if facts.takes_over() {
-        return create(facts, wildcard, WildcardProxy::Inherited);
+        return create_like_wildcard(facts, wildcard);
     }
 
     let addresses = match alias {
@@ -178,14 +179,23 @@ fn decide_below_wildcard(facts: &AppNameFacts, wildcard: &CoveringWildcard) -> A
         return decision;
     }
     if wildcard.is_updated {
-        return create(facts, wildcard, WildcardProxy::Inherited);
+        return create_like_wildcard(facts, wildcard);
     }
 
     match compare(facts, addresses, Agreement::AnyValue) {
-        Comparison::Same => create(facts, wildcard, WildcardProxy::Inherited),
+        Comparison::Same => create_like_wildcard(facts, wildcard),
         Comparison::Different => fail(facts, addresses),
         Comparison::Unknown(family) => AppDecision::NeedsAddress(family),
     }
+}
+
+/// Row 5. If the user has turned off the proxy of `git` for SSH, a restart of that app must not
+/// turn it on again.
+fn create_like_wildcard(facts: &AppNameFacts, wildcard: &CoveringWildcard) -> AppDecision {
+    if facts.was_direct_before_deletion() {
+        return AppDecision::Create(WildcardProxy::None);
+    }
+    create(facts, wildcard, WildcardProxy::Inherited)
 }
 
 /// Creates a hostname below a wildcard. `effect` is what happens if that has the proxy.

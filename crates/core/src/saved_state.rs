@@ -63,6 +63,9 @@ pub const STATE_FILE_NAME: &str = "memory.json";
 /// How long a change is stored, in seconds.
 pub const KEPT_FOR: u64 = 24 * 60 * 60;
 
+/// How long it is stored that a deleted record was proxied, in seconds.
+const PROXY_KEPT_FOR: u64 = 90 * 24 * 60 * 60;
+
 /// How many changes of one record set are stored, and how many unconfirmed values.
 pub const KEPT: usize = 32;
 
@@ -512,13 +515,20 @@ impl SavedState {
 
     /// Removes the state of deleted records, unless `is_used` accepts their name. The names of
     /// services may change often. A recent change is kept, because the safety checks limit their
-    /// number.
+    /// number. A proxied record is kept for 90 days, so that an app that returns after a holiday
+    /// does not reveal the address.
     pub fn forget_deleted_records(&mut self, now: u64, is_used: impl Fn(&DomainName) -> bool) {
         self.places.retain(|key, entry| {
             let has_values =
                 !entry.published.is_empty() || !entry.intended.is_empty() || entry.sent.is_some();
             let is_recent = |change: &PastChange| change.at.abs_diff(now) < KEPT_FOR;
-            has_values || entry.changes.iter().any(is_recent) || is_used(&key.key.name)
+            let was_recently_proxied = self.details.get(key).is_some_and(|details| details.proxied)
+                && entry.written.is_some_and(|at| at.abs_diff(now) < PROXY_KEPT_FOR);
+
+            has_values
+                || entry.changes.iter().any(is_recent)
+                || was_recently_proxied
+                || is_used(&key.key.name)
         });
 
         let is_kept =

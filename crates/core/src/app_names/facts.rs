@@ -5,7 +5,7 @@ use crate::app_rules::{AppRules, ExistingNamePolicy};
 use crate::desired::{OwnerMark, Ownership};
 use crate::dns_finding::is_local_address;
 use crate::name::DomainName;
-use crate::record::{AccountRrSetKey, Record, contains_content};
+use crate::record::{AccountRrSetKey, Record, RrSetKey, contains_content};
 use crate::saved_state::SavedState;
 use alloc::borrow::ToOwned;
 use alloc::string::String;
@@ -130,6 +130,28 @@ impl AppNameFacts<'_> {
         self.ownership_of(record) == Ownership::None
             && self.is_managed(record)
             && self.state.is_adopted(&self.key_of(record))
+    }
+
+    /// Whether the hostname showed a public address without the proxy until Dynflare deleted its
+    /// records. A check forgets such records a day after their deletion.
+    pub(super) fn was_direct_before_deletion(&self) -> bool {
+        let mut deleted_values = Vec::new();
+        for family in Family::BOTH {
+            let key = RrSetKey { name: self.name.clone(), rtype: family.into() };
+            let key = AccountRrSetKey { account: self.account.to_owned(), key };
+            let last_change = self.state.changes(&key).last();
+            let Some(deletion) = last_change.filter(|change| change.to.is_empty()) else {
+                continue;
+            };
+
+            if self.state.details(&key).is_none_or(|details| details.proxied) {
+                return false;
+            }
+            deleted_values.extend(&deletion.from);
+        }
+
+        // A local address cannot be proxied, so it does not show what the user wants.
+        !deleted_values.is_empty() && !deleted_values.into_iter().any(|value| is_local(value))
     }
 
     fn key_of(&self, record: &Record) -> AccountRrSetKey {

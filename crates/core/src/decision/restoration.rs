@@ -5,6 +5,7 @@
 
 use crate::address::Family;
 use crate::decision::{DecisionInput, UpdateDecision};
+use crate::dns_finding::has_only_local_addresses;
 use crate::plan::{ObservedRecords, PlanNote, PlannedChange, RecordChange, Steps};
 use crate::record::{Record, RrSet};
 use alloc::string::String;
@@ -60,7 +61,9 @@ fn is_name_proxied(input: &DecisionInput) -> bool {
         .filter(|record| record.key.name == own.name && record.key.rtype.family().is_some())
         .collect();
     if addresses.is_empty() {
-        return Family::BOTH.into_iter().any(|family| was_proxied(family.into()));
+        // An app can return with a LAN address, for which Cloudflare would refuse the proxy.
+        return !has_only_local_addresses(&input.desired.values)
+            && Family::BOTH.into_iter().any(|family| was_proxied(family.into()));
     }
     was_proxied(own.rtype) || addresses.iter().any(|record| record.attributes.proxied == Some(true))
 }

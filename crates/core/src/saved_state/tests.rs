@@ -286,6 +286,18 @@ fn a_deleted_record_is_forgotten_a_day_later_unless_its_name_is_used() {
 }
 
 #[test]
+fn the_proxy_of_a_deleted_record_is_forgotten_after_90_days() {
+    let mut saved_state = SavedState::default();
+    saved_state.note_known(&place("home"), &KnownValues::default(), NOW);
+    saved_state.details_mut(&place("home")).proxied = true;
+
+    for (days, is_kept) in [(89, true), (90, false)] {
+        saved_state.forget_deleted_records(NOW + days * 24 * 60 * 60, |_| false);
+        assert_eq!(saved_state.details(&place("home")).is_some(), is_kept, "{days} days");
+    }
+}
+
+#[test]
 fn a_restored_entry_equals_the_original() {
     let entry = SavedRrSetState {
         published: strings(&["192.0.2.1"]),
