@@ -367,7 +367,7 @@ fn save(
     let mut saved_state = state.lock();
     let is_done = |record: usize| records.get(record).is_some_and(is_up_to_date);
     discovery::forget_deleted_names(settings, &mut saved_state, is_done);
-    let evaluation = daemon::evaluate_single_run(
+    let mut evaluation = daemon::evaluate_single_run(
         settings,
         setup,
         records,
@@ -375,6 +375,11 @@ fn save(
         now,
         &output.cleaner,
     );
+    let detections = &outcome.round.detections;
+    let stranded =
+        address_notes::stranded::take_warnings(settings, &mut saved_state, detections, now);
+    outcome.notes.extend(app_notes::warning_texts(&stranded));
+    evaluation.remembered_events.extend(stranded);
 
     // The state contains which changes are in the history, so the history is written first.
     let state_dir = settings.state_dir.value.as_deref();

@@ -6,6 +6,8 @@ use dynflare_config::Settings;
 use dynflare_core::saved_state::SavedState;
 use dynflare_daemon::discovery::ServiceProblems;
 use dynflare_engine::round::RoundOutcome;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::warning::record_warning;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 /// The complete texts of the notes.
@@ -30,6 +32,19 @@ pub(super) fn select(
         notes.extend(settings.missing_local_records(state).iter().map(note));
     }
     notes
+}
+
+/// The warnings about the records of ended apps, for a user whose only notification is cron's mail.
+pub(super) fn warning_texts(warnings: &[HistoryEvent]) -> Vec<String> {
+    let mut texts = Vec::new();
+    for warning in warnings {
+        if let Some(record) = &warning.record
+            && let HistoryEventDetails::Warning { cause, hint } = &warning.details
+        {
+            texts.push(record_warning(&record.to_string(), cause, hint.clone()).to_string());
+        }
+    }
+    texts
 }
 
 /// Remembers the notes, and returns whether they are new. Each app can have some, so only their

@@ -131,6 +131,7 @@ pub use serve::ServeSettings;
 pub use service_control::ServiceControl;
 #[cfg(unix)]
 pub use service_user::ServiceUser;
+pub use services::StrandedRecord;
 pub use settings::{DECIDING_SETTINGS, DecidingValues, Settings};
 pub use shown_value::EffectiveSetting;
 pub use source_settings::SOURCE_KEYS;

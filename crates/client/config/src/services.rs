@@ -5,6 +5,9 @@
 
 mod entry_records;
 mod options;
+mod stranded;
+
+pub use stranded::StrandedRecord;
 
 use crate::diagnostic::Diagnostic;
 use crate::discovery::{DiscoveryDomain, DiscoverySettings, PlatformSettings};

@@ -388,9 +388,11 @@ impl RecordTracker {
 }
 
 /// Whether the record of an app still has the values from before this event. Their source is then
-/// kept, because a later round deletes them if a new source lacks their family.
+/// kept, because a later round deletes them if a new source lacks their family. The values of an
+/// ended app are still compared with that source.
 fn has_values_of_earlier_source(event: &RecordEvent, state: &SavedState) -> bool {
-    let is_current = event.outcome.is_unchanged() || event.outcome.is_changed();
+    let is_current =
+        !event.entry.has_ended && (event.outcome.is_unchanged() || event.outcome.is_changed());
     let published = state.published(&event.account_rrset_key()).unwrap_or_default();
     event.entry.service.is_some() && !is_current && !published.is_empty()
 }

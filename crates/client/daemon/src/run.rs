@@ -476,6 +476,7 @@ impl Daemon {
         }
         report.endings = endings.clone().into_iter().collect();
         self.forget_deleted_services(&endings);
+        self.report_stranded_records(&round.detections);
         if was_interrupted && endings.values().any(|outcome| *outcome == AttemptOutcome::NotAgreed)
         {
             // Another round or the shutdown follows immediately.

@@ -1,7 +1,8 @@
 //! Notes about the addresses that visitors get for a name besides those that Dynflare updates.
 //!
 //! Dynflare cannot tell a dead address from a wanted one. A note is therefore no warning: it
-//! changes no exit code, health or ping, and causes no notification and no output from cron.
+//! changes no exit code, health or ping, and causes no notification and no output from cron. Only
+//! the record of an ended app gets a warning as well ([`stranded`]).
 //!
 //! [`find`] creates the notes for all reports from the saved state, to which [`saving`] adds what
 //! each check has seen. Its table is "Other addresses of a name" in `docs/reference/health.md`.
@@ -10,6 +11,7 @@ pub mod advice;
 pub mod group;
 mod jobs;
 pub mod saving;
+pub mod stranded;
 #[cfg(test)]
 mod tests;
 pub mod text;
@@ -271,6 +273,7 @@ impl<'a> ConfiguredKeys<'a> {
             ((&key.account, &key.key.name, key.key.rtype.is_address()), (key, entry))
         }));
         let configured_names: BTreeSet<_> = self.listed.iter().map(|key| &key.name).collect();
+        let stranded = self.settings.stranded_records(self.state);
 
         let mut notes = Vec::new();
         for ((_, name, _), records) in groups {
@@ -278,6 +281,7 @@ impl<'a> ConfiguredKeys<'a> {
             let types = records.iter().map(|(key, _)| key.key.rtype.as_str());
             let removed = RemovedRecords {
                 selector: group::selector(name.as_str(), types),
+                stranded: stranded.get(name).map_or(&[], Vec::as_slice),
                 deletion: self.deletion_method(first, first_entry),
                 may_have_other_job: records
                     .iter()

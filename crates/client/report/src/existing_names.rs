@@ -54,8 +54,8 @@ pub fn hostname_text(event: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
         _ => return None,
     };
     Some(format!(
-        "{verb} (the address is already correct; Dynflare keeps it up to date, and never deletes \
-         the record)"
+        "{verb} (the address is already correct; Dynflare keeps it up to date while the app runs, \
+         and never deletes the record)"
     ))
 }
 

@@ -10,7 +10,7 @@ use crate::history_event::HistoryEventDetails;
 use crate::outcome_text::outcome_text;
 use crate::record_problem::{ListLength, RecordProblem};
 use crate::warning::{is_difference, record_warning};
-use crate::words::{join_and, note};
+use crate::words::{join_and, record_note};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::GraceState;
@@ -166,8 +166,9 @@ fn details(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> Vec<
             && !is_difference(record, plan_note)
     };
     let notes = record.notes.iter().filter(|plan_note| is_verbose || is_useful(plan_note));
-    let notes =
-        notes.filter_map(|plan_note| note(plan_note, cleaner)).map(|note| format!("note: {note}"));
+    let notes = notes
+        .filter_map(|plan_note| record_note(record, plan_note, cleaner))
+        .map(|note| format!("note: {note}"));
     let ballots =
         record.detections.iter().filter(|_| is_verbose).flat_map(|report| ballots(report, cleaner));
     notes.chain(ballots).collect()

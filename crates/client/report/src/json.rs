@@ -37,7 +37,7 @@ pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
 
 /// Formats the outcome of a record.
 pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
-    let notes = event.notes.iter().filter_map(|note| words::note(note, cleaner));
+    let notes = event.notes.iter().filter_map(|note| words::record_note(event, note, cleaner));
     let obstacle = event.provider.repeat_obstacle().map(repeat_obstacle_text);
 
     let mut object = json!({

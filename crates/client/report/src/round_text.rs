@@ -16,7 +16,7 @@ use crate::style::Style;
 use crate::warning::{
     dns_problem, explain_warnings, has_difference, is_difference, record_warning,
 };
-use crate::words::{group, note, pluralize};
+use crate::words::{group, pluralize, record_note};
 use dynflare_core::address::Family;
 use dynflare_core::dns_state::DnsState;
 use dynflare_core::plan::{PlanNote, UnmanagedReason};
@@ -372,7 +372,9 @@ impl<'a> RoundWriter<'a> {
     fn record_notes(&self) -> Vec<Block> {
         let notes = self.report.records.iter().flat_map(|record| {
             let notes = record.notes.iter().filter(|note| self.shows_note(record, note));
-            notes.filter_map(|plan_note| Some((note(plan_note, self.cleaner)?, record.identity())))
+            notes.filter_map(|plan_note| {
+                Some((record_note(record, plan_note, self.cleaner)?, record.identity()))
+            })
         });
 
         let remarks = self

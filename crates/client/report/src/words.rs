@@ -107,6 +107,21 @@ fn attribute_list(attributes: &RecordAttributes, cleaner: &Cleaner) -> String {
     join_and(&parts.into_iter().flatten().collect_vec())
 }
 
+/// What to do about the record of a stopped app that Dynflare does not delete.
+pub const STRANDED_HINT: &str =
+    "if the hostname or an alias of it is still in use, add the hostname to `records`";
+
+/// Like [`note`], but does not advise deleting the record of an ended app, which aliases may need.
+pub fn record_note(event: &RecordEvent, plan_note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
+    match plan_note {
+        PlanNote::NotCreated(observed) if event.entry.has_ended => Some(format!(
+            "{} is no longer updated, because its app has stopped; {STRANDED_HINT}",
+            cleaner.excerpt(&observed.content)
+        )),
+        _ => note(plan_note, cleaner),
+    }
+}
+
 /// Describes a remark from planning. `None` if nothing is unusual.
 pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
     let content = |observed: &ObservedValue| cleaner.excerpt(&observed.content);

@@ -25,6 +25,11 @@ impl SavedState {
         self.adopted.contains_key(key)
     }
 
+    /// The label `source` of the app that has adopted a record.
+    pub fn adopted_source_label(&self, key: &AccountRrSetKey) -> Option<&str> {
+        self.adopted.get(key)?.source_label.as_deref()
+    }
+
     /// Whether the app's label `source` has changed since the adoption. Otherwise, a container
     /// could first adopt a hand-made record, and then lead it elsewhere.
     pub fn has_ended_adoption(&self, key: &AccountRrSetKey, rules: &AppRules) -> bool {

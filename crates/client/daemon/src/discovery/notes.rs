@@ -9,7 +9,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::without_commands;
-use dynflare_report::words::{join_and, join_some};
+use dynflare_report::words::{STRANDED_HINT, join_and, join_some};
 use itertools::Itertools as _;
 
 /// Cleans a message that repeats labels. The output would otherwise complete a command in a label
@@ -46,10 +46,13 @@ pub(super) fn stop_note(
     let wait = format_wait(state.services.grace_period(name, discovery.grace));
     let end = match (deleted.is_empty(), kept.is_empty()) {
         (true, true) => return None,
-        (true, false) => "its record stays at the provider, but is no longer updated".to_owned(),
+        (true, false) => {
+            format!("its record stays at the provider, but is no longer updated; {STRANDED_HINT}")
+        }
         (false, true) => format!("its record is deleted in {wait} unless the app comes back"),
         (false, false) => format!(
-            "unless the app comes back, Dynflare deletes {} in {wait}, and stops updating {}",
+            "unless the app comes back, Dynflare deletes {} in {wait}, and stops updating {}; \
+             {STRANDED_HINT}",
             join_and(&deleted),
             join_and(&kept)
         ),

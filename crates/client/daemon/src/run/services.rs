@@ -8,6 +8,8 @@ use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::AttemptOutcome;
 use dynflare_core::service_names::ServiceRequest;
+use dynflare_report::address_notes::stranded;
+use dynflare_report::detection::DetectionReport;
 use dynflare_round_setup::RoundSetup;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -124,6 +126,18 @@ impl Daemon {
         self.recorder
             .scheduler
             .replace_records(translate::scheduler_settings(&self.settings, &self.setup), now);
+    }
+
+    /// Warns about the records of ended apps that lack the addresses of these detections.
+    pub(super) fn report_stranded_records(&mut self, detections: &[Arc<DetectionReport>]) {
+        if self.is_standby() {
+            return;
+        }
+
+        let now = self.clock.now().wall;
+        let warnings =
+            stranded::take_warnings(&self.settings, &mut self.state.lock(), detections, now);
+        self.notify_incidents(&warnings);
     }
 
     /// Forgets the services whose records were deleted in a round.

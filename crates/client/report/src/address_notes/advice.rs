@@ -1,13 +1,15 @@
-//! The hints of the notes. Each says first how to delete the address, and then how to keep it.
+//! The hints of the notes. Each says how to delete the address, and how to keep it.
 
-use dynflare_config::{Origin, RecordSettings, Settings};
+use dynflare_config::{Origin, RecordSettings, Settings, StrandedRecord};
 use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::record::RecordType;
 use dynflare_messages::container;
 use dynflare_messages::shell::{CommandReader, quote};
+use itertools::Itertools as _;
 
 const DELETE: &str = "delete the record at your DNS provider";
 const IGNORE: &str = "if you need it, ignore this note";
+const IF_IN_USE: &str = "if the hostname or an alias of it is still in use";
 const UNNOTICED: &str =
     "Dynflare cannot see the deletion in DNS, so an update may restore the record";
 const ADD_AGAIN: &str =
@@ -44,20 +46,22 @@ pub(super) enum DeletionMethod {
 }
 
 /// Such records of one name.
-pub(super) struct RemovedRecords {
+pub(super) struct RemovedRecords<'a> {
     /// The name with their types.
     pub(super) selector: String,
+    /// Those that an ended app has left behind, at all accounts.
+    pub(super) stranded: &'a [StrandedRecord],
     pub(super) deletion: DeletionMethod,
     pub(super) may_have_other_job: bool,
 }
 
-impl RemovedRecords {
+impl RemovedRecords<'_> {
     pub(super) fn hint(&self, settings: &Settings) -> String {
         let keep = remove_step(&self.selector, "--keep-records", settings);
         let dismiss = format!("to dismiss this note, {keep}");
         let delete = remove_step(&self.selector, "--delete-records", settings);
 
-        self.with_condition(match self.deletion {
+        let steps = match self.deletion {
             DeletionMethod::Command => {
                 format!("to delete the record, {delete}; to keep it, {keep}")
             }
@@ -69,19 +73,29 @@ impl RemovedRecords {
                 )
             }
             DeletionMethod::Impossible => format!("{ADD_AGAIN}; {dismiss}"),
-        })
+        };
+
+        if self.stranded.is_empty() {
+            return self.with_condition(steps);
+        }
+        format!("{}; otherwise, {steps}", for_stranded_records(self.stranded, settings))
     }
 
     /// The same without commands.
     pub(super) fn page_advice(&self) -> String {
         let delete = format!("{DELETE} if you no longer need it");
-        self.with_condition(match self.deletion {
+        let steps = match self.deletion {
             DeletionMethod::Command | DeletionMethod::ByHand => delete,
             DeletionMethod::ByHandUnnoticed => {
                 format!("{delete}; {UNNOTICED} ({OTHER_FAMILY_URL})")
             }
             DeletionMethod::Impossible => ADD_AGAIN.to_owned(),
-        })
+        };
+
+        if self.stranded.is_empty() {
+            return self.with_condition(steps);
+        }
+        format!("its app has stopped; {IF_IN_USE}, add it again; otherwise, {steps}")
     }
 
     fn with_condition(&self, steps: String) -> String {
@@ -93,7 +107,20 @@ impl RemovedRecords {
     }
 }
 
-/// The step for such records. `option` decides about their values.
+/// How to keep updating the records of a hostname whose app has ended.
+pub fn for_stranded_records(records: &[StrandedRecord], settings: &Settings) -> String {
+    format!("{IF_IN_USE}, {}", add_step(&StrandedRecord::config_entries(records), settings))
+}
+
+/// The step that configures these entries. `dynflare add` cannot change a variable.
+fn add_step(entries: &[String], settings: &Settings) -> String {
+    if let Origin::Variable(variable) = &settings.records_origin {
+        return format!("add `{}` to {variable}", entries.join(","));
+    }
+    command_step(&format!("add {}", entries.iter().map(|entry| quote(entry)).join(" ")), settings)
+}
+
+/// The step for removed records. `option` decides about their values.
 pub fn remove_step(selector: &str, option: &str, settings: &Settings) -> String {
     command_step(&format!("remove {} {option}", quote(selector)), settings)
 }

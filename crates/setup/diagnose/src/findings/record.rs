@@ -19,7 +19,7 @@ use dynflare_report::fault_text::explain_fault;
 use dynflare_report::outcome_text::{outcome_text, step_lines};
 use dynflare_report::record_problem::RecordProblem;
 use dynflare_report::warning::{dns_problem, explain_warnings, has_difference, is_difference};
-use dynflare_report::words::{group, join_some, refusal_cause, refusal_hint};
+use dynflare_report::words::{STRANDED_HINT, group, join_some, refusal_cause, refusal_hint};
 
 /// The findings about the records, from the results of a round that changes nothing.
 pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
@@ -233,6 +233,10 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
                 ),
                 "add `dynflare` to the comment (`dynflare:OWNER` if `owner` is set), or later runs \
                  will not recognize it",
+            ),
+            PlanNote::NotCreated(observed) if event.entry.has_ended => (
+                format!("{} is no longer updated, because its app has stopped", value(observed)),
+                STRANDED_HINT,
             ),
             PlanNote::NotCreated(observed) => (
                 format!(
