@@ -1,6 +1,7 @@
 //! `dynflare doctor NAME:PORT` behind a real NAT router with miniupnpd, with a name server, a
 //! caching resolver and the user's own server outside. Each case has its own name and port.
 
+mod apps;
 mod certificate;
 mod guide;
 mod site;

@@ -233,6 +233,22 @@ impl DiscoverySettings {
         entries.iter().map(|entry| (entry.account.as_str(), entry.can_delete)).collect()
     }
 
+    /// Whether an account in `domains` is a local DNS server such as Pi-hole.
+    pub fn is_local_account(&self, account: &str) -> bool {
+        let mut entries = self.domains.iter().filter(|entry| entry.account == account);
+        entries.any(|entry| entry.provider.is_some_and(ProviderInfo::is_resolver))
+    }
+
+    /// Whether `exclude` keeps a name out of all public DNS providers of its domain.
+    pub fn is_excluded_from_public_dns(&self, name: &DomainName) -> bool {
+        let mut public = self.entries_for(name);
+        public.retain(|entry| !self.is_local_account(&entry.account));
+
+        let is_excluded_at_each =
+            public.iter().all(|entry| self.is_excluded_at(&entry.account, name));
+        self.is_excluded(name) || (!public.is_empty() && is_excluded_at_each)
+    }
+
     /// Whether the user has taken this account out of the entries for a name, or has excluded the
     /// name there. An account that `is_known` no longer may also have been renamed; its provider
     /// then still has an entry.
@@ -250,7 +266,8 @@ impl DiscoverySettings {
             && (is_known || registry::find(account).is_some_and(|info| !has_provider(info.id)))
     }
 
-    pub(super) fn has_domain_of(&self, name: &DomainName) -> bool {
+    /// Whether a name is in one of the domains.
+    pub fn has_domain_of(&self, name: &DomainName) -> bool {
         self.domains.iter().any(|domain| name.is_within(&domain.name))
     }
 

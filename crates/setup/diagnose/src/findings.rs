@@ -19,6 +19,7 @@ pub mod resolution;
 pub mod resolver;
 pub mod sources;
 pub mod trust;
+pub(crate) mod unconfigured;
 
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;

@@ -5,6 +5,7 @@
 
 #![cfg(feature = "enabled")]
 
+mod coverage;
 pub mod doctor;
 pub mod findings;
 pub mod reach;

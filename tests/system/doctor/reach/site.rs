@@ -27,6 +27,8 @@ pub(super) struct Site {
     pub(super) has_key: bool,
     /// Whether the server is configured in `[serve]` instead of `--echo`.
     pub(super) is_complete_server: bool,
+    /// Further tables of the configuration.
+    pub(super) tables: String,
     router: Miniupnpd,
     name_server: LabBind,
     _resolver: TestProcess,
@@ -53,6 +55,7 @@ impl Site {
             connects_back,
             has_key,
             is_complete_server,
+            tables: String::new(),
             router,
             name_server,
             _resolver: resolver,
@@ -212,9 +215,10 @@ impl Site {
              [sources.vps]\n\
              spec = \"echo:http://198.51.100.10:8053\"\n\
              ipv6 = \"http://[2001:db8:cafe::10]:8053\"\n\
-             {trust}\n",
+             {trust}\n{}",
             self.path("state"),
             self.file("token", TOKEN),
+            self.tables,
         );
         self.file("dynflare.toml", &text)
     }

@@ -8,9 +8,12 @@ mod other_addresses;
 mod providers;
 mod resolution;
 
+use crate::coverage::NameCoverage;
 use crate::doctor::Args;
 use crate::findings::FindingSubject::{self, Configuration, Credential, Record};
-use crate::findings::{Finding, clock, files, last_run, offline, other_clients, record};
+use crate::findings::{
+    Finding, clock, files, last_run, offline, other_clients, record, unconfigured,
+};
 use dynflare_command::notification_targets;
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_daemon::discovery;
@@ -20,6 +23,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_net::Network;
 use dynflare_net::server_clocks::ServerClocks;
+use dynflare_report::event::RecordEvent;
 use dynflare_report::history::{self, HistoryContents};
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
@@ -113,7 +117,9 @@ async fn check_with_accounts(
     findings.extend(providers::check_credentials(settings, &events, &permissions, cleaner));
     findings.extend(last_run::judge(&events, &saved_state.troubles, now, cleaner));
     findings.extend(last_run::judge_outdated(&events, &saved_state));
-    findings.extend(record::judge(&events, cleaner));
+    let has_silent_platform = !problems.failures.is_empty();
+    let coverage = NameCoverage { settings, state: &saved_state, has_silent_platform };
+    findings.extend(judge_records(coverage, &events, cleaner));
 
     let (other_addresses, unlisted, resolution, forwarded) = tokio::join!(
         other_addresses::check(settings, saved_state.clone(), &events, &adapters, cleaner),
@@ -140,6 +146,21 @@ async fn check_with_accounts(
 
     let is_offline = is_offline && !events.iter().any(providers::has_answered);
     CheckResults { findings, is_offline, dead_line }
+}
+
+/// The finding about a hostname that is not configured replaces those about its pending changes.
+fn judge_records(
+    coverage: NameCoverage,
+    events: &[RecordEvent],
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let unconfigured = unconfigured::judge(coverage, events);
+
+    let mut others = events.to_vec();
+    others
+        .retain(|event| !event.outcome.is_pending() || !unconfigured.contains_key(&event.key.name));
+
+    unconfigured.into_values().chain(record::judge(&others, cleaner)).collect()
 }
 
 fn read_history(settings: &Settings, cleaner: &Cleaner) -> Result<HistoryContents, Finding> {

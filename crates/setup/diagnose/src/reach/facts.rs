@@ -1,5 +1,6 @@
 //! What is known about the way to a service. `gather.rs` collects it.
 
+use crate::coverage::AppCoverage;
 use dynflare_config::RecordSettings;
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;
@@ -16,8 +17,10 @@ pub(super) struct VisitorFacts {
     pub(super) family: Family,
     /// The record with the addresses. If the name is an alias, this is its target.
     pub(super) key: RrSetKey,
-    /// Its settings, if it is in the configuration.
+    /// Its settings, if it is in the configuration or belongs to an app.
     pub(super) record: Option<RecordSettings>,
+    /// What discovery does with the hostname.
+    pub(super) app: Option<AppCoverage>,
     /// The name of the configured record that answers for the other family.
     pub(super) other_family_name: Option<String>,
     /// The configured name that the user may have meant.

@@ -2,6 +2,7 @@
 //! at these addresses. The questions of each step run concurrently. What has not answered in time
 //! stays unknown.
 
+use crate::coverage::{AppCoverage, NameCoverage};
 use crate::reach::ServiceTarget;
 use crate::reach::facts::{PortFacts, VisitorFacts};
 use dynflare_command::detection::detect_nat;
@@ -9,13 +10,13 @@ use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
+use dynflare_daemon::discovery::find_services;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, ResolverAnswer};
 use dynflare_engine::round::ExpectedAddresses;
 use dynflare_messages::explanation::fault_cause;
 use dynflare_net::interfaces::interface_with;
 use dynflare_net::local_address;
 use dynflare_net::port_probe::{PortProtocol, PortState, probe};
-use dynflare_net::suggest::nearest;
 use dynflare_net::{Network, SocketBinding};
 use dynflare_report::nat::{NatReport, Reachability};
 use dynflare_round_setup::{self as round_setup, time_limit};
@@ -37,6 +38,7 @@ const TOTAL_TIME: Duration = Duration::from_millis(4500);
 struct Survey<'s> {
     target: &'s ServiceTarget,
     settings: &'s Settings,
+    coverage: NameCoverage<'s>,
     network: Network,
     confirmer: Confirmer,
     start: Instant,
@@ -45,8 +47,17 @@ struct Survey<'s> {
 /// The facts for IPv4 and IPv6.
 pub(super) async fn gather(target: &ServiceTarget, settings: &Settings) -> [VisitorFacts; 2] {
     let network = round_setup::network(settings);
+
+    let mut with_apps = settings.clone();
+    let mut state = round_setup::read_saved_state(settings).saved_state;
+    let problems =
+        find_services(&mut with_apps, &network, &mut state, dynflare_engine::now()).await;
+    let settings = &with_apps;
+    let has_silent_platform = !problems.failures.is_empty();
+    let coverage = NameCoverage { settings, state: &state, has_silent_platform };
+
     let confirmer = Confirmer::new(network.clone(), ConfirmationSettings::default());
-    let survey = Survey { target, settings, network, confirmer, start: Instant::now() };
+    let survey = Survey { target, settings, coverage, network, confirmer, start: Instant::now() };
 
     let (ipv4, ipv6) = tokio::join!(survey.gather(Family::V4), survey.gather(Family::V6));
     [ipv4, ipv6]
@@ -96,7 +107,7 @@ impl Survey<'_> {
             may_have_addresses = !answer.addresses.is_empty();
         }
 
-        let record = find_record(self.settings, &key);
+        let record = self.coverage.record(&key);
         let detection = async {
             if record.is_some() || may_have_addresses {
                 self.detect_addresses(&key, record, deadline).await
@@ -109,13 +120,15 @@ impl Survey<'_> {
             tokio::join!(self.confirmer.look_up_addresses(&key, deadline), detection);
 
         let other_key = RrSetKey { name: key.name.clone(), rtype: family.other().into() };
-        let other_family = find_record(self.settings, &other_key);
-        let similar_name = find_similar_name(self.settings, key.name.as_str());
+        let other_family = self.coverage.record(&other_key);
+        let similar_name = self.coverage.similar_name(&key.name);
+        let app = self.find_app(&key);
         VisitorFacts {
             family,
             key,
             record: record.cloned(),
             other_family_name: other_family.map(|record| record.name().to_string()),
+            app,
             similar_name,
             published,
             resolved,
@@ -123,6 +136,17 @@ impl Survey<'_> {
             proxied_zone: None,
             port: None,
         }
+    }
+
+    /// What discovery does with the record that has the addresses, or else with the alias that
+    /// leads there.
+    fn find_app(&self, key: &RrSetKey) -> Option<AppCoverage> {
+        if self.coverage.is_configured(&key.name) {
+            return None;
+        }
+
+        let entered = RrSetKey { name: self.target.name.clone(), rtype: key.rtype };
+        self.coverage.app(key).or_else(|| self.coverage.app(&entered))
     }
 
     /// Asks this machine's resolver. `None` if it cannot be asked in time.
@@ -144,8 +168,7 @@ impl Survey<'_> {
         record: Option<&RecordSettings>,
         deadline: Instant,
     ) -> ExpectedAddresses {
-        let state = round_setup::read_saved_state(self.settings).saved_state;
-        let setup = round_setup::detection_setup(self.settings, &self.network, &state);
+        let setup = round_setup::detection_setup(self.settings, &self.network, self.coverage.state);
         let managed = record.map(|record| round_setup::managed_record(self.settings, record));
         let history = round_setup::detection_history(self.settings);
 
@@ -282,30 +305,4 @@ impl Survey<'_> {
 /// NAT is assumed for IPv4. For IPv6, it must have been detected.
 fn may_be_translated(address: IpAddr, nat: Option<&NatReport>) -> bool {
     address.is_ipv4() || nat.is_some_and(|nat| nat.reachability == Reachability::Translated)
-}
-
-/// The configured name that the user may have meant instead of this one.
-fn find_similar_name(settings: &Settings, name: &str) -> Option<String> {
-    let configured = settings.known_records().map(|record| record.name().as_str());
-    let similar = nearest(name, configured)?;
-    (similar != name).then(|| similar.to_owned())
-}
-
-/// The settings of a record, or else those of the closest wildcard above it.
-fn find_record<'s>(settings: &'s Settings, key: &RrSetKey) -> Option<&'s RecordSettings> {
-    if let Some(record) = settings.known_records().find(|record| record.key() == key) {
-        return Some(record);
-    }
-
-    let wildcards = settings.known_records().filter(|record| is_wildcard_for(record.key(), key));
-    wildcards.max_by_key(|record| record.name().as_str().len())
-}
-
-fn is_wildcard_for(candidate: &RrSetKey, key: &RrSetKey) -> bool {
-    candidate.rtype == key.rtype
-        && candidate.name.is_wildcard()
-        && candidate
-            .name
-            .parent()
-            .is_some_and(|parent| parent != key.name && key.name.is_within(&parent))
 }

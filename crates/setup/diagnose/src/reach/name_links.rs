@@ -1,6 +1,7 @@
 //! Judges the links that lead from the name to an address: the record, the resolver and
 //! Cloudflare's proxy.
 
+use crate::coverage::{AppCoverage, add_hint};
 use crate::reach::ServiceTarget;
 use crate::reach::facts::{VisitorFacts, is_proxy};
 use crate::reach::link::{LinkOutcome, LinkRelevance};
@@ -36,8 +37,10 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
         let message =
             format!("Dynflare does not update {name}, and Cloudflare's proxy hides its IP address");
         let fix = "add the hostname, unless a tunnel or another client keeps it up to date";
+        let hint =
+            facts.app.as_ref().map_or_else(|| with_add_command(fix, facts), AppCoverage::hint);
         return LinkOutcome::not_tested(message)
-            .with_hint(with_add_command(fix, facts))
+            .with_hint(hint)
             .concerning(LinkRelevance::AllVisitors);
     }
     if facts.is_proxied() {
@@ -90,6 +93,10 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
 
 /// How a record gets the current address.
 fn record_fix(facts: &VisitorFacts) -> Hint {
+    if let Some(app) = &facts.app {
+        return app.hint();
+    }
+
     match &facts.record {
         Some(record) if record.is_paused => {
             let name = record.name();
@@ -119,13 +126,7 @@ fn record_fix(facts: &VisitorFacts) -> Hint {
 
 /// Completes the advice about a name that is not configured.
 fn with_add_command(advice: &str, facts: &VisitorFacts) -> Hint {
-    let name = facts.key.name.as_str();
-    let question = facts.similar_name.as_ref().map(|similar| format!("did you mean `{similar}`?"));
-
-    Hint::from(question.unwrap_or_default()).and(advice).and_command(
-        format!("run `dynflare add {}`", quote(name)),
-        HintAction::AddName(name.to_owned()),
-    )
+    add_hint(advice, facts.key.name.as_str(), facts.similar_name.as_deref())
 }
 
 fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
@@ -199,11 +200,25 @@ fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
                 .with_hint(hint),
         }
     } else {
-        let name = &facts.key.name;
-        let command = format!("run `dynflare set {} proxied=false`", quote(name.as_str()));
-        let fix = Hint::from("turn the proxy off, which reveals your IP address")
-            .and_command(command, HintAction::set(name, "proxied", false));
-        LinkOutcome::broken(format!("Cloudflare's proxy does not forward {port}"), fix)
+        LinkOutcome::broken(format!("Cloudflare's proxy does not forward {port}"), proxy_fix(facts))
+    }
+}
+
+/// How a hostname leaves the proxy. `dynflare set` cannot change the record of an app.
+fn proxy_fix(facts: &VisitorFacts) -> Hint {
+    let name = &facts.key.name;
+    let advice = Hint::from("turn the proxy off, which reveals your IP address");
+
+    match &facts.app {
+        None => {
+            let command = format!("run `dynflare set {} proxied=false`", quote(name.as_str()));
+            advice.and_command(command, HintAction::set(name, "proxied", false))
+        }
+        Some(AppCoverage::Running) => advice.and(
+            "do that at Cloudflare, or give the app's container the labels `dynflare.name` and \
+             `dynflare.proxied=false`",
+        ),
+        Some(app) => app.hint(),
     }
 }
 
