@@ -30,7 +30,8 @@ fn start_pihole_api(lab: &Lab) -> TestHttpServer {
         let body = if request.uri().path() == "/api/auth" {
             json!({ "session": { "valid": true, "sid": "9N80JpYyHRBX", "validity": 1800 } })
         } else {
-            json!({ "config": { "dns": { "hosts": [format!("192.168.77.50 {NAME}")] } } })
+            let hosts = ["direct.example.org", NAME].map(|name| format!("192.168.77.50 {name}"));
+            json!({ "config": { "dns": { "hosts": hosts } } })
         };
         reply(200, body.to_string())
     });
@@ -82,6 +83,13 @@ async fn warns_only_while_the_local_server_returns_the_https_record() {
     let forwarded = doctor();
     assert!(forwarded.contains("warning: record: `pihole` returns an HTTPS record"), "{forwarded}");
     assert!(forwarded.contains(RULE), "{forwarded}");
+
+    // Dynflare knows nothing about Cloudflare, and the first hostname has no HTTPS record.
+    let direct = "pihole:example.org:A:direct?source=192.168.77.50";
+    folder.file("dynflare.toml", &text.replace("cloudflare:example.org:A:cloud", direct));
+    let only_local = doctor();
+    assert!(only_local.contains(&format!("returns an HTTPS record for {NAME}")), "{only_local}");
+    folder.file("dynflare.toml", &text);
     drop(dnsmasq);
 
     // Like Pi-hole's rule, this option results in an answer without records.

@@ -10,6 +10,7 @@ use crate::event::{RecordEvent, RecordOutcome};
 use crate::words::{group, join_some};
 use dynflare_config::{AccountSettings, RecordSettings, Settings};
 use dynflare_core::app_names::LeftReason;
+use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{AccountRrSetKey, RecordType};
@@ -18,16 +19,22 @@ use dynflare_provider::registry::{ProviderInfo, QueryForwarding};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
-/// The proxied hostnames of one domain at a local DNS server that may forward their HTTPS queries.
+/// How many hostnames of a domain `doctor` looks up.
+const MAX_TESTED_NAMES: usize = 5;
+
+/// The hostnames of one domain at a local DNS server that may forward their HTTPS queries.
 pub struct ForwardedDomain {
     /// The account of the local DNS server.
     pub account: String,
     /// The domain.
     pub domain: DomainName,
-    /// A hostname that was proxied before the round, so that its HTTPS record can be looked up.
-    pub proxied_name: Option<DomainName>,
+    /// The hostnames whose HTTPS records show whether the server forwards the queries.
+    pub names_to_test: Vec<DomainName>,
+    /// Whether a hostname was proxied before the round, so that Cloudflare has its HTTPS record.
+    pub has_active_proxy: bool,
     /// Whether the round creates one of the records, or turns a proxy on.
     pub is_new: bool,
+    /// The hostnames that are known to be proxied.
     names: Vec<DomainName>,
     provider: &'static ProviderInfo,
     /// Whether the server has AAAA records in the domain, which the remedy must not hide.
@@ -70,6 +77,17 @@ pub fn find<'e>(
     events: impl IntoIterator<Item = &'e RecordEvent>,
     state: &SavedState,
 ) -> Vec<ForwardedDomain> {
+    let mut domains = find_candidates(settings, events, state);
+    domains.retain(|domain| !domain.names.is_empty());
+    domains
+}
+
+/// The same, including the domains in which Dynflare knows of no proxied hostname.
+pub fn find_candidates<'e>(
+    settings: &Settings,
+    events: impl IntoIterator<Item = &'e RecordEvent>,
+    state: &SavedState,
+) -> Vec<ForwardedDomain> {
     let mut servers = Vec::new();
     for (name, account) in &settings.accounts {
         if let AccountSettings::Fields(account) = account
@@ -87,7 +105,7 @@ pub fn find<'e>(
     for (account, provider) in servers {
         let records = wanted_records(settings).filter(|record| record.account == *account);
         for (domain, records) in group(records.map(|record| (facts.domain_of(record), record))) {
-            domains.extend(facts.judge_domain(provider, domain, &records));
+            domains.push(facts.judge_domain(provider, domain, &records));
         }
     }
     domains
@@ -161,25 +179,57 @@ impl<'f> Facts<'f> {
         Self { events, state, proxies }
     }
 
-    /// `records` are those of one local server in the domain. `None` if no hostname is proxied.
+    /// `records` are those of one local server in the domain.
     fn judge_domain(
         &self,
         provider: &'static ProviderInfo,
         domain: DomainName,
         records: &[&RecordSettings],
-    ) -> Option<ForwardedDomain> {
+    ) -> ForwardedDomain {
         let is_proxied = |record: &&RecordSettings| self.proxy_of(record.name()) != ProxyState::Off;
         let proxied = records.iter().copied().filter(is_proxied).collect_vec();
-        let account = proxied.first()?.account.clone();
 
         let names = proxied.iter().map(|record| record.name()).unique().cloned().collect_vec();
         let name_with = |proxy| names.iter().find(|name| self.proxy_of(name) == proxy);
-        let proxied_name = name_with(ProxyState::On).cloned();
+        let has_active_proxy = name_with(ProxyState::On).is_some();
         let is_new = name_with(ProxyState::Starting).is_some()
             || proxied.iter().any(|record| self.is_created(record));
 
-        let has_ipv6 = records.iter().any(|record| self.has_ipv6_address(record));
-        Some(ForwardedDomain { account, domain, proxied_name, is_new, names, provider, has_ipv6 })
+        ForwardedDomain {
+            account: records[0].account.clone(),
+            domain,
+            names_to_test: self.names_to_test(records),
+            has_active_proxy,
+            is_new,
+            names,
+            provider,
+            has_ipv6: records.iter().any(|record| self.has_ipv6_address(record)),
+        }
+    }
+
+    /// Any hostname with a local address may be proxied, because a tunnel or another client can
+    /// have its public record. Aliases come last, because the server answers all their queries.
+    fn names_to_test(&self, records: &[&RecordSettings]) -> Vec<DomainName> {
+        let is_proxied = |record: &RecordSettings| self.proxy_of(record.name()) == ProxyState::On;
+
+        let mut candidates = records.to_vec();
+        candidates.retain(|record| is_proxied(record) || self.has_local_address(record));
+        candidates.sort_by_key(|record| (self.is_alias(record), !is_proxied(record)));
+
+        let names = candidates.into_iter().map(RecordSettings::name).unique();
+        names.take(MAX_TESTED_NAMES).cloned().collect()
+    }
+
+    fn has_local_address(&self, record: &RecordSettings) -> bool {
+        let existing = self.event(record).and_then(|event| event.existing.as_ref());
+        existing.is_some_and(|existing| has_only_local_addresses(&existing.values))
+    }
+
+    fn is_alias(&self, record: &RecordSettings) -> bool {
+        match self.event(record).map(|event| &event.outcome) {
+            Some(RecordOutcome::LeftAlone(left)) => left.reason == LeftReason::Alias,
+            _ => record.key().rtype == RecordType::Cname,
+        }
     }
 
     /// The proxy of the hostname itself, or else that of the closest wildcard.
@@ -219,9 +269,10 @@ impl<'f> Facts<'f> {
 }
 
 impl ForwardedDomain {
-    /// Whether this kind of server is known to forward, so that a note is due without a test.
+    /// Whether a hostname is proxied, and this kind of server is known to forward, so that a note
+    /// is due without a test.
     pub fn is_likely(&self) -> bool {
-        self.provider.forwarding != QueryForwarding::Unknown
+        !self.names.is_empty() && self.provider.forwarding != QueryForwarding::Unknown
     }
 
     /// What may go wrong.

@@ -1,8 +1,9 @@
-//! Asks a local DNS server such as Pi-hole for the HTTPS record of a proxied hostname, as a browser
+//! Asks a local DNS server such as Pi-hole for the HTTPS records of its hostnames, as a browser
 //! does. [`forwarded_https`] explains why an answer keeps the browser out.
 
 use crate::findings::{Finding, FindingSubject};
 use dynflare_config::Settings;
+use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, Resolvers};
@@ -19,7 +20,13 @@ const DNS_PORT: u16 = 53;
 /// The time for finding one server and asking it.
 const QUERY_TIME: Duration = Duration::from_secs(3);
 
-/// Tests one hostname for each domain and server.
+/// What a server has returned for the tested hostnames.
+enum Answer<'d> {
+    HttpsRecord(&'d DomainName),
+    NoRecords,
+}
+
+/// Tests a few hostnames for each domain and server.
 pub(super) async fn check(
     settings: &Settings,
     events: &[RecordEvent],
@@ -27,20 +34,21 @@ pub(super) async fn check(
     network: &Network,
 ) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for domain in forwarded_https::find(settings, events, state) {
-        let query = returns_https_record(&domain, settings, network);
+    for domain in forwarded_https::find_candidates(settings, events, state) {
+        let query = ask_server(&domain, settings, network);
         let answer = timeout(time_limit(settings, QUERY_TIME), query).await.ok().flatten();
 
-        let finding = match (answer, &domain.proxied_name) {
-            (Some(true), Some(name)) => Finding::warning(
+        let finding = match answer {
+            Some(Answer::HttpsRecord(name)) => Finding::warning(
                 FindingSubject::Record,
                 format!(
-                    "`{}` returns an HTTPS record for the proxied hostname {name}, so browsers at \
-                     home may be unable to open it",
+                    "`{}` returns an HTTPS record for {name}, so browsers at home may be unable to \
+                     open it",
                     domain.account
                 ),
             ),
-            (None, _) if domain.is_likely() => Finding::prominent_note(
+            Some(Answer::NoRecords) if domain.has_active_proxy => continue,
+            _ if domain.is_likely() => Finding::prominent_note(
                 FindingSubject::Record,
                 format!("{}; this could not be tested at `{}`", domain.message(), domain.account),
             ),
@@ -51,17 +59,26 @@ pub(super) async fn check(
     findings
 }
 
-/// Asks the host of the account's API. `None` if it does not answer, or if no hostname is proxied
-/// yet.
-async fn returns_https_record(
-    domain: &ForwardedDomain,
+/// Asks the host of the account's API. `None` if it does not answer, or if there is nothing to ask.
+async fn ask_server<'d>(
+    domain: &'d ForwardedDomain,
     settings: &Settings,
     network: &Network,
-) -> Option<bool> {
-    let key = RrSetKey { name: domain.proxied_name.clone()?, rtype: RecordType::Https };
+) -> Option<Answer<'d>> {
+    if domain.names_to_test.is_empty() {
+        return None;
+    }
+
     let hosts = settings.accounts.get(&domain.account)?.hosts();
     let resolvers = Resolvers::Addresses(resolve(hosts.first()?, DNS_PORT, None).await.ok()?);
 
     let options = ConfirmationSettings { resolvers, ..ConfirmationSettings::default() };
-    Confirmer::new(network.clone(), options).has_record(&key).await
+    let confirmer = Confirmer::new(network.clone(), options);
+    for name in &domain.names_to_test {
+        let key = RrSetKey { name: name.clone(), rtype: RecordType::Https };
+        if confirmer.has_record(&key).await? {
+            return Some(Answer::HttpsRecord(name));
+        }
+    }
+    Some(Answer::NoRecords)
 }
