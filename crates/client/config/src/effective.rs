@@ -1,5 +1,6 @@
 //! The effective settings as rows of name, value and origin. Secrets are already masked.
 
+use crate::environment::Environment;
 use crate::layers::Layers;
 use crate::origin::{MASK, Origin};
 use crate::record::RecordSettings;
@@ -10,15 +11,23 @@ use crate::shown_value::EffectiveSetting;
 use crate::table::ConfigTable;
 use crate::value::{ConfigValue, LocatedValue, TableEntry};
 use crate::{mask, schedule};
+use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::Path;
 
 /// The rows of all settings, sorted by key, with the records last.
-pub(super) fn rows(settings: &Settings, layers: &Layers) -> Vec<EffectiveSetting> {
+pub(super) fn rows(
+    settings: &Settings,
+    layers: &Layers,
+    environment: &Environment,
+) -> Vec<EffectiveSetting> {
     let mut rows = top_level_rows(settings, layers);
     add_table_rows("providers", &layers.providers, &mut rows);
+    for provider in built_in_accounts(settings, layers) {
+        add_field_rows(provider, environment, &mut rows);
+    }
     add_variable_rows(layers, &mut rows);
     add_table_rows("notify", &layers.notify, &mut rows);
     add_table_rows("sources", &layers.sources, &mut rows);
@@ -79,6 +88,43 @@ fn add_variable_rows(layers: &Layers, rows: &mut Vec<EffectiveSetting>) {
     }
     if let Some(urls) = &layers.notification_urls {
         rows.push(masked("notify".to_owned(), urls));
+    }
+}
+
+/// The accounts of this configuration that are named after their provider, so that variables apply
+/// to them.
+fn built_in_accounts(settings: &Settings, layers: &Layers) -> Vec<&'static ProviderInfo> {
+    let mut names: BTreeSet<&String> = layers.providers.keys().collect();
+    names.extend(settings.provider_ids.keys());
+    if let Some(discovery) = &settings.discovery {
+        names.extend(discovery.domains.iter().map(|domain| &domain.account));
+    }
+
+    let built_in = |name: &String| layers.provider(name).filter(|provider| provider.id == name);
+    names.into_iter().filter_map(built_in).collect()
+}
+
+/// Adds the rows of a provider's fields that variables set, such as `AWS_ACCESS_KEY_ID`.
+fn add_field_rows(
+    provider: &ProviderInfo,
+    environment: &Environment,
+    rows: &mut Vec<EffectiveSetting>,
+) {
+    let row_name = |key: &str| format!("providers.{}.{key}", provider.id);
+
+    for field in provider.fields {
+        let variables = field.variables(provider.id);
+        let references = SecretReference::all_from_variables(&variables, field.key, environment);
+        let Some(reference) = references.first() else { continue };
+
+        // The file may have the overridden value under an earlier key.
+        rows.retain(|row| field.aliases.iter().all(|alias| row.name != row_name(alias)));
+
+        let is_shown = field.visibility == FieldVisibility::Plain
+            && mask::is_harmless(field.key)
+            && reference.target().is_none();
+        let value = if is_shown { mask_value(reference.text.expose()) } else { MASK.to_owned() };
+        rows.push(EffectiveSetting::new(row_name(field.key), value, &reference.location.origin()));
     }
 }
 

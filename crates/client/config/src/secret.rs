@@ -191,7 +191,7 @@ impl SecretReference {
     }
 
     /// The values of those variables that are set, each followed by its variant with `_FILE`.
-    fn all_from_variables(
+    pub(super) fn all_from_variables(
         names: &[impl AsRef<str>],
         noun: &str,
         environment: &Environment,
@@ -591,6 +591,13 @@ impl SecretReference {
         }
         if let Some((description, hint)) = describe_wrong_text(clean) {
             let message = format!("this is {description}, not {}", self.noun);
+            let hint = match self.target() {
+                Some(("file" | "credential", file)) => {
+                    format!("edit the file `{file}`, so that it only contains {} itself", self.noun)
+                }
+                Some(("env", variable)) => format!("set `{variable}` to {} itself", self.noun),
+                _ => hint.to_owned(),
+            };
             return Err(Diagnostic::error(message, &self.location).with_hint(hint));
         }
 

@@ -17,6 +17,7 @@ mod leftover_variables;
 mod mistakes;
 mod name_only;
 mod notify;
+mod origins;
 mod pasted;
 mod proxies;
 mod record_sources;

@@ -37,7 +37,16 @@ pub(super) fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSetting
 
     let mut fields = BTreeMap::new();
     for (field, in_table) in info.fields.iter().zip(in_table) {
-        let reference = variable_reference(field, account).or(in_table);
+        let in_variable = variable_reference(field, account);
+        // The user may not expect a variable that overrides the file, or that is set for another
+        // program. A refusal names it even if it is no secret, such as `AWS_ACCESS_KEY_ID`.
+        if let Some(variable) = &in_variable
+            && (in_table.is_some() || !field.variables.is_empty())
+        {
+            account.sources.insert(noun(field), variable.source(account.reader.environment));
+        }
+
+        let reference = in_variable.or(in_table);
         let Some(reference) = reference.or_else(|| cluster_default(field, account)) else {
             continue;
         };

@@ -173,7 +173,7 @@ impl<'a> ConfigReader<'a> {
         };
 
         // The rows describe the finished settings, including the paused records.
-        settings.rows = effective::rows(&settings, layers);
+        settings.rows = effective::rows(&settings, layers, environment);
         settings.paused = settings.records.extract_if(.., |record| record.is_paused).collect();
         self.add_all(leftovers);
         self.add_all(settings.daemon_quota_notes());

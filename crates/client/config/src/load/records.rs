@@ -11,6 +11,7 @@ use crate::selector::RecordSelector;
 use crate::value::{ConfigValue, LocatedValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::record::RecordType;
+use dynflare_core::record_notation::split_options;
 
 /// The list of one layer: the file, a variable, or the arguments.
 #[derive(Default)]
@@ -89,11 +90,17 @@ impl ConfigReader<'_> {
 }
 
 /// The hint for an invalid item of a text that was split at commas, if the comma was part of an
-/// option or of two types.
+/// option or of two types, or if the user has chosen another separator.
 fn split_hint(list: &LocatedValue, items: &[LocatedValue], index: usize) -> Option<&'static str> {
     let is_split = matches!(list.value, ConfigValue::Untyped(_));
     if !is_split {
         return None;
+    }
+
+    let (without_options, _) = split_options(items[index].text().ok()?);
+    let words = without_options.split([' ', '\t', '\n', ';']);
+    if words.filter(|word| word.contains('.')).count() > 1 {
+        return Some("separate the hostnames with commas, as in `example.org,nas.example.org`");
     }
 
     let follows_options = index > 0 && items[index - 1].text().is_ok_and(|text| text.contains('?'));
