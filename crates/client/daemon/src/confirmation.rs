@@ -88,8 +88,8 @@ impl Confirmations {
 }
 
 /// The query that confirms a change of a record. If name servers cannot show the change, the result
-/// is the final confirmation instead. `None` if nothing has changed. The caller skips records with
-/// `confirm=false`.
+/// is the final confirmation instead. `None` if nothing has changed, or if the record is in a local
+/// DNS server such as Pi-hole. The caller skips records with `confirm=false`.
 pub fn confirmation_request(
     settings: &Settings,
     event: &RecordEvent,
@@ -97,6 +97,10 @@ pub fn confirmation_request(
     let RecordOutcome::Changed(_, effect) = &event.outcome else { return None };
     let zone = event.zone.clone()?;
     let account = settings.accounts.get(&event.account);
+    if matches!(account, Some(AccountSettings::Fields(fields)) if fields.provider.is_resolver()) {
+        return None;
+    }
+
     let is_dns = account.is_none_or(AccountSettings::has_dns_records);
     // Name servers return the addresses of the proxy.
     if event.is_proxied() == Some(true) || !is_dns {
@@ -158,6 +162,18 @@ mod tests {
     fn asked(step: RecordChange) -> Result<ConfirmationRequest, Confirmation> {
         confirmation_request(&settings(), &changed(vec![step], "203.0.113.7"))
             .expect("a change is confirmed")
+    }
+
+    #[test]
+    fn public_name_servers_are_not_asked_for_a_record_in_pihole() {
+        let text = "version = 1\nrecords = ['pihole:example.org:A:home']\n\
+                    providers.pihole = { server = 'http://192.0.2.1', password = 's3cret' }\n";
+        let file = (Path::new("dynflare.toml"), text);
+        let arguments = ConfigArguments::default();
+        let loaded = load_text(&Environment::default(), &arguments, file, SecretsToRead::Run);
+
+        let event = RecordEvent { account: "pihole".into(), ..changed(Vec::new(), "192.168.1.2") };
+        assert!(confirmation_request(&loaded.expect("valid").0, &event).is_none());
     }
 
     #[dynflare_testkit::test(start_paused)]

@@ -209,8 +209,14 @@ impl<'a> RoundWriter<'a> {
 
     /// One line for each change, and for each record that is up to date again.
     fn changes(&self) -> Vec<Block> {
-        let changes = self.outcomes([OutcomeKind::Updated, OutcomeKind::Pending]);
-        let changes = changes.map(|(text, record)| self.line(&[record], &Style::Good.paint(text)));
+        let mut changes = self.outcomes([OutcomeKind::Updated, OutcomeKind::Pending]).collect_vec();
+        if self.is_plan {
+            // The hostnames that become public must not get lost among those for Pi-hole.
+            changes.sort_by(|(_, one), (_, other)| one.account.cmp(&other.account));
+        }
+        let changes = changes
+            .into_iter()
+            .map(|(text, record)| self.line(&[record], &Style::Good.paint(text)));
 
         let recovered = self.report.recovered.iter();
         let recovered =

@@ -23,14 +23,11 @@ pub fn name_address(account: &str, name: &str) -> String {
 
 /// The table of all names.
 pub(super) fn render_names(page: PageContent<'_>) -> Markup {
-    let mut rows = NameRow::all(page.status);
+    let rows = NameRow::all(page.status);
     let has_several_accounts = !rows.iter().map(|row| &row.worst().record.account).all_equal();
 
-    let mut folded = Vec::new();
-    if rows.len() > 2 * VISIBLE_NAMES {
-        rows.sort_by_key(|row| !row.worst().condition().is_problem());
-        folded = rows.split_off(VISIBLE_NAMES);
-    }
+    let (rows, folded) = fold(rows);
+    let folded_names = folded.iter().map(NameRow::name).unique().count();
 
     let mut columns = vec![("name", "Hostname"), ("values", "IP address")];
     if has_several_accounts {
@@ -50,7 +47,7 @@ pub(super) fn render_names(page: PageContent<'_>) -> Markup {
         @if !rows.is_empty() { (render("records-title", &rows)) }
         @if !folded.is_empty() {
             details #further-names {
-                summary #further-title { (folded.len()) " more hostnames" }
+                summary #further-title { (folded_names) " more hostnames" }
                 (render("further-title", &folded))
             }
         }
@@ -58,6 +55,21 @@ pub(super) fn render_names(page: PageContent<'_>) -> Markup {
         (render_footnote(page))
     };
     section("records", "Hostnames", &content)
+}
+
+/// Splits the rows into the visible and the folded ones. A hostname has a row for each account, and
+/// these stay together.
+fn fold(rows: Vec<NameRow<'_>>) -> (Vec<NameRow<'_>>, Vec<NameRow<'_>>) {
+    let mut names = group(rows.into_iter().map(|row| (row.name(), row)));
+
+    let mut folded = Vec::new();
+    if names.len() > 2 * VISIBLE_NAMES {
+        names.sort_by_key(|(_, rows)| !rows.iter().any(|row| row.worst().condition().is_problem()));
+        folded = names.split_off(VISIBLE_NAMES);
+    }
+
+    let visible = names.into_iter().flat_map(|(_, rows)| rows).collect();
+    (visible, folded.into_iter().flat_map(|(_, rows)| rows).collect())
 }
 
 /// The hostnames of apps that are left alone. Those with the same reason are folded into one line.
@@ -135,6 +147,10 @@ impl<'a> NameRow<'a> {
             .into_iter()
             .sorted_by_cached_key(|&((account, name), _)| (natural_order(name), account));
         sorted.map(|(_, records)| Self(records)).collect()
+    }
+
+    fn name(&self) -> &'a str {
+        &self.0[0].record.name
     }
 
     fn worst(&self) -> &'a RecordStatus {

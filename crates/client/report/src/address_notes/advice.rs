@@ -7,8 +7,8 @@ use dynflare_messages::container;
 use dynflare_messages::shell::{CommandReader, quote};
 use itertools::Itertools as _;
 
-const DELETE: &str = "delete the record at your DNS provider";
-const IGNORE: &str = "if you need it, ignore this note";
+const DELETE: &str = "if you do not need it, delete the record at your DNS provider";
+const IGNORE: &str = "otherwise, ignore this note";
 const IF_IN_USE: &str = "if the hostname or an alias of it is still in use";
 const UNNOTICED: &str =
     "Dynflare cannot see the deletion in DNS, so an update may restore the record";
@@ -65,12 +65,9 @@ impl RemovedRecords<'_> {
             DeletionMethod::Command => {
                 format!("to delete the record, {delete}; to keep it, {keep}")
             }
-            DeletionMethod::ByHand => format!("{DELETE} if you no longer need it; {dismiss}"),
+            DeletionMethod::ByHand => format!("{DELETE}; {dismiss}"),
             DeletionMethod::ByHandUnnoticed => {
-                format!(
-                    "{DELETE} if you no longer need it; {dismiss}; {UNNOTICED}: see \
-                         {OTHER_FAMILY_URL}"
-                )
+                format!("{DELETE}; {dismiss}; {UNNOTICED}: see {OTHER_FAMILY_URL}")
             }
             DeletionMethod::Impossible => format!("{ADD_AGAIN}; {dismiss}"),
         };
@@ -78,16 +75,15 @@ impl RemovedRecords<'_> {
         if self.stranded.is_empty() {
             return self.with_condition(steps);
         }
-        format!("{}; otherwise, {steps}", for_stranded_records(self.stranded, settings))
+        format!("{}; {steps}", for_stranded_records(self.stranded, settings))
     }
 
     /// The same without commands.
     pub(super) fn page_advice(&self) -> String {
-        let delete = format!("{DELETE} if you no longer need it");
         let steps = match self.deletion {
-            DeletionMethod::Command | DeletionMethod::ByHand => delete,
+            DeletionMethod::Command | DeletionMethod::ByHand => DELETE.to_owned(),
             DeletionMethod::ByHandUnnoticed => {
-                format!("{delete}; {UNNOTICED} ({OTHER_FAMILY_URL})")
+                format!("{DELETE}; {UNNOTICED} ({OTHER_FAMILY_URL})")
             }
             DeletionMethod::Impossible => ADD_AGAIN.to_owned(),
         };
@@ -95,7 +91,7 @@ impl RemovedRecords<'_> {
         if self.stranded.is_empty() {
             return self.with_condition(steps);
         }
-        format!("its app has stopped; {IF_IN_USE}, add it again; otherwise, {steps}")
+        format!("its app has stopped; {IF_IN_USE}, add it again; {steps}")
     }
 
     fn with_condition(&self, steps: String) -> String {
