@@ -492,8 +492,12 @@ impl LastRun {
         let settings = settings.filter(|_| at.is_some());
         let configured = settings.map(records_of);
 
-        // An empty list proves nothing: the records may be arguments in a crontab.
-        let settings = settings.filter(|settings| settings.all_records().next().is_some());
+        // An empty list proves nothing: the records may be arguments in a crontab. But the record
+        // of an ended app must not look up to date.
+        let settings = settings.filter(|settings| {
+            settings.all_records().next().is_some()
+                || !settings.stranded_records(&saved_state).is_empty()
+        });
         if let Some(settings) = settings {
             address_notes::saving::note_earlier_removals(&mut saved_state, settings, Some(folder));
         }

@@ -62,9 +62,10 @@ impl RemovedRecords<'_> {
         let delete = remove_step(&self.selector, "--delete-records", settings);
 
         let steps = match self.deletion {
-            DeletionMethod::Command => {
+            DeletionMethod::Command if self.stranded.is_empty() => {
                 format!("to delete the record, {delete}; to keep it, {keep}")
             }
+            DeletionMethod::Command => format!("to delete the record, {delete}; {dismiss}"),
             DeletionMethod::ByHand => format!("{DELETE}; {dismiss}"),
             DeletionMethod::ByHandUnnoticed => {
                 format!("{DELETE}; {dismiss}; {UNNOTICED}: see {OTHER_FAMILY_URL}")
