@@ -1,10 +1,12 @@
 //! Turns on discovery in a homelab whose hostnames already exist, and checks what visitors get.
 
 mod adoption;
+mod doctor;
 mod first_run;
 mod homelab;
 mod random_zones;
 mod reports;
 mod saved_state;
+mod stops;
 mod table;
 mod zone;

@@ -34,6 +34,8 @@ mod restrictions;
 mod running_fake;
 mod signature_check;
 mod signatures;
+#[path = "../support/state.rs"]
+mod state;
 mod store;
 mod surprises;
 mod zone_permissions;

@@ -14,6 +14,9 @@ use tokio::sync::watch;
 pub(super) const FIRST: &str = "203.0.113.1";
 pub(super) const SECOND: &str = "203.0.113.2";
 
+pub(super) const HOUR: u64 = 60 * 60;
+pub(super) const WEEK: u64 = 7 * 24 * HOUR;
+
 pub(super) struct Homelab {
     pub(super) zone: HostedZone,
     /// The entries of `domains`, separated by commas.
@@ -90,6 +93,15 @@ impl Homelab {
     pub(super) fn change_address(&self) {
         self.echo.set_answer(EchoAnswer::address(SECOND));
         self.set_source("wan", &format!("{SECOND} 2001:db8::2"));
+    }
+
+    /// Changes only the public IPv4 address.
+    pub(super) fn set_address(&self, address: &str) {
+        self.echo.set_answer(EchoAnswer::address(address));
+    }
+
+    pub(super) fn pass_time(&self, seconds: u64) {
+        crate::state::pass_time(&self.folder.path().join("state"), seconds);
     }
 
     pub(super) fn command(&self, arguments: &str) -> TestCommand {

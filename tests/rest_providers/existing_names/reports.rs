@@ -114,3 +114,16 @@ async fn the_note_about_https_records_counts_every_kind_of_proxy() {
          tunnel.example.org, because"
     ));
 }
+
+#[dynflare_testkit::test]
+async fn a_plan_lists_the_changes_of_each_account_together() {
+    let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    let pihole = HostedZone::at("pihole").await;
+    lab.domains.push_str(",pihole:example.org?source=192.168.1.2");
+    lab.settings = pihole.settings();
+    lab.set_sites(["shop"]);
+
+    let plan = lab.run("update --dry-run", 0).await;
+    let accounts = plan.lines().filter_map(|line| line.split_once(" A at ")?.1.split(':').next());
+    assert_eq!(accounts.collect_vec(), ["cloudflare", "cloudflare", "pihole", "pihole"]);
+}

@@ -1,68 +1,69 @@
 //! A table of existing setups. Each row has its own subdomain, for which `~` stands, and its app is
 //! `app.~`. All rows share one zone, so that a few runs are enough.
 
-use super::homelab::{FIRST, Homelab, SECOND};
+use super::homelab::{FIRST, HOUR, Homelab, SECOND, WEEK};
 use super::zone::{HostedZone, PROXIED};
 use dynflare_testkit::nameserver::{NameServerKind, TestNameServer};
 use itertools::Itertools;
 use serde_json::Value;
 
 /// The columns are the kind of app, the hand-made records, the result, and what a visitor gets:
-/// before, with discovery (after following a hint), after a change of address, and after the app is
-/// removed. `1` and `2` are the machine's addresses, `+` is the proxy, and `!` marks a record that
-/// is also in `records`.
+/// before, with discovery (after following a hint), after a change of address, after the app has
+/// stopped, and when it returns an hour or a week later, after a further change. `1`, `2` and `3`
+/// are the machine's addresses, `+` is the proxy, and `!` marks a record that is also in `records`.
 const SETUPS: &str = r"
-site  |                                   | create | -       1       2       -
-site  | app.~ TXT hello                   | create | -       1       2       -
-site  | app.~ A 1                         | adopt  | 1       1       2       2
-label | app.~ A 1+                        | adopt  | 1+      1+      2+      2+
-site  | app.~ CNAME HOME, !home.~ A 1     | leave  | 1       1       2       2
-site  | app.~ CNAME HOME+, !home.~ A 1    | leave  | 1+      1+      2+      2+
-label | app.~ CNAME TUNNEL                | leave  | TUNNEL  TUNNEL  TUNNEL  TUNNEL
-site  | app.~ CNAME PARKED                | fail   | PARKED  1       2       -
-site  | app.~ A LAN                       | leave  | LAN     LAN     LAN     LAN
-label | app.~ A VPN                       | leave  | VPN     VPN     VPN     VPN
-site  | app.~ A OTHER                     | fail   | OTHER   1       2       2
-site  | app.~ A OTHER+                    | fail   | OTHER+  1+      2+      2+
-site  | app.~ A 1, *.~ A LAN              | adopt  | 1       1       2       2
-label | *.~ CNAME TUNNEL                  | leave  | TUNNEL  TUNNEL  TUNNEL  TUNNEL
-site  | *.~ CNAME PARKED                  | fail   | PARKED  1       2       -
-label | *.~ A LAN                         | leave  | LAN     LAN     LAN     LAN
-site  | *.~ A 1                           | create | 1       1       2       1
-site  | *.~ A 1+                          | create | 1+      1+      2+      1+
-label | *.~ A 1+                          | create | 1+      1+      2+      1+
-site  | *.~ A OTHER                       | fail   | OTHER   1       2       2
-site  | *.~ A OTHER+                      | fail   | OTHER+  1+      2+      2+
-site  | !*.~ A 1                          | create | 1       1       2       2
-site  | !*.~ A 1+                         | create | 1+      1+      2+      2+
-label | !*.~ A 1+                         | reveal | 1+      1       2       2+
-site  | !*.~ A LAN                        | leave  | LAN     LAN     LAN     LAN
-label | !*.~ A LAN                        | create | LAN     1       2       LAN
-site  | *.~ CNAME HOME, !home.~ A 1       | create | 1       1       2       2
-site  | *.~ CNAME HOME, !home.~ A 1+      | create | 1+      1+      2+      2+
-label | *.~ CNAME HOME, !home.~ A 1+      | reveal | 1+      1       2       2+
-label | *.~ CNAME HOME+, !home.~ A 1      | create | 1+      1+      2+      2+
-site  | *.~ CNAME HOME, !home.~ A LAN     | leave  | LAN     LAN     LAN     LAN
-site  | *.~ CNAME HOME, home.~ A 1        | leave  | 1       1       1       1
+site  |                                   | create | -       1       2       -       3
+site  | app.~ TXT hello                   | create | -       1       2       -       3
+site  | app.~ A 1                         | adopt  | 1       1       2       2       3
+label | app.~ A 1+                        | adopt  | 1+      1+      2+      2+      3+
+site  | app.~ CNAME HOME, !home.~ A 1     | leave  | 1       1       2       2       3
+site  | app.~ CNAME HOME+, !home.~ A 1    | leave  | 1+      1+      2+      2+      3+
+label | app.~ CNAME TUNNEL                | leave  | TUNNEL  TUNNEL  TUNNEL  TUNNEL  TUNNEL
+site  | app.~ CNAME PARKED                | fail   | PARKED  1       2       -       3
+site  | app.~ A LAN                       | leave  | LAN     LAN     LAN     LAN     LAN
+label | app.~ A VPN                       | leave  | VPN     VPN     VPN     VPN     VPN
+site  | app.~ A OTHER                     | fail   | OTHER   1       2       2       3
+site  | app.~ A OTHER+                    | fail   | OTHER+  1+      2+      2+      3+
+site  | app.~ A 1, *.~ A LAN              | adopt  | 1       1       2       2       3
+label | *.~ CNAME TUNNEL                  | leave  | TUNNEL  TUNNEL  TUNNEL  TUNNEL  TUNNEL
+site  | *.~ CNAME PARKED                  | fail   | PARKED  1       2       -       3
+label | *.~ A LAN                         | leave  | LAN     LAN     LAN     LAN     LAN
+site  | *.~ A 1                           | create | 1       1       2       1       1
+site  | *.~ A 1+                          | create | 1+      1+      2+      1+      1+
+label | *.~ A 1+                          | create | 1+      1+      2+      1+      1+
+site  | *.~ A OTHER                       | fail   | OTHER   1       2       2       3
+site  | *.~ A OTHER+                      | fail   | OTHER+  1+      2+      2+      3+
+site  | !*.~ A 1                          | create | 1       1       2       2       3
+site  | !*.~ A 1+                         | create | 1+      1+      2+      2+      3+
+label | !*.~ A 1+                         | reveal | 1+      1       2       2+      3
+site  | !*.~ A LAN                        | leave  | LAN     LAN     LAN     LAN     LAN
+label | !*.~ A LAN                        | create | LAN     1       2       LAN     3
+site  | *.~ CNAME HOME, !home.~ A 1       | create | 1       1       2       2       3
+site  | *.~ CNAME HOME, !home.~ A 1+      | create | 1+      1+      2+      2+      3+
+label | *.~ CNAME HOME, !home.~ A 1+      | reveal | 1+      1       2       2+      3
+label | *.~ CNAME HOME+, !home.~ A 1      | create | 1+      1+      2+      2+      3+
+site  | *.~ CNAME HOME, !home.~ A LAN     | leave  | LAN     LAN     LAN     LAN     LAN
+site  | *.~ CNAME HOME, home.~ A 1        | leave  | 1       1       1       1       1
 ";
 
 const WITH_TAKE_OVER: &str = r"
-site  | app.~ A OTHER                     | create | OTHER   1       2       2
-site  | app.~ A LAN                       | create | LAN     1       2       2
-site  | app.~ CNAME TUNNEL                | leave  | TUNNEL  TUNNEL  TUNNEL  TUNNEL
-site  | *.~ CNAME TUNNEL                  | create | TUNNEL  1       2       TUNNEL
-site  | *.~ A OTHER+                      | create | OTHER+  1+      2+      OTHER+
-site  | *.~ CNAME HOME, home.~ A 1+       | create | 1+      1+      2+      1+
-label | *.~ A 1+                          | reveal | 1+      1       2       1+
+site  | app.~ A OTHER                     | create | OTHER   1       2       2       3
+site  | app.~ A LAN                       | create | LAN     1       2       2       3
+site  | app.~ CNAME TUNNEL                | leave  | TUNNEL  TUNNEL  TUNNEL  TUNNEL  TUNNEL
+site  | *.~ CNAME TUNNEL                  | create | TUNNEL  1       2       TUNNEL  3
+site  | *.~ A OTHER+                      | create | OTHER+  1+      2+      OTHER+  3+
+site  | *.~ CNAME HOME, home.~ A 1+       | create | 1+      1+      2+      1+      3+
+label | *.~ A 1+                          | reveal | 1+      1       2       1+      3
 ";
 
 /// The first advice for the first row is to exclude the hostname.
 const WITHOUT_ADOPTION: &str = r"
-site  | app.~ A 1                         | fail   | 1       1       1       1
-site  | app.~ CNAME TUNNEL                | leave  | TUNNEL  TUNNEL  TUNNEL  TUNNEL
-site  | *.~ A 1+                          | create | 1+      1+      2+      1+
+site  | app.~ A 1                         | fail   | 1       1       1       1       1
+site  | app.~ CNAME TUNNEL                | leave  | TUNNEL  TUNNEL  TUNNEL  TUNNEL  TUNNEL
+site  | *.~ A 1+                          | create | 1+      1+      2+      1+      1+
 ";
 
+const THIRD: &str = "203.0.113.3";
 const LAN: &str = "192.168.1.2";
 
 struct Row {
@@ -99,6 +100,7 @@ fn expand(word: &str) -> String {
         "-" => "",
         "1" => FIRST,
         "2" => SECOND,
+        "3" => THIRD,
         "HOME" => "home.~.example.org",
         "LAN" => LAN,
         "OTHER" => "198.51.100.4",
@@ -134,6 +136,10 @@ fn set_up(lab: &mut Homelab, rows: &[Row], setting: &str) {
     }
 
     lab.settings = format!("records = {configured:?}\n{setting}\n");
+    start_apps(lab, rows);
+}
+
+fn start_apps(lab: &Homelab, rows: &[Row]) {
     lab.set_sites(rows.iter().filter(|row| !row.is_label).map(|row| &row.host));
     lab.set_containers(rows.iter().filter(|row| row.is_label).map(|row| &row.host));
 }
@@ -195,6 +201,41 @@ async fn check_rows(lab: &mut Homelab, rows: &[Row]) {
     lab.set_containers([""; 0]);
     lab.run("update", 0).await;
     check_visits(lab, 3);
+
+    check_stop(lab, rows, HOUR, THIRD).await;
+
+    lab.set_sites([""; 0]);
+    lab.set_containers([""; 0]);
+    lab.run("update", 0).await;
+    check_stop(lab, rows, WEEK, "203.0.113.4").await;
+}
+
+/// Changes the address while the apps are stopped, and starts them again. The user must be warned
+/// about exactly those hostnames that have lost this machine.
+async fn check_stop(lab: &Homelab, rows: &[Row], seconds: u64, new_address: &str) {
+    let old_address = lab.zone.visit("always");
+    lab.pass_time(seconds);
+    lab.set_address(new_address);
+
+    let output = lab.run("update", 0).await;
+    for row in rows {
+        let is_stranded = lab.zone.visit(&row.host).starts_with(&old_address);
+        let warning = format!("warning: {}.example.org A at ", row.host);
+        assert_eq!(output.contains(&warning), is_stranded, "{}\n{output}", row.text);
+    }
+
+    start_apps(lab, rows);
+    let records = lab.update().await;
+    for row in rows {
+        let expected = row.visits[4].replace(THIRD, new_address);
+        assert_eq!(lab.zone.visit(&row.host), expected, "after {seconds} s: {}", row.text);
+
+        // A hand-made wildcard has kept the first address, which is a conflict by now.
+        let is_lost = row.visits[2].starts_with(SECOND) && !expected.starts_with(new_address);
+        let name = format!("{}.example.org", row.host);
+        let result = records.iter().find(|record| record["name"] == name).map(result_of);
+        assert_eq!(result == Some("fail"), is_lost, "{}", row.text);
+    }
 }
 
 async fn check_tables(mut zone: HostedZone) {

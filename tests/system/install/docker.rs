@@ -472,7 +472,7 @@ async fn the_readme_leads_to_the_web_ui_and_variables_only_need_another_env_file
     docker.succeed("docker compose down --volumes");
     docker.write(".env", &block(README, "RECORDS="));
     docker.succeed(up);
-    host.wait_for_record("www", "11.22.33.44");
+    host.wait_for_record("cloud", "11.22.33.44");
     host.wait_for_record("nas", "11.22.33.44");
 
     let reply = host.request(&format!("http://{HOME}:{port}"), &[]);

@@ -140,6 +140,18 @@ fn shown_to_owner(status: &DaemonStatus) -> String {
 }
 
 #[test]
+fn a_hostname_at_two_accounts_counts_once_among_the_folded_ones() {
+    let mut records = Vec::new();
+    for number in 0..25 {
+        let public = up_to_date(&format!("app{number}"));
+        let mut local = public.clone();
+        local.record.account = "pihole".into();
+        records.extend([public, local]);
+    }
+    assert!(shown(&checked(records), &[]).contains(">20 more hostnames<"));
+}
+
+#[test]
 fn escapes_external_text_everywhere() {
     let (status, events) = hostile();
     let bodies: [fn(PageContent<'_>) -> PageBody; 4] =
