@@ -4,6 +4,8 @@
 mod forms;
 #[cfg(unix)]
 mod login;
+#[cfg(unix)]
+mod notifications;
 #[cfg(target_os = "linux")]
 mod port;
 #[cfg(target_os = "linux")]

@@ -249,21 +249,8 @@ pub(crate) async fn add_notifications(
     urls: &str,
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
-    let hint =
-        "see https://github.com/dynflare/dynflare/blob/main/docs/reference/notifications.md#urls";
-    let refusal =
-        |reason: &str| EditError::usage("cannot add the notification target", reason, Some(hint));
-    let tables = dynflare_import::notification_tables(urls).map_err(|reason| refusal(&reason))?;
-    if tables.is_empty() {
-        return Err(refusal("the URL is empty"));
-    }
-    if let Some(reason) = tables.iter().find_map(dynflare_import::NotificationTable::example_remark)
-    {
-        return Err(refusal(reason));
-    }
-
     let mut names = Vec::new();
-    for table in tables {
+    for table in notifications::parse_urls(urls)? {
         edit.note_all(table.remarks);
         names.push(notifications::add(&mut edit, table.kind, table.toml, "")?);
     }

@@ -9,11 +9,29 @@ use dynflare_command::notification_targets::{monitor_advice, note_tests};
 use dynflare_command::output_file::unused_name;
 use dynflare_config::{SecretsToRead, Settings};
 use dynflare_core::fault::Fault;
+use dynflare_import::{NotificationTable, notification_tables};
 use dynflare_messages::shell;
 use dynflare_net::suggest::quoted_list;
 use dynflare_notify as notify;
 use dynflare_round_setup as round_setup;
 use itertools::Itertools as _;
+
+/// Converts the notification URLs that the user has entered. There is at least one target.
+pub fn parse_urls(urls: &str) -> Result<Vec<NotificationTable>, EditError> {
+    let hint =
+        "see https://github.com/dynflare/dynflare/blob/main/docs/reference/notifications.md#urls";
+    let refusal =
+        |reason: &str| EditError::usage("cannot add the notification target", reason, Some(hint));
+
+    let tables = notification_tables(urls).map_err(|reason| refusal(&reason))?;
+    if tables.is_empty() {
+        return Err(refusal("the URL is empty"));
+    }
+    if let Some(reason) = tables.iter().find_map(NotificationTable::example_remark) {
+        return Err(refusal(reason));
+    }
+    Ok(tables)
+}
 
 /// Adds a target unless the configuration has the same one, and returns its name. `table` has its
 /// keys and values, and `label` is the name that the user wants.

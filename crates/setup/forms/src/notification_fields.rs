@@ -7,10 +7,20 @@ use dynflare_edit::{EditError, notifications};
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::words::capitalize;
 use dynflare_targets::kinds::{
-    ChannelField, ChannelFieldKind, ChannelFieldRequirement, ChannelKind, ChannelTransport, KINDS,
+    ChannelField, ChannelFieldKind, ChannelFieldRequirement, ChannelKind, ChannelPurpose,
+    ChannelTransport, KINDS,
 };
 use maud::{Markup, html};
 use toml_edit::Value;
+
+/// The choice that takes the same URLs as `dynflare notify add`, and the name of its field.
+const URL: &str = "url";
+
+/// The name of the checkbox that selects [`PROBLEM_EVENTS`].
+const ONLY_PROBLEMS: &str = "only_problems";
+
+/// The value of `on` that leaves out the changes.
+const PROBLEM_EVENTS: [&str; 4] = ["failing", "recovered", "refused", "config"];
 
 /// The kinds that the form offers. A program can only be set up in the configuration file.
 fn kinds() -> impl Iterator<Item = &'static ChannelKind> {
@@ -62,6 +72,14 @@ pub fn render(page: &FormPage, offers_none: bool) -> Markup {
     let mut kinds: Vec<&ChannelKind> = kinds().collect();
     kinds.sort_by_key(|kind| kind.title.to_lowercase());
 
+    let url_field = FormField {
+        name: URL,
+        label: "Notification URL",
+        hint: "a URL for Apprise or Shoutrrr, such as `ntfy://TOPIC`",
+        visibility: FieldVisibility::Secret,
+    };
+    let only_problems = page.form.has(ONLY_PROBLEMS);
+
     html! {
         fieldset {
             legend { "Where should notifications go?" }
@@ -73,7 +91,12 @@ pub fn render(page: &FormPage, offers_none: bool) -> Markup {
                         div.settings { (render_fields(page, kind)) }
                     }
                 }
+                div.target {
+                    (choice("radio", "notify", URL, selected == URL, "Paste a URL"))
+                    div.settings { (page.field(&url_field, false)) }
+                }
             }
+            (choice("checkbox", ONLY_PROBLEMS, "on", only_problems, "Only problems and recoveries"))
         }
     }
 }
@@ -162,18 +185,93 @@ fn split_topic_url(table: &mut ConfigEditor, topic: &str, base_url: &str) -> Res
     Ok(())
 }
 
-/// Adds the chosen target, sends a test message to it, and returns its name.
-pub async fn add_target(edit: &mut PreparedEdit, page: &FormPage) -> Result<String, EditError> {
-    let error = |cause: &str| EditError::usage("cannot add the notification target", cause, None);
-    let kind = kinds()
-        .find(|kind| kind.name == page.form.text("notify"))
-        .ok_or_else(|| error("choose where notifications should go"))?;
-    let table = table(kind, |key| page.form.text(&format!("{}.{key}", kind.name)))
-        .map_err(|cause| error(&cause))?;
-    let name = notifications::add(edit, kind.name, table, page.form.text("label"))?;
+/// Adds the chosen targets, sends a test message to them, and returns their names. A URL can
+/// describe several ones.
+pub async fn add_targets(
+    edit: &mut PreparedEdit,
+    page: &FormPage,
+) -> Result<Vec<String>, EditError> {
+    let choice = page.form.text("notify");
+    let answer = |key: &str| page.form.text(&format!("{choice}.{key}"));
 
-    notifications::test_new(edit, std::slice::from_ref(&name)).await?;
-    Ok(name)
+    let names = match kinds().find(|kind| kind.name == choice) {
+        Some(kind) => {
+            if let Some(url) = pasted_url(kind, answer)? {
+                add_urls(edit, url, page)?
+            } else {
+                let table = table(kind, answer).map_err(|cause| refusal(&cause))?;
+                vec![add_table(edit, kind.name, table, page)?]
+            }
+        }
+        None if choice == URL => add_urls(edit, page.form.text(URL), page)?,
+        None => return Err(refusal("choose where notifications should go")),
+    };
+
+    notifications::test_new(edit, &names).await?;
+    Ok(names)
+}
+
+/// A URL such as `ntfy://TOPIC` that the user has pasted into a field of its service.
+fn pasted_url<'a>(
+    kind: &'static ChannelKind,
+    answer: impl Fn(&str) -> &'a str,
+) -> Result<Option<&'a str>, EditError> {
+    let is_notification_url = |text: &&str| {
+        let scheme = text.trim().split_once("://").map(|(scheme, _)| scheme.to_lowercase());
+        scheme.is_some_and(|scheme| scheme != "http" && scheme != "https")
+    };
+    let url = [answer("topic"), answer("webhook_url")].into_iter().find(is_notification_url);
+
+    let filled_fields = fields(kind).filter(|field| !answer(field.key).trim().is_empty());
+    if url.is_some() && filled_fields.count() > 1 {
+        return Err(refusal("this URL contains all settings, so leave the other fields empty"));
+    }
+    Ok(url)
+}
+
+fn add_urls(
+    edit: &mut PreparedEdit,
+    urls: &str,
+    page: &FormPage,
+) -> Result<Vec<String>, EditError> {
+    let mut names = Vec::new();
+    for table in notifications::parse_urls(urls)? {
+        edit.note_all(table.remarks);
+        names.push(add_table(edit, table.kind, table.toml, page)?);
+    }
+    Ok(names)
+}
+
+/// Adds a target with the events and the name that the user has chosen.
+fn add_table(
+    edit: &mut PreparedEdit,
+    kind: &str,
+    mut table: String,
+    page: &FormPage,
+) -> Result<String, EditError> {
+    if page.form.has(ONLY_PROBLEMS) {
+        if kinds().any(|known| known.name == kind && known.purpose == ChannelPurpose::Pings) {
+            edit.note("a monitor gets a ping after every update check, not only after problems");
+        } else {
+            table = select_problems(&table)?;
+        }
+    }
+    notifications::add(edit, kind, table, page.form.text("label"))
+}
+
+fn select_problems(table: &str) -> Result<String, EditError> {
+    let mut table =
+        ConfigEditor::parse(table).ok_or_else(|| refusal("its settings are invalid"))?;
+    if table.get(&["on"]).is_some() {
+        return Err(refusal("select the events either with `on` in the URL or with the checkbox"));
+    }
+
+    table.set(&["on"], Value::from_iter(PROBLEM_EVENTS));
+    Ok(table.to_string())
+}
+
+fn refusal(cause: &str) -> EditError {
+    EditError::usage("cannot add the notification target", cause, None)
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use dynflare_edit::{EditError, notifications};
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::resource::Resource;
-use dynflare_report::words::capitalize;
+use dynflare_report::words::{capitalize, join_and};
 use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
 use itertools::Itertools as _;
 use maud::html;
@@ -121,13 +121,14 @@ pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
 
     check_can_add(&draft)?;
     let mut edit = PreparedEdit::new(draft);
-    let name = notification_fields::add_target(&mut edit, page).await?;
+    let names = notification_fields::add_targets(&mut edit, page).await?;
 
     // The next page shows this advice next to the target.
-    let advice = monitor_advice(&*edit.draft.settings(SecretsToRead::Notifications)?, &name);
-    edit.notes.retain(|note| Some(note) != advice.as_ref());
+    let settings = edit.draft.settings(SecretsToRead::Notifications)?;
+    let advice = names.iter().filter_map(|name| monitor_advice(&settings, name)).collect_vec();
+    edit.notes.retain(|note| !advice.contains(note));
 
-    edit.summary = format!("added the notification target {name}").into();
+    edit.summary = format!("added the notification target {}", join_and(&names)).into();
     Ok(PageTask::new(edit, PageRoute::Notifications.address()))
 }
 

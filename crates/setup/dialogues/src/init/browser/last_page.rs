@@ -86,7 +86,7 @@ impl LastPage<'_> {
             manage::page::turn_on(&mut edit, form.text("password").trim())?;
         }
         if !form.text("notify").is_empty() && !self.terminal.is_dry_run() {
-            notification_fields::add_target(&mut edit, page).await?;
+            notification_fields::add_targets(&mut edit, page).await?;
         }
 
         let start = match self.start {

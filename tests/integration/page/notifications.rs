@@ -1,0 +1,40 @@
+//! The form that adds notification targets.
+
+use crate::support::configured_user::{ConfiguredUser, ntfy};
+use crate::support::web_ui::{log_in, start_with_password};
+use std::sync::atomic::Ordering;
+
+#[dynflare_testkit::test]
+async fn the_form_takes_the_urls_of_notify_add_and_can_select_the_problems() {
+    let home = ConfiguredUser::new().await;
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let form = log_in(&mut visitor).await;
+    let mut submit = async |answers: &str| visitor.submit(&form, "/notifications", answers).await;
+
+    // The server refuses its first message.
+    let (server, messages) = ntfy().await;
+    messages.store(1, Ordering::Relaxed);
+    let base = server.base();
+    let url = format!("{}/alerts?disabletls=yes", base.replace("http:", "ntfy:"));
+
+    for (answers, error) in [
+        ("notify=url&url=".to_owned(), "URL is empty"),
+        (format!("notify=url&url={url}%26on=changed&only_problems=on"), "or with the checkbox"),
+        (format!("notify=ntfy&ntfy.topic={url}&ntfy.token=tk_1"), "leave the other fields empty"),
+    ] {
+        submit(&answers).await.shows(&[error]);
+    }
+
+    let page = submit(&format!("notify=ntfy&ntfy.topic={url}")).await;
+    page.shows(&["Added the notification target ntfy"]);
+    assert!(!home.read("dynflare.toml").contains("\non = "));
+
+    let urls = format!("generic%2B{base}/hook?@key=value+{base}/api/push/token");
+    let page = submit(&format!("notify=url&url={urls}&only_problems=on")).await;
+    page.shows(&["webhook and kuma", "not only after problems"]);
+
+    let config = home.read("dynflare.toml");
+    let events = r#"on = ["failing", "recovered", "refused", "config"]"#;
+    assert_eq!(config.matches(events).count(), 1, "{config}");
+    assert!(messages.load(Ordering::Relaxed) >= 4, "each target gets a test message");
+}
