@@ -52,7 +52,7 @@ const fn row(
 
 // The API has the same reply for each of these causes.
 const REJECTED: &str = "your Cloudflare {who} has expired or is invalid";
-const REJECTED_OR_LIMITED: &str = "your {who} is expired, revoked or lacks access";
+const REJECTED_OR_LIMITED: &str = "your Cloudflare {who} is expired, revoked or lacks access";
 
 const GIVE_EDIT: &str = "{give} the permission Zone.DNS:Edit on {zone} ({page})";
 const USE_ONE_KIND: &str =

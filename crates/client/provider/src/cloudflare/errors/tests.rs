@@ -150,7 +150,7 @@ const SENTENCES: &[Sentence] = &[
         "the comment is longer than the plan of example.org allows",
         "shorten the comment to 100 characters"),
     (10000, "Authentication error",
-        "your token is expired, revoked or lacks access",
+        "your Cloudflare token is expired, revoked or lacks access",
         "create a token with Zone.DNS:Edit for your domain \
          (https://dash.cloudflare.com/profile/api-tokens)"),
     (81044, "Record does not exist.",
@@ -215,8 +215,8 @@ fn five_kinds_of_rejected_credentials_have_different_messages() {
              X-Auth-Key header\")",
             "your Cloudflare token has expired or is invalid (HTTP 403, 9109 \"Invalid access \
              token\")",
-            "your token is expired, revoked or lacks access (HTTP 401, 10000 \"Authentication \
-             error\")",
+            "your Cloudflare token is expired, revoked or lacks access (HTTP 401, 10000 \
+             \"Authentication error\")",
             "the token is not allowed from this machine's IP address (HTTP 403, 9109 \"Cannot use \
              the access token from location: 203.0.113.7\")",
         ]
@@ -238,7 +238,7 @@ fn only_a_token_that_cannot_read_may_be_invalid() {
         judge(&answer(403, &[], ""), &[error(10000, "Authentication error")], effect).fault
     };
     let (read, write) = (judged(READ), judged(WRITE));
-    assert_eq!(read.what, "your token is expired, revoked or lacks access");
+    assert_eq!(read.what, "your Cloudflare token is expired, revoked or lacks access");
     assert!(read.hint.is_some_and(|hint| hint.starts_with("create a token")));
     assert_eq!(write.what, "the token lacks a permission");
     assert!(write.hint.is_some_and(|hint| {
@@ -283,7 +283,7 @@ fn the_hint_for_a_rejected_global_key_suggests_a_token() {
     let fault =
         refused(&answer(401, &[], ""), &[error(10000, "Authentication error")], READ, context)
             .fault;
-    assert_eq!(fault.what, "your global API key is expired, revoked or lacks access");
+    assert_eq!(fault.what, "your Cloudflare global API key is expired, revoked or lacks access");
     let hint = "create a token with Zone.DNS:Edit for your domain \
          (https://dash.cloudflare.com/profile/api-tokens)";
     assert_eq!(fault.hint.as_deref(), Some(hint));
@@ -416,13 +416,13 @@ fn unknown_codes_are_described_by_their_status() {
             401,
             FaultClass::Denied,
             CloudflareErrorKind::Other,
-            "your token is expired, revoked or lacks access",
+            "your Cloudflare token is expired, revoked or lacks access",
         ),
         (
             403,
             FaultClass::Denied,
             CloudflareErrorKind::Other,
-            "your token is expired, revoked or lacks access",
+            "your Cloudflare token is expired, revoked or lacks access",
         ),
         (
             404,
