@@ -38,7 +38,7 @@ async fn inspect(browser: &mut Browser, name: &str, width: u64) {
 async fn inspect_all_pages(browser: &mut Browser, situation: &str, width: u64) {
     for (button, text, page) in [
         ("Accounts", "Replace the credentials", "accounts"),
-        ("History", "Past problems", "history"),
+        ("History", "Changes and problems", "history"),
         ("Diagnosis", "Counters", "diagnosis"),
         ("Look for problems", "Checks that passed", "doctor"),
         ("Status", "Add a hostname", "status"),

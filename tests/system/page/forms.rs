@@ -68,7 +68,7 @@ async fn fail_and_go_back(browser: &mut Browser, field: &str, value: &str, butto
     );
     inspect(browser, &format!("forms-{field}"), PHONE).await;
 
-    activate(browser, "History", "Past problems").await;
+    activate(browser, "History", "Changes and problems").await;
     browser.back().await;
     assert_eq!(browser.text("#problem").await, problem);
 

@@ -14,6 +14,7 @@ mod first_screen;
 mod frame;
 mod history;
 mod icon;
+mod incidents;
 mod month;
 mod other_addresses;
 mod outage;

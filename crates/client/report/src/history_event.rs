@@ -84,6 +84,18 @@ impl HistoryEvent {
         self.record.iter().chain(of_task.into_iter().flatten())
     }
 
+    /// The address that has replaced the previous one of an A or AAAA record. `None` for any other
+    /// event, including the creation of a record.
+    pub fn new_address(&self) -> Option<IpAddr> {
+        let HistoryEventDetails::Changed { from, to } = &self.details else { return None };
+        let is_address_record = matches!(self.record.as_ref()?.rtype.as_str(), "A" | "AAAA");
+
+        match (from.as_deref(), to.as_slice()) {
+            (None | Some([_]), [address]) if is_address_record => address.parse().ok(),
+            _ => None,
+        }
+    }
+
     /// The event in one line, without its time.
     pub fn sentence(&self) -> String {
         match &self.record {

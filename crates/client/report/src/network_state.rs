@@ -174,7 +174,7 @@ pub fn host_network_hint(family: Family) -> Option<&'static str> {
 }
 
 /// Whether a server has sent no reply at all.
-pub(crate) fn is_unanswered(fault: &Fault) -> bool {
+pub fn is_unanswered(fault: &Fault) -> bool {
     fault.class == FaultClass::Unavailable && fault.status.is_none() && fault.said.is_none()
 }
 

@@ -253,6 +253,11 @@ impl DaemonStatus {
         left.filter_map(|record| Some((record.left_alone.as_ref()?, &record.record)))
     }
 
+    /// Whether any source has answered in its last vote.
+    pub fn has_source_answer(&self) -> bool {
+        self.addresses.iter().flat_map(|address| &address.ballots).any(StoredBallot::is_opinion)
+    }
+
     /// Whether the connection should have this address: a source has answered, or a record fails
     /// without it.
     pub fn expects(&self, address: &AddressStatus) -> bool {
@@ -499,6 +504,18 @@ pub struct RecordStatus {
     /// The problems that this process has found itself, with their actions.
     #[serde(skip)]
     pub explanations: Vec<Explanation>,
+    /// The reported failure that the last check has ended, if there was one.
+    #[serde(skip)]
+    pub ended_failure: Option<EndedFailure>,
+}
+
+/// What the message about a recovery says in addition to its event.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EndedFailure {
+    /// The cause of the last failed attempt.
+    pub cause: String,
+    /// Whether the record has the same values as before the failure.
+    pub has_same_values: bool,
 }
 
 /// A service that requests a name.

@@ -1,6 +1,7 @@
 //! Formats lists, counts and durations, and the values from `dynflare_core` as sentences.
 
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
+use dynflare_core::quantity::format_rounded_duration;
 pub use dynflare_core::quantity::{format_duration, format_wait, pluralize};
 use dynflare_core::record::RecordAttributes;
 use dynflare_engine::event::RecordEvent;
@@ -53,6 +54,14 @@ pub fn capitalize(sentence: &str) -> String {
         .next()
         .map(|first| first.to_uppercase().chain(characters).collect())
         .unwrap_or_default()
+}
+
+/// How long records have failed, given the seconds of each: `3 hours`, or `up to 3 hours` if they
+/// differ by more than a tenth.
+pub fn failure_duration(durations: impl Iterator<Item = u64>) -> String {
+    let (shortest, longest) = durations.minmax().into_option().unwrap_or_default();
+    let up_to = if shortest < longest - longest / 10 { "up to " } else { "" };
+    format!("{up_to}{}", format_rounded_duration(longest))
 }
 
 /// Describes a change of one record.

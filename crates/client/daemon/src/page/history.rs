@@ -1,53 +1,73 @@
-//! The past: the addresses with their durations, and apart from them the tasks and the problems.
+//! The past in one list: the incidents, the addresses with their durations, and all other events.
 
 use crate::page::address_periods::{AddressPeriod, AddressTimeline};
+use crate::page::incidents::{HistoryIncident, IncidentState, ONE_CHECK, find_incidents};
 use crate::page::{PageContent, capitalize, prose, section, text, time, value};
 use dynflare_core::quantity::{format_rounded_duration, pluralize};
-use dynflare_messages::event_kind::HistoryEventKind;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::ptr;
 
 /// The number of entries in the list on the page of a name.
 const SHORT_LIST: usize = 4;
 
 /// The same on the page of the history. Further ones are folded away.
-const LONG_LIST: usize = 8;
+const LONG_LIST: usize = 20;
 
 /// The same including the folded ones. The daemon keeps the memory of its largest page.
 const MAX_LIST: usize = 100;
 
-/// How many seconds the events of one check can be apart.
-const ONE_CHECK: u64 = 60;
+/// The maximum number of causes, and of new addresses, that an incident shows.
+const MAX_DETAILS: usize = 3;
+
+/// One item of the list.
+enum Entry<'a> {
+    Address(AddressPeriod<'a>),
+    Incident(HistoryIncident<'a>),
+    Other(EventGroup<'a>),
+}
+
+impl<'a> Entry<'a> {
+    fn start(&self) -> u64 {
+        match self {
+            Self::Address(period) => period.start,
+            Self::Incident(incident) => incident.since,
+            Self::Other(group) => group.at,
+        }
+    }
+
+    fn names(&self) -> BTreeSet<&'a str> {
+        match self {
+            Self::Address(period) => period.names.clone(),
+            Self::Incident(incident) => incident.names(),
+            Self::Other(group) => group.names.clone(),
+        }
+    }
+}
 
 /// The same event for several names.
-struct Entry<'a> {
+struct EventGroup<'a> {
     at: u64,
     sentence: String,
-    /// Whether the sentence can quote a server's reply.
-    is_failure: bool,
     names: BTreeSet<&'a str>,
 }
 
 /// The complete page.
 pub(super) fn render_history(page: PageContent<'_>) -> Markup {
     let AddressTimeline { periods, other_events, .. } = AddressTimeline::new(page);
-    let (changes, problems): (Vec<_>, Vec<_>) = other_events
-        .into_iter()
-        .partition(|event| event.details.kind() == HistoryEventKind::Changed);
+    let incidents = find_incidents(page.events.iter(), page.status);
+    let entries = merge_entries(incidents, periods, other_events);
 
-    let addresses = periods.iter().rev().map(|period| render_period(page, period));
-    let render = |events| {
-        render_long_list(group_events(events).iter().map(|entry| render_entry(page, entry)))
-    };
+    let items =
+        entries.iter().map(|entry| render_entry(page, entry, &format_names(&entry.names())));
     html! {
         h1 { "History" }
-        (section("changes", "IP addresses", &render_long_list(addresses)))
-        (section("tasks", "Other changes", &render(changes)))
-        (section("incidents", "Past problems", &render(problems)))
+        (section("changes", "Changes and problems", &render_long_list(items)))
     }
 }
 
@@ -56,14 +76,36 @@ pub(super) fn render_recent_events(
     page: PageContent<'_>,
     is_of_name: impl Fn(&RecordIdentity) -> bool,
 ) -> Markup {
-    let entries =
-        group_events(page.events.iter().filter(|event| event.records().any(&is_of_name)).collect());
-    let without_name = |entry| render_entry(page, &Entry { names: BTreeSet::new(), ..entry });
-    section(
-        "changes",
-        "Recent events",
-        &render_list(&entries.into_iter().take(SHORT_LIST).map(without_name).collect_vec()),
-    )
+    let events = page.events.iter().filter(|event| event.records().any(&is_of_name)).collect_vec();
+    let incidents = find_incidents(events.iter().copied(), page.status);
+    let entries = merge_entries(incidents, Vec::new(), events);
+
+    let items = entries.iter().take(SHORT_LIST).map(|entry| render_entry(page, entry, ""));
+    section("changes", "Recent events", &render_list(&items.collect_vec()))
+}
+
+/// Lists the incidents, and the addresses and events that are not part of one, the latest first.
+fn merge_entries<'a>(
+    incidents: Vec<HistoryIncident<'a>>,
+    mut periods: Vec<AddressPeriod<'a>>,
+    mut events: Vec<&'a HistoryEvent>,
+) -> Vec<Entry<'a>> {
+    let changes = incidents.iter().flat_map(HistoryIncident::changes);
+    let shown_addresses: BTreeSet<_> =
+        changes.map(|change| (change.at, change.new_address())).collect();
+    periods
+        .retain(|period| !shown_addresses.contains(&(period.start, period.address.parse().ok())));
+
+    let shown_events: BTreeSet<_> =
+        incidents.iter().flat_map(HistoryIncident::events).map(ptr::from_ref).collect();
+    events.retain(|event| !shown_events.contains(&ptr::from_ref(*event)));
+
+    let mut entries = group_events(events).into_iter().map(Entry::Other).collect_vec();
+    entries.extend(periods.into_iter().map(Entry::Address));
+    entries.extend(incidents.into_iter().map(Entry::Incident));
+    entries.sort_by_key(Entry::start);
+    entries.reverse();
+    entries
 }
 
 fn render_list(items: &[Markup]) -> Markup {
@@ -83,43 +125,92 @@ fn render_long_list(items: impl Iterator<Item = Markup>) -> Markup {
     }
 }
 
+fn render_entry(page: PageContent<'_>, entry: &Entry<'_>, names: &str) -> Markup {
+    let is_current = matches!(entry, Entry::Address(period) if period.end.is_none());
+    let is_incident = matches!(entry, Entry::Incident(_));
+    let content = match entry {
+        Entry::Address(period) => render_period(page, period),
+        Entry::Incident(incident) => render_incident(incident),
+        Entry::Other(group) => prose(&capitalize(&group.sentence)),
+    };
+
+    html! {
+        li.current[is_current].incident[is_incident] {
+            span.quiet { (time(page, entry.start())) } " "
+            div.event { (content) } " "
+            span.quiet { (names) }
+        }
+    }
+}
+
 fn render_period(page: PageContent<'_>, period: &AddressPeriod<'_>) -> Markup {
     let duration =
         format_rounded_duration(period.end.unwrap_or(page.now).saturating_sub(period.start));
     html! {
-        li.current[period.end.is_none()] {
-            span.quiet { (time(page, period.start)) } " "
-            span.event {
-                b { (value(period.address)) } " "
-                span.duration {
-                    @if period.end.is_some() { "used for " (duration) }
-                    @else { (duration) " so far" }
-                }
-            } " "
-            span.quiet { (format_names(&period.names)) }
+        b { (value(period.address)) } " "
+        span.duration {
+            @if period.end.is_some() { "used for " (duration) } @else { (duration) " so far" }
         }
     }
 }
 
-fn render_entry(page: PageContent<'_>, entry: &Entry<'_>) -> Markup {
-    let sentence = prose(&capitalize(&entry.sentence));
+fn render_incident(incident: &HistoryIncident<'_>) -> Markup {
+    let causes = incident.causes().take(MAX_DETAILS).collect_vec();
+    let short_causes = causes.iter().copied().map(without_reply).collect_vec();
+    let addresses = incident.changes().filter_map(HistoryEvent::new_address).unique().collect_vec();
 
     html! {
-        li {
-            span.quiet { (time(page, entry.at)) } " "
-            @if entry.is_failure {
-                details.event { summary { "The update failed" } (sentence) } " "
-            } @else {
-                span.event { (sentence) } " "
+        strong { (headline(incident)) }
+        " First error: " (prose(&short_causes.iter().unique().join("; "))) "."
+        (render_new_addresses(&addresses))
+        @if short_causes != causes {
+            details {
+                summary.quiet { "Server's reply" }
+                @for cause in causes { p { (prose(&capitalize(cause))) } }
             }
-            span.quiet { (format_names(&entry.names)) }
         }
     }
 }
 
-/// Combines the events of one check that have the same text. Returns the latest first.
-fn group_events(events: Vec<&HistoryEvent>) -> Vec<Entry<'_>> {
-    let mut entries: Vec<Entry<'_>> = Vec::new();
+fn headline(incident: &HistoryIncident<'_>) -> String {
+    let (subject, is) = if incident.names().is_empty() {
+        ("The search for apps", "is")
+    } else {
+        ("Updates", "are")
+    };
+
+    match incident.state {
+        IncidentState::Ended => format!("{subject} failed for {}.", incident.duration()),
+        IncidentState::Lasts => format!("{subject} {is} still failing."),
+        IncidentState::EndUnknown => format!("{subject} failed."),
+    }
+}
+
+fn render_new_addresses(addresses: &[IpAddr]) -> Markup {
+    let (shown, others) = addresses.split_at(addresses.len().min(MAX_DETAILS));
+    html! {
+        @for address in shown {
+            @if address.is_ipv6() { " New IPv6 address: " } @else { " New IP address: " }
+            (value(&address.to_string())) "."
+        }
+        @if !others.is_empty() { " And " (others.len()) " more." }
+    }
+}
+
+/// Removes a server's quoted reply from a cause such as `it is locked (HTTP 403 "go away")`.
+fn without_reply(cause: &str) -> String {
+    let Some((before, rest)) = cause.split_once('"') else { return cause.to_owned() };
+    let Some((_, after)) = rest.rsplit_once("\")") else { return cause.to_owned() };
+
+    match before.strip_suffix(" (") {
+        Some(without_bracket) => format!("{without_bracket}{after}"),
+        None => format!("{}){after}", before.trim_end_matches([' ', ','])),
+    }
+}
+
+/// Combines the events of one check that have the same text.
+fn group_events(events: Vec<&HistoryEvent>) -> Vec<EventGroup<'_>> {
+    let mut entries: Vec<EventGroup<'_>> = Vec::new();
     let mut last_with_sentence: BTreeMap<String, usize> = BTreeMap::new();
 
     // A task says itself which options it has changed.
@@ -139,17 +230,9 @@ fn group_events(events: Vec<&HistoryEvent>) -> Vec<Entry<'_>> {
             entry.names.extend(name);
         } else {
             last_with_sentence.insert(sentence.clone(), entries.len());
-            let is_failure = event.details.is_failing();
-            entries.push(Entry {
-                at: event.at,
-                sentence,
-                is_failure,
-                names: name.into_iter().collect(),
-            });
+            entries.push(EventGroup { at: event.at, sentence, names: name.into_iter().collect() });
         }
     }
-
-    entries.reverse();
     entries
 }
 

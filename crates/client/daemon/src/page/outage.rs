@@ -4,22 +4,17 @@
 use dynflare_messages::container;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
-use dynflare_report::history_event::StoredBallot;
 use dynflare_report::status::{DaemonStatus, RecordState, RecordStatus};
 use itertools::Itertools as _;
 
 /// Whether no connection works. If one IP version or uplink does, the Internet is reachable.
 pub(super) fn is_offline(status: &DaemonStatus) -> bool {
-    status.addresses.iter().any(|address| address.line_down) && !has_answer(status)
-}
-
-fn has_answer(status: &DaemonStatus) -> bool {
-    status.addresses.iter().flat_map(|address| &address.ballots).any(StoredBallot::is_opinion)
+    status.addresses.iter().any(|address| address.line_down) && !status.has_source_answer()
 }
 
 /// Whether no source answers, and this record fails because of that.
 pub(super) fn is_affected(status: &DaemonStatus, record: &RecordStatus) -> bool {
-    if has_answer(status) || record.source.is_some() || record.waits_for_user {
+    if status.has_source_answer() || record.source.is_some() || record.waits_for_user {
         return false;
     }
     record.state == RecordState::NotAgreed

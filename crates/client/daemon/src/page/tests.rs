@@ -14,6 +14,8 @@ use dynflare_report::status::{
 };
 use ring::digest;
 
+mod incidents;
+
 /// A text that would run a script if it were not escaped. The tests use it for every external text.
 const HOSTILE: &str =
     "\"'><script>alert(1)</script><img src=x onerror=alert(2)>&lt;\u{202e}\u{1b}[2J";
@@ -105,7 +107,8 @@ fn hostile() -> (DaemonStatus, Vec<HistoryEvent>) {
         ..Default::default()
     });
     let change = HistoryEventDetails::Changed { from: Some(vec![hostile()]), to: vec![hostile()] };
-    let event = [change, HistoryEventDetails::Refused { cause: hostile(), hint: None }];
+    let failure = HistoryEventDetails::Failing { times: 1, since: 5, cause: hostile(), hint: None };
+    let event = [change, failure, HistoryEventDetails::Refused { cause: hostile(), hint: None }];
     let event = event.map(|details| HistoryEvent {
         at: 5,
         record: Some(record.clone()),
@@ -211,19 +214,6 @@ fn without_names_the_first_screen_asks_for_one() {
     );
     assert!(!page.contains("Up to date") && !page.contains("Public IP address"), "{page}");
     assert!(!shown(&checked(Vec::new()), &[]).contains("<form"), "a reader cannot add a name");
-}
-
-#[test]
-fn the_history_folds_the_reply_of_a_provider_away() {
-    let failure =
-        HistoryEventDetails::Failing { times: 1, since: 5, cause: "HTTP 503".into(), hint: None };
-    let events = [HistoryEvent::new(5, Some(subject("a")), failure)];
-
-    let page = shown_to(PageViewer::Reader, &checked(vec![up_to_date("a")]), &events, history_page);
-    assert!(
-        page.contains("<summary>The update failed</summary>Failed: HTTP 503</details>"),
-        "{page}"
-    );
 }
 
 #[test]
@@ -710,10 +700,11 @@ fn the_timeline_only_has_changes_of_the_address() {
 
     let text =
         visible_text(&shown_to(PageViewer::Reader, &checked(Vec::new()), &events, history_page));
-    let addresses = "IP addresses 1970-01-01 00:01 UTC 203.0.113.1 10 s so far a.example.org \
-                     1970-01-01 00:00 UTC 203.0.113.2 used for 50 s 2 hostnames \
-                     1970-01-01 00:00 UTC 203.0.113.1 used for 30 s 2 hostnames Other changes";
+    let addresses = "problems 1970-01-01 00:01 UTC 203.0.113.1 10 s so far a.example.org \
+                     1970-01-01 00:00 UTC 203.0.113.2 used for 50 s 2 hostnames";
     assert!(text.contains(addresses), "{text}");
+    assert!(text.contains("203.0.113.1 used for 30 s 2 hostnames"), "{text}");
+    assert_eq!(text.matches("used for").count(), 2, "{text}");
     assert!(
         text.contains("Changed b") && text.contains("198.51.100.9 → 192.168.1.5 c.example.org"),
         "{text}"
