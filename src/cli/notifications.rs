@@ -7,13 +7,13 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 use dynflare_net::secret::Secret;
 use dynflare_notify::channel::NotificationJobKind;
-use dynflare_notify::losses::MessageLosses;
+use dynflare_notify::losses::{DueAlarm, MessageLosses};
 use dynflare_notify::{
     DeliveryOutcome, Notifier, PATIENCE, RecordHealth, TargetDeliveryReport, failure,
 };
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::record_problem::{ListLength, list_records};
-use dynflare_report::status::{DaemonProblem, DaemonStatus, RecordStatus};
+use dynflare_report::status::{DaemonProblem, DaemonStatus, RecordState, RecordStatus};
 use dynflare_report::words::{format_count, group};
 use dynflare_round_setup as round_setup;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +21,10 @@ use std::slice;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use tokio::sync::mpsc::Receiver;
+
+/// How many seconds the daemon's updates get to recover after the connection has returned. If they
+/// still fail then, people get the alarms that could not be sent during the outage.
+const RECONNECTION_TIME: u64 = 60;
 
 /// The notification targets of a configuration.
 pub(super) struct Notifications {
@@ -84,6 +88,11 @@ impl Notifications {
         self.losses.note_targets(|name| self.targets.contains(name));
     }
 
+    /// Notes the results of a check. This must precede the events about its incidents.
+    pub(super) fn note_check(&mut self, status: &DaemonStatus) {
+        self.notifier.note_check(status);
+    }
+
     pub(super) fn notify(&self, events: &[HistoryEvent]) {
         self.notifier.notify(events);
     }
@@ -125,8 +134,8 @@ impl Notifications {
     /// Sends the daemon's alarms again that have not arrived, if they are due.
     pub(super) fn repeat_alarms(&mut self, status: &DaemonStatus) {
         self.reported_at = status.at;
-        for (target, events) in self.take_due_alarms(status) {
-            self.notifier.notify_target(&target, &events);
+        for (target, alarms) in self.take_due_alarms(status, RECONNECTION_TIME) {
+            self.notifier.repeat(&target, alarms);
         }
     }
 
@@ -142,11 +151,12 @@ impl Notifications {
         let failure = if can_wait { None } else { describe_failure(status) };
         self.ping(status, failure.as_deref());
 
-        let alarms = self.take_due_alarms(status);
+        // The next run may be an hour away, so this one cannot wait for another check.
+        let due = self.take_due_alarms(status, 0);
         // Otherwise, each run would send them again.
         if self.losses.is_saved() {
-            for (target, events) in alarms {
-                self.notifier.notify_target(&target, &events);
+            for (target, alarms) in due {
+                self.notifier.repeat(&target, alarms);
             }
         }
         self.report_records(status);
@@ -160,9 +170,13 @@ impl Notifications {
     }
 
     /// The alarms that each target gets again.
-    fn take_due_alarms(&mut self, status: &DaemonStatus) -> BTreeMap<String, Vec<HistoryEvent>> {
+    fn take_due_alarms(
+        &mut self,
+        status: &DaemonStatus,
+        reconnection_time: u64,
+    ) -> BTreeMap<String, Vec<DueAlarm>> {
         self.note_alarms();
-        self.losses.take_due_alarms(status, |name| self.targets.contains(name))
+        self.losses.take_due_alarms(status, reconnection_time, |name| self.targets.contains(name))
     }
 
     fn note_alarms(&mut self) {
@@ -172,7 +186,11 @@ impl Notifications {
     fn report_records(&self, status: &DaemonStatus) {
         let records = status.records.iter().map(|record| RecordHealth {
             record: record.record.clone(),
-            values: record.values.clone().filter(|values| !values.is_empty()),
+            values: match record.state {
+                // The status lists no values for it, although the hostname has an address.
+                RecordState::LeftAlone => None,
+                _ => record.values.clone(),
+            },
             has_problem: !record.right,
         });
         self.notifier.notify_record_health(&records.collect::<Vec<_>>());

@@ -93,6 +93,10 @@ impl DaemonHost for RunServices {
         self.notifications.notify(events);
     }
 
+    fn note_results(&mut self, status: &DaemonStatus) {
+        self.notifications.note_check(status);
+    }
+
     fn reconfigure(&mut self, settings: &Settings) {
         self.watchers.reconfigure(targets_to_watch(settings));
         self.watchers.watch_records(settings);

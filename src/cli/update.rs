@@ -420,6 +420,7 @@ fn notify(
     if state.is_usable() {
         events.extend(remembered_events);
     }
+    notifications.note_check(&status);
     notifications.notify(&events);
 
     let can_wait = state.is_usable() && !has_urgent_failure && platform_failures.is_empty();

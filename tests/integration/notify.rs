@@ -3,6 +3,7 @@
 mod alarms;
 mod command;
 mod http;
+mod incidents;
 mod losses;
 mod mail;
 mod mqtt;

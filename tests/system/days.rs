@@ -15,12 +15,13 @@
 //! `DYNFLARE_TEST_SEEDS=0..50` selects other days, and `DYNFLARE_TEST_PROGRAM` is the path of
 //! another build to test. [`transcript`] compares two builds.
 //!
-//! [`families`] and [`wanted`] have days of other kinds, with the same clock and servers.
+//! [`families`], [`incidents`] and [`wanted`] have other days, with the same clock and servers.
 
 mod accounts;
 mod clock;
 mod families;
 mod home;
+mod incidents;
 mod labs;
 mod processes;
 mod program;

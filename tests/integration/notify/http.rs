@@ -72,10 +72,16 @@ async fn seen(
     seen
 }
 
-const CHANGED: &str = "home.example.org A at cloudflare is now 203.0.113.7; it was 203.0.113.5";
-const FAILING: &str = "updates of home.example.org A at cloudflare have failed since 2026-11-23 \
-                       08:00 UTC: the token was rejected (HTTP 403, \"<no> & *never*\")\nhint: \
-                       run `dynflare status` to see whether the problem continues";
+const CHANGED_TITLE: &str = "New IP address: 203.0.113.7";
+const CHANGED: &str = "Updated home.example.org. The previous address was 203.0.113.5.";
+const FAILING_TITLE: &str = "Cannot update home.example.org";
+const FAILING: &str = "The token was rejected (HTTP 403, \"<no> & *never*\"). Run `dynflare \
+                       status` to see whether the problem continues.";
+
+/// A chat has no titles, so the title is the first line.
+fn failing_in_chat() -> String {
+    format!("{FAILING_TITLE}\n{FAILING}")
+}
 
 #[dynflare_testkit::test]
 async fn ntfy_receives_json_at_the_root_path() {
@@ -93,7 +99,7 @@ async fn ntfy_receives_json_at_the_root_path() {
     assert_eq!(sent.header("authorization"), Some("Bearer tk_1"));
     assert_eq!(sent.header("content-type"), Some("application/json"));
     let body = json!({
-        "topic": "t0pic", "title": "cannot update home.example.org A", "message": FAILING,
+        "topic": "t0pic", "title": FAILING_TITLE, "message": FAILING,
         "priority": 4
     });
     assert_eq!(sent.json(), body);
@@ -133,10 +139,7 @@ async fn gotify_receives_json_with_its_token_in_a_header() {
         (sent.line.as_str(), sent.header("x-gotify-key")),
         ("POST /gotify/message", Some("A.key"))
     );
-    assert_eq!(
-        sent.json(),
-        json!({ "title": "home.example.org A changed", "message": CHANGED, "priority": 5 })
-    );
+    assert_eq!(sent.json(), json!({ "title": CHANGED_TITLE, "message": CHANGED, "priority": 5 }));
 }
 
 #[dynflare_testkit::test]
@@ -153,7 +156,8 @@ async fn telegram_receives_the_token_in_the_path() {
     let sent = sent.await;
     assert_eq!(sent.line, "POST /bot123:AbC-d_e/sendMessage");
     let body = json!({
-        "chat_id": "-100123", "text": FAILING, "link_preview_options": { "is_disabled": true }
+        "chat_id": "-100123", "text": failing_in_chat(),
+        "link_preview_options": { "is_disabled": true }
     });
     assert_eq!(sent.json(), body);
 }
@@ -170,7 +174,7 @@ async fn discord_receives_escaped_text_without_mentions() {
     assert_eq!((&body["allowed_mentions"], &body["flags"]), (&json!({ "parse": [] }), &json!(4)));
     let content = body["content"].as_str().expect("text");
     assert!(content.contains("\"\\<no\\> & \\*never\\*\""), "{content}");
-    assert_eq!(content.replace('\\', ""), FAILING);
+    assert_eq!(content.replace('\\', ""), failing_in_chat());
 }
 
 #[dynflare_testkit::test]
@@ -181,7 +185,7 @@ async fn slack_receives_text_with_escaped_html_entities() {
     )
     .await;
     assert_eq!(sent.line, "POST /services/T/B/x");
-    let escaped = FAILING.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    let escaped = failing_in_chat().replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     assert_eq!(sent.json(), json!({ "text": escaped, "mrkdwn": false, "unfurl_links": false }));
 }
 
@@ -199,7 +203,7 @@ async fn pushover_receives_its_keys_in_the_body() {
     let sent = sent.await;
     assert_eq!(sent.line, "POST /1/messages.json");
     let body = json!({
-        "token": "app", "user": "user", "title": "home.example.org A changed", "message": CHANGED,
+        "token": "app", "user": "user", "title": CHANGED_TITLE, "message": CHANGED,
         "priority": -1,
         "timestamp": crate::support::notifications::THEN,
     });
@@ -222,7 +226,8 @@ async fn matrix_receives_a_notice_with_a_unique_transaction_id() {
     assert_eq!(start, "PUT /_matrix/client/v3/rooms/!room:example.org/send/m.room.message");
     assert_eq!(id.len(), 32);
     assert_eq!(sent.header("authorization"), Some("Bearer syt_1"));
-    assert_eq!(sent.json(), json!({ "msgtype": "m.notice", "body": CHANGED }));
+    let body = format!("{CHANGED_TITLE}\n{CHANGED}");
+    assert_eq!(sent.json(), json!({ "msgtype": "m.notice", "body": body }));
 }
 
 #[dynflare_testkit::test]
@@ -279,7 +284,7 @@ async fn a_webhook_receives_the_complete_event_as_json() {
             &json!("home.example.org"),
             &json!(["203.0.113.5"]),
             &json!(["203.0.113.7"]),
-            &json!(CHANGED)
+            &json!("home.example.org A at cloudflare is now 203.0.113.7; it was 203.0.113.5")
         )
     );
 }

@@ -47,6 +47,8 @@ pub(super) enum WebService {
     Address(Family),
     Provider(Account),
     Webhook,
+    /// Receives notifications like the webhook, but has its own port, which can be blocked.
+    PushService,
     /// Receives pings.
     Monitor,
 }
@@ -88,6 +90,7 @@ impl Servers {
         let mut services = vec![WebService::Webhook, WebService::Monitor];
         services.extend([Family::V4, Family::V6].map(WebService::Address));
         services.extend(Account::ALL.map(WebService::Provider));
+        services.push(WebService::PushService);
         let listen = |(service, port)| {
             let is_ipv6 = service == WebService::Address(Family::V6);
             let address: IpAddr =
@@ -178,7 +181,7 @@ impl Servers {
                         note(ServerEvent::Provider(request), providers);
                         response
                     }
-                    WebService::Webhook => {
+                    WebService::Webhook | WebService::PushService => {
                         let body = String::from_utf8_lossy(http.body()).into_owned();
                         note(ServerEvent::Notification(body), providers);
                         Some(reply(200, "OK"))

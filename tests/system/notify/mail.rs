@@ -45,7 +45,7 @@ async fn a_mail_contains_subject_text_and_the_header_for_automatic_messages() {
     let sent = mail["text"].as_str().expect("text");
     let (head, body) = sent.split_once("\r\n\r\n").expect("a head and a body");
     for line in [
-        "Subject: cannot update home.example.org A",
+        "Subject: Cannot update home.example.org",
         "From: Dynflare <dynflare@example.org>",
         "Auto-Submitted: auto-generated",
         "MIME-Version: 1.0",
@@ -56,10 +56,7 @@ async fn a_mail_contains_subject_text_and_the_header_for_automatic_messages() {
     }
     assert!(head.contains("Message-ID: <") && head.contains("@example.org>"), "{head}");
     let body = body.replace("=\r\n", "").replace("\r\n", "\n");
-    assert!(
-        body.contains("hint: run `dynflare status` to see whether the problem continues"),
-        "{body}"
-    );
+    assert!(body.contains("Run `dynflare status` to see whether the problem continues"), "{body}");
 }
 
 #[dynflare_testkit::test]

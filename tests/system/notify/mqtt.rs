@@ -1,6 +1,7 @@
 //! MQTT notifications with a real mosquitto: without a login, with a login, and with TLS.
 
 use crate::notify::trusting;
+use crate::support::lab::Lab;
 use crate::support::notifications::{
     WithValue, changed, deliver, event, failing, network, of, secret, target, tested, text,
 };
@@ -11,6 +12,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_targets::settings::NotificationSettings;
 use dynflare_testkit::broker::{Broker, BrokerAccess, BrokerMessage, LOGIN, MqttSubscriber};
+use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::tls::CertificateAuthority;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -171,6 +173,28 @@ async fn deletes_the_topics_of_a_record_that_is_no_longer_configured() {
     crate::support::notifications::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(retained(&broker), topics_of_home());
     notifier.stop().await;
+}
+
+#[dynflare_testkit::test]
+async fn the_retained_address_of_a_record_that_no_longer_exists_becomes_none() {
+    let Some(broker) = Broker::start(BrokerAccess::Open, None) else { return };
+    let mut earlier = changed();
+    earlier.record.as_mut().expect("a record").rtype = "AAAA".into();
+    let settings = at(&broker).with_value("discovery_prefix", text(""));
+    deliver(settings, &network(), &earlier).await.expect("delivered");
+
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    let config = format!(
+        "records = ['cloudflare:example.org:A+AAAA:home?source=static:203.0.113.7']\n\
+         notify.mqtt = {{ server = '{}', discovery_prefix = '' }}",
+        broker.address()
+    );
+    lab.run(&config, &[]).await.exits(0);
+
+    let kept = broker.listen(BrokerAccess::Open, None).messages(5);
+    let value = kept.iter().find(|message| message.topic.ends_with("/AAAA/value"));
+    assert_eq!(value.expect("retained").payload, "none");
 }
 
 /// The next message on the topic of the status.

@@ -37,6 +37,9 @@ pub trait DaemonHost {
     /// Forwards events to the history and the notifications. Returns when they are in the history.
     fn publish_events(&mut self, events: &[HistoryEvent], cleaner: &Cleaner);
 
+    /// Receives the status with new results of records, before their incidents are published.
+    fn note_results(&mut self, _status: &DaemonStatus) {}
+
     /// Applies a new configuration.
     fn reconfigure(&mut self, settings: &Settings);
 

@@ -29,7 +29,9 @@ use dynflare_report::cause::explain;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
 use dynflare_report::existing_names::reason_of_hostname;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
-use dynflare_report::status::{RecordCondition, RecordState, RecordStatus, ServiceStatus};
+use dynflare_report::status::{
+    EndedFailure, RecordCondition, RecordState, RecordStatus, ServiceStatus,
+};
 use dynflare_report::warning::explain_warnings;
 use dynflare_report::words::clean_all;
 
@@ -362,6 +364,26 @@ impl RecordTracker {
             ballots: self.ballots.clone(),
             ..HistoryEvent::new(at, self.status.record.clone(), details)
         }
+    }
+
+    /// Notes whether this event ends a reported failure. Its cause comes from the saved state,
+    /// because an earlier process may have seen it.
+    pub(super) fn note_ended_failure(
+        &mut self,
+        event: &RecordEvent,
+        changes: &[HistoryEvent],
+        state: &SavedState,
+    ) {
+        let key = event.account_rrset_key();
+        let has_ended = self.status.right && has_notified_incident(state, &key);
+
+        self.status.ended_failure = match state.troubles.of(&key) {
+            Some(incident) if has_ended => Some(EndedFailure {
+                cause: incident.cause.clone(),
+                has_same_values: !changes.iter().any(|change| change.details.is_changed()),
+            }),
+            _ => None,
+        };
     }
 
     /// The event for the end of an incident.

@@ -172,6 +172,7 @@ impl Recorder {
         let dns = tracker.note_dns(event, state, now, cleaner);
         let has_other_news = !changes.is_empty() || dns.is_some();
         let outdated = tracker.note_outdated(event, has_other_news, state, now, cleaner);
+        tracker.note_ended_failure(event, &changes, state);
         RecordNews { is_new, changes, warnings, dns, outdated }
     }
 

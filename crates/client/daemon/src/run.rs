@@ -262,6 +262,7 @@ impl Daemon {
             if reported || !incidents.is_empty() {
                 self.recorder.update_saved_incidents(&mut self.state.lock().troubles, now.wall);
                 self.save_state_if_changed();
+                self.share_results();
             }
             self.report_records();
             self.notify_incidents(&incidents);

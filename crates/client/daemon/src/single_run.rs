@@ -13,6 +13,7 @@ use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
 use dynflare_round_setup::RoundSetup;
+use itertools::Itertools as _;
 use std::sync::Arc;
 
 /// The result of the evaluation.
@@ -44,6 +45,13 @@ pub fn evaluate_single_run(
         Recorder::new(settings, setup, state, now, dynflare_engine::seed()).for_single_run();
     // The scheduler first requests a round for all records, which is the run that has just ended.
     recorder.scheduler.handle_event(now, DaemonEvent::Tick);
+
+    // Records with the same address share their detection.
+    let detections = records.iter().flat_map(|event| &event.detections);
+    for detection in detections.unique_by(|detection| Arc::as_ptr(detection)) {
+        recorder.note_detection(detection, now.wall, cleaner);
+    }
+
     let mut report = RoundReport::default();
     let mut events = Vec::new();
     let mut remembered_events = Vec::new();

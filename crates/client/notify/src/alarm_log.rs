@@ -1,4 +1,5 @@
-//! What happens to the messages that need the user's action, on their way to each target.
+//! What happens to the messages that need the user's action, on their way to each target. For
+//! people, a recovery is treated like an alarm, because they would otherwise keep worrying.
 //!
 //! An alarm is missing from the moment it is queued, except during an attempt and after one that
 //! may have succeeded. That includes those that a full queue drops, or that still wait at the end.
@@ -25,6 +26,8 @@ pub(super) struct AlarmStep {
 pub(super) enum AlarmState {
     /// Certainly not. Contains the wait that the target has asked for.
     Missing(Option<Duration>),
+    /// Certainly not, because this machine is offline.
+    Offline,
     /// It has or may have arrived.
     Sent,
 }
@@ -37,7 +40,7 @@ impl AlarmLog {
         message: &Arc<NotificationMessage>,
         state: AlarmState,
     ) {
-        if message.is_urgent {
+        if message.is_urgent || message.essential_events().next().is_some() {
             let (target, message) = (Arc::clone(target), Arc::clone(message));
             self.0.lock().push(AlarmStep { target, message, state });
         }

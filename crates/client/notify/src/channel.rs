@@ -45,7 +45,7 @@ pub enum NotificationJobKind {
 }
 
 /// A job in the queue of a target.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum NotificationJob {
     /// A message.
     Message(Arc<NotificationMessage>),
@@ -64,6 +64,10 @@ impl NotificationJob {
             (Self::Ping(_), Self::Ping(_)) | (Self::RecordStates(_), Self::RecordStates(_)) => true,
             (Self::Message(_) | Self::Ping(_) | Self::RecordStates(_), _) => false,
         }
+    }
+
+    pub(super) fn message(&self) -> Option<&NotificationMessage> {
+        if let Self::Message(message) = self { Some(message) } else { None }
     }
 
     pub(super) fn kind(&self) -> NotificationJobKind {

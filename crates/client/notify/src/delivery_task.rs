@@ -2,10 +2,12 @@
 
 use crate::alarm_log::{AlarmLog, AlarmState};
 use crate::channel::{NotificationChannel, NotificationJob, NotificationJobKind};
+use crate::message::NotificationMessage;
 use crate::queue::{NotificationQueue, QueuedJob};
 use crate::retry::retry_delay;
 use crate::{PATIENCE, STOP_TIMEOUT};
 use dynflare_core::fault::Fault;
+use dynflare_report::network_state::is_unanswered;
 use dynflare_targets::kinds::ChannelKind;
 use parking_lot::Mutex;
 use std::sync::Arc;
@@ -65,6 +67,14 @@ struct SlowFailure {
     took: Duration,
 }
 
+impl SlowFailure {
+    /// `None` if the attempt, which has just ended, was quick.
+    fn of(fault: &Fault, started: Instant) -> Option<Self> {
+        let took = started.elapsed();
+        (took > STOP_TIMEOUT).then(|| Self { fault: fault.clone(), ended: Instant::now(), took })
+    }
+}
+
 impl DeliveryTask {
     /// Runs until the queue is closed and empty.
     pub(super) async fn run(self) {
@@ -80,54 +90,61 @@ impl DeliveryTask {
             if dropped > 0 {
                 self.report(DeliveryOutcome::Dropped(dropped));
             }
-            if let Some(outcome) = self.deliver(&job, &mut slow_failure).await {
+            if let Some(outcome) = self.deliver(job, &mut slow_failure).await {
                 self.report(outcome);
             }
         }
     }
 
-    /// Sends one job. Returns `None` if it was left out, or if a newer job has replaced it between
-    /// two attempts.
+    /// Sends one job. Returns `None` if it was left out, or if it has become obsolete between two
+    /// attempts.
     async fn deliver(
         &self,
-        job: &NotificationJob,
+        mut job: NotificationJob,
         slow_failure: &mut Option<SlowFailure>,
     ) -> Option<DeliveryOutcome> {
         let mut attempts = 0;
         let mut may_have_arrived = false;
         loop {
-            if !self.wait_for_admission(job).await {
+            if !self.wait_for_admission(&job).await {
                 return None;
             }
 
-            if let Some(slow) = slow_failure.as_ref().filter(|slow| self.is_too_late(job, slow)) {
+            if let Some(slow) = slow_failure.as_ref().filter(|slow| self.is_too_late(&job, slow)) {
+                if needs_connection(&job, &slow.fault) {
+                    self.note_alarm(&job, AlarmState::Offline);
+                }
                 return Some(DeliveryOutcome::Failed(slow.fault.clone()));
             }
 
             attempts += 1;
             *slow_failure = None;
             let started = Instant::now();
-            self.note_alarm(job, AlarmState::Sent);
-            let Err(fault) = self.channel.send(job).await else {
+            self.note_alarm(&job, AlarmState::Sent);
+            let Err(fault) = self.channel.send(&job).await else {
                 return Some(DeliveryOutcome::Delivered(job.kind()));
             };
 
+            // Events may have been cancelled during the attempt.
+            job = self.queue.current()?;
             may_have_arrived |= self.channel.may_have_arrived(&fault);
             if !may_have_arrived {
-                self.note_alarm(job, AlarmState::Missing(fault.retry_after));
-                let (ended, took) = (Instant::now(), started.elapsed());
-                *slow_failure = (took > STOP_TIMEOUT).then(|| SlowFailure {
-                    fault: fault.clone(),
-                    ended,
-                    took,
-                });
+                *slow_failure = SlowFailure::of(&fault, started);
+
+                // A retry could only succeed once the outage is over. The alarm is saved instead,
+                // until another check shows that it is still true.
+                if needs_connection(&job, &fault) {
+                    self.note_alarm(&job, AlarmState::Offline);
+                    return Some(DeliveryOutcome::Failed(fault));
+                }
+                self.note_alarm(&job, AlarmState::Missing(fault.retry_after));
             }
 
             // Without a source of randomness, all targets use the same delays.
             let random = getrandom::u64().unwrap_or_default();
-            match retry_delay(attempts, &fault, self.channel.is_idempotent(job), random) {
-                Some(wait) if self.wait(wait, job).await => {}
-                Some(_) if self.queue.has_superseding(job) => return None,
+            match retry_delay(attempts, &fault, self.channel.is_idempotent(&job), random) {
+                Some(wait) if self.wait(wait).await => job = self.queue.current()?,
+                Some(_) if self.queue.is_current_obsolete() => return None,
                 _ if job.kind() == NotificationJobKind::StartPing => {
                     return Some(DeliveryOutcome::StartPingFailed(fault));
                 }
@@ -154,7 +171,7 @@ impl DeliveryTask {
     async fn wait_for_admission(&self, job: &NotificationJob) -> bool {
         while let Err(wait) = self.channel.admit(job) {
             // A late ping for the start of a round would be wrong.
-            if job.kind() == NotificationJobKind::StartPing || !self.wait(wait, job).await {
+            if job.kind() == NotificationJobKind::StartPing || !self.wait(wait).await {
                 return false;
             }
         }
@@ -162,11 +179,11 @@ impl DeliveryTask {
     }
 
     /// Waits for the next attempt. Returns false if there will be none, because the queue closes
-    /// earlier or a newer job has replaced this one.
-    async fn wait(&self, wait: Duration, job: &NotificationJob) -> bool {
+    /// earlier or the job has become obsolete.
+    async fn wait(&self, wait: Duration) -> bool {
         let end = Instant::now() + wait;
         loop {
-            if self.queue.is_closed_before(end) || self.queue.has_superseding(job) {
+            if self.queue.is_closed_before(end) || self.queue.is_current_obsolete() {
                 return false;
             }
             tokio::select! {
@@ -188,6 +205,11 @@ impl DeliveryTask {
         // The report may remain unread, but every result is counted.
         let _ = self.outcomes.try_send(TargetDeliveryReport { target, kind: self.kind, outcome });
     }
+}
+
+/// Whether an alarm for people could not reach its target while this machine is offline.
+fn needs_connection(job: &NotificationJob, fault: &Fault) -> bool {
+    job.message().is_some_and(NotificationMessage::is_offline_alarm) && is_unanswered(fault)
 }
 
 #[cfg(test)]

@@ -13,7 +13,9 @@ use dynflare_net::http::{Client, HttpRequest};
 use dynflare_net::{BaseUrl, ConnectionRoute, NetError, Network, RequestEffect};
 use dynflare_targets::kinds::{HttpChannelRow, HttpChannelUrl, MessageMarkup, UrlSuffix};
 use dynflare_targets::settings::NotificationSettings;
-use dynflare_targets::template::{EscapeFormat, Substitution, fill, fill_body, is_json};
+use dynflare_targets::template::{
+    EscapeFormat, Substitution, fill, fill_body, is_json, placeholders,
+};
 use hyper::Method;
 use hyper::header::{CONTENT_TYPE, HeaderName, HeaderValue};
 use parking_lot::Mutex;
@@ -204,6 +206,9 @@ impl HttpChannel {
             "priority" => setting(name)
                 .unwrap_or_else(|| if message.is_urgent { urgent } else { normal }.into()),
             "msgtype" => if message.should_ring() { "m.text" } else { "m.notice" }.to_owned(),
+            "message" if !placeholders(self.row.body).any(|name| name == "title") => {
+                self.escape_markup(&truncate(&message.chat_text()))
+            }
             "cause" | "message" | "text" => {
                 self.escape_markup(&truncate(&message.placeholder(name)?))
             }

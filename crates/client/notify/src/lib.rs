@@ -17,6 +17,7 @@
 
 mod alarm_log;
 pub mod channel;
+mod context;
 mod delivery_task;
 pub mod failure;
 mod http;
@@ -36,19 +37,23 @@ pub use message::NotificationMessage;
 
 use alarm_log::AlarmState;
 use channel::{NotificationChannel, NotificationJob, Ping};
+use context::CheckContext;
 use delivery_task::DeliveryTask;
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 use dynflare_net::worker::essential;
 use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::status::DaemonStatus;
 use dynflare_targets::kinds::{ChannelKind, ChannelPurpose, ChannelTransport};
 use dynflare_targets::settings::NotificationSettings;
+use losses::DueAlarm;
+use message::is_failure;
 use parking_lot::Mutex;
 use queue::NotificationQueue;
 use repetitions::RecentChanges;
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -78,6 +83,7 @@ pub struct Notifier {
     counts: Arc<Mutex<DeliveryCounts>>,
     recent_changes: Mutex<RecentChanges>,
     alarms: AlarmLog,
+    last_check: CheckContext,
 }
 
 struct Entry {
@@ -108,6 +114,7 @@ impl Notifier {
             counts: Arc::default(),
             recent_changes: Mutex::default(),
             alarms: AlarmLog::default(),
+            last_check: CheckContext::default(),
         };
         notifier.reconfigure(targets, network, cleaner);
         (notifier, receiver)
@@ -172,30 +179,60 @@ impl Notifier {
             .for_each(|entry| entry.queue.reserve_capacity(EVENTS_PER_RECORD * records));
     }
 
+    /// Notes the results of a check, on which the following messages for people depend.
+    pub fn note_check(&mut self, status: &DaemonStatus) {
+        if self.targets_for_people().next().is_none() {
+            return;
+        }
+
+        self.last_check = CheckContext::of(status);
+        for target in self.targets_for_people() {
+            target.queue.note_check(self.last_check.awaits_provider);
+        }
+    }
+
+    fn targets_for_people(&self) -> impl Iterator<Item = &Entry> {
+        self.targets.iter().filter(|entry| entry.settings.is_for_people())
+    }
+
     /// Queues events for the targets that want them, and returns immediately.
     pub fn notify(&self, events: &[HistoryEvent]) {
-        self.notify_targets(events, self.targets.iter());
+        for target in self.targets_for_people() {
+            cancel_outdated(events, target);
+        }
+        self.notify_targets(events, &self.last_check, self.targets.iter());
     }
 
-    /// The same for one target.
-    pub fn notify_target(&self, target: &str, events: &[HistoryEvent]) {
-        self.notify_targets(events, self.targets.iter().filter(|entry| *entry.name == *target));
+    /// Queues the alarms and recoveries again that a target has not received.
+    pub fn repeat(&self, target: &str, alarms: Vec<DueAlarm>) {
+        let mut context = self.last_check.clone();
+        let mut events = Vec::new();
+        for DueAlarm { event, ended_failure } in alarms {
+            if let Some(record) = &event.record {
+                context.records.entry(record.clone()).or_default().ended_failure = ended_failure;
+            }
+            events.push(event);
+        }
+
+        let targets = self.targets.iter().filter(|entry| *entry.name == *target);
+        self.notify_targets(&events, &context, targets);
     }
 
-    /// The same for the targets that people read, except one.
+    /// Queues events for the targets that do not expect a record in each message, except one.
     pub fn notify_others(&self, excluded: &str, events: &[HistoryEvent]) {
         let is_included =
             |entry: &&Entry| *entry.name != *excluded && !entry.settings.receives_single_records();
-        self.notify_targets(events, self.targets.iter().filter(is_included));
+        self.notify_targets(events, &self.last_check, self.targets.iter().filter(is_included));
     }
 
     fn notify_targets<'a>(
         &self,
         events: &[HistoryEvent],
+        context: &CheckContext,
         targets: impl Iterator<Item = &'a Entry>,
     ) {
         let for_programs = OnceCell::new();
-        let for_people = self.recent_changes.lock().news(events);
+        let news = self.recent_changes.lock().news(events);
         for Entry { name, settings, queue, .. } in targets {
             let wants_event = |event: &&HistoryEvent| is_wanted(event, settings);
             if settings.receives_single_records() {
@@ -209,9 +246,13 @@ impl Notifier {
                     queue.push(NotificationJob::Message(Arc::clone(message)));
                 });
             } else {
-                let wanted: Vec<&HistoryEvent> =
-                    for_people.iter().copied().filter(wants_event).collect();
-                for message in NotificationMessage::for_causes(&wanted, &self.cleaner) {
+                let wanted: Vec<&HistoryEvent> = news.iter().copied().filter(wants_event).collect();
+                let messages = if settings.is_for_people() {
+                    NotificationMessage::for_people(&wanted, context, &self.cleaner)
+                } else {
+                    NotificationMessage::for_causes(&wanted, &self.cleaner)
+                };
+                for message in messages {
                     self.alarms.note(name, &Arc::new(message.clone()), AlarmState::Missing(None));
                     queue.push_or_combine(message);
                 }
@@ -292,6 +333,24 @@ impl Notifier {
         // The remaining jobs are not delivered, because the process has to end.
         let _ = tokio::time::timeout(limit, tasks).await;
     }
+}
+
+/// Removes what these events contradict from the messages that a target has not received yet.
+fn cancel_outdated(events: &[HistoryEvent], target: &Entry) {
+    let mut recovered = BTreeSet::new();
+    let mut failing = BTreeSet::new();
+    for event in events {
+        if event.details.is_recovered() {
+            recovered.insert(&event.record);
+        } else if is_failure(event) && is_wanted(event, &target.settings) {
+            failing.insert(&event.record);
+        }
+    }
+
+    target.queue.cancel(|older| {
+        (is_failure(older) && recovered.contains(&older.record))
+            || (older.details.is_recovered() && failing.contains(&older.record))
+    });
 }
 
 /// Whether a target receives an event.

@@ -20,8 +20,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 mod alarms;
+mod schedule;
 #[cfg(test)]
 mod tests;
+
+pub use alarms::DueAlarm;
 
 const FILE_NAME: &str = "notifications.json";
 

@@ -1,8 +1,9 @@
 //! Converts events to messages: title, text, hint, and a JSON object for programs.
 //!
-//! People get one message for all records with the same cause, as in `dynflare status`. Programs
-//! get one for each record.
+//! Programs get one message for each record, and some webhooks one for all records with the same
+//! cause. People also get changes and recoveries together, in [their own words](for_people).
 
+use crate::context::CheckContext;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::event_kind::HistoryEventKind;
 use dynflare_messages::problem::hint_text;
@@ -14,6 +15,7 @@ use dynflare_report::words::group;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
+mod for_people;
 mod wording;
 
 /// A notification for people and programs.
@@ -27,14 +29,16 @@ pub struct NotificationMessage {
     pub kind: &'static str,
     /// The title: a few words.
     pub title: String,
-    /// One sentence, without a final period. Several changes have a line each.
+    /// For programs, one sentence without a final period. Several changes have a line each.
     pub text: String,
-    /// What the user can do, if necessary.
+    /// What the user can do, if that is necessary and the text does not say it.
     pub hint: Option<String>,
     /// Whether the user has to act.
     pub is_urgent: bool,
     /// The events: one for each record. Empty for a test.
     pub(super) events: Vec<HistoryEvent>,
+    /// The circumstances of the events. Only a message for people has them.
+    pub(super) context: Option<CheckContext>,
 }
 
 impl NotificationMessage {
@@ -51,16 +55,68 @@ impl NotificationMessage {
         groups.into_iter().map(|(_, events)| Self::about(events)).collect()
     }
 
-    /// One message instead of two, if they have the same cause.
+    /// The same for people.
+    pub(super) fn for_people(
+        events: &[&HistoryEvent],
+        context: &CheckContext,
+        cleaner: &Cleaner,
+    ) -> Vec<Self> {
+        let events = events.iter().map(|event| clean_event(event, cleaner));
+        let groups = group(events.map(|event| (topic_key(&event), event)));
+        groups.into_iter().map(|(_, events)| Self::about(events).with_context(context)).collect()
+    }
+
+    /// Turns a message for programs into one for people.
+    fn with_context(mut self, context: &CheckContext) -> Self {
+        if self.has_records() {
+            let hint = self.hint.take();
+            (self.title, self.text) =
+                for_people::title_and_text(&self.events, hint.as_deref(), context);
+        }
+        Self { context: Some(context.for_events(&self.events)), ..self }
+    }
+
+    /// One message instead of two, if they belong together. Two changes of a record stay apart.
     pub(super) fn combine(&self, newer: &Self) -> Option<Self> {
-        let key = |message: &Self| message.events.first().map(cause_key);
-        if key(self) != key(newer) || self.records().is_empty() {
+        let key = if self.context.is_some() { topic_key } else { cause_key };
+        let has_same_key = self.events.first().map(key) == newer.events.first().map(key);
+        let has_repetition = !self.kinds_by_record().is_disjoint(&newer.kinds_by_record());
+        if !has_same_key || has_repetition || !self.has_records() {
             return None;
         }
-        Some(Self {
-            id: self.id.clone(),
-            ..Self::about([&self.events[..], &newer.events].concat())
-        })
+
+        let mut context = self.context.clone();
+        if let (Some(context), Some(newer)) = (&mut context, &newer.context) {
+            context.records.extend(newer.records.clone());
+        }
+        Some(self.rewritten([&self.events[..], &newer.events].concat(), context.as_ref()))
+    }
+
+    /// The message without some of its events. `None` if nothing is left.
+    pub(super) fn without(&self, is_removed: impl Fn(&HistoryEvent) -> bool) -> Option<Self> {
+        let events: Vec<_> =
+            self.events.iter().filter(|event| !is_removed(event)).cloned().collect();
+        if events.is_empty() {
+            return None;
+        }
+        Some(self.rewritten(events, self.context.as_ref()))
+    }
+
+    /// A message about other events. It keeps the identifier, by which Matrix detects a duplicate.
+    fn rewritten(&self, events: Vec<HistoryEvent>, context: Option<&CheckContext>) -> Self {
+        let message = Self { id: self.id.clone(), ..Self::about(events) };
+        match context {
+            Some(context) => message.with_context(context),
+            None => message,
+        }
+    }
+
+    fn kinds_by_record(&self) -> BTreeSet<(Option<&RecordIdentity>, HistoryEventKind)> {
+        self.events.iter().map(|event| (event.record.as_ref(), event.details.kind())).collect()
+    }
+
+    fn has_records(&self) -> bool {
+        self.events.iter().any(|event| event.record.is_some())
     }
 
     /// Whether both messages are about the same record. Such messages must stay in their order.
@@ -100,7 +156,7 @@ impl NotificationMessage {
             hint.push_str("; do the same for the other hostnames");
         }
         let (at, kind) = (first.at, first.details.kind().as_str());
-        Self { id: random_id(), at, kind, title, text, hint, is_urgent, events }
+        Self { id: random_id(), at, kind, title, text, hint, is_urgent, events, context: None }
     }
 
     /// A test message.
@@ -114,6 +170,7 @@ impl NotificationMessage {
             hint: None,
             is_urgent: false,
             events: Vec::new(),
+            context: None,
         }
     }
 
@@ -128,6 +185,30 @@ impl NotificationMessage {
             Some(hint) => format!("{}\n{}", self.text, hint_text(hint)),
             None => self.text.clone(),
         }
+    }
+
+    /// The whole message, for a service that has no titles.
+    pub(super) fn chat_text(&self) -> String {
+        // Other texts repeat what their title says.
+        if self.context.is_some() && self.has_records() {
+            format!("{}\n{}", self.title, self.text)
+        } else {
+            self.sentences()
+        }
+    }
+
+    /// Whether it tells people of a failure that was found while the machine was offline.
+    pub(super) fn is_offline_alarm(&self) -> bool {
+        self.context.as_ref().is_some_and(|context| context.is_offline)
+            && self.events.iter().all(is_failure)
+    }
+
+    /// The events that are sent again if the message does not arrive: alarms, and for people also
+    /// recoveries.
+    pub(super) fn essential_events(&self) -> impl Iterator<Item = &HistoryEvent> {
+        self.events.iter().filter(|event| {
+            self.is_urgent || (self.context.is_some() && event.details.is_recovered())
+        })
     }
 
     /// The event, if the message is about a single one.
@@ -193,6 +274,21 @@ fn cause_key(event: &HistoryEvent) -> (HistoryEventKind, String) {
         details => details.cause().unwrap_or_default(),
     };
     (event.details.kind(), cause.to_owned())
+}
+
+/// The same for people, who get a new address and the end of a failure in one message.
+fn topic_key(event: &HistoryEvent) -> (HistoryEventKind, String) {
+    match event.details {
+        HistoryEventDetails::Recovered { skipped: false, .. } if event.record.is_some() => {
+            (HistoryEventKind::Changed, String::new())
+        }
+        _ => cause_key(event),
+    }
+}
+
+/// Whether an event says that updates fail. A recovery ends that, while a warning can outlast it.
+pub(super) fn is_failure(event: &HistoryEvent) -> bool {
+    event.details.is_failing() || event.details.is_refused()
 }
 
 /// Whether warnings with the same cause have different hints, because each names its record.

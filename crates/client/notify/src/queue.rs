@@ -2,10 +2,11 @@
 //! dropped.
 //!
 //! Messages for people wait for a moment, so that further records with the same cause are added to
-//! them.
+//! them. Until a message has arrived, its events can be cancelled.
 
 use crate::channel::NotificationJob;
 use crate::message::NotificationMessage;
+use dynflare_report::history_event::HistoryEvent;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -20,6 +21,9 @@ pub(super) const CAPACITY: usize = 16;
 /// their records one after the other.
 pub(super) const COLLECTION_TIME: Duration = Duration::from_secs(5);
 
+/// How much longer a message that is not urgent waits for the slow providers of its check.
+const SLOW_CHECK_TIME: Duration = Duration::from_secs(120);
+
 /// The queue of one target.
 #[derive(Debug, Default)]
 pub(super) struct NotificationQueue {
@@ -30,11 +34,27 @@ pub(super) struct NotificationQueue {
 #[derive(Debug, Default)]
 struct State {
     waiting: VecDeque<WaitingJob>,
+    /// The job that the target's task has taken, unless it was cancelled since.
+    current: Option<NotificationJob>,
+    /// Whether the last check may still add to the waiting messages.
+    awaits_provider: bool,
     dropped: u64,
     /// The room that is reserved in addition to [`CAPACITY`].
     reserved: usize,
     /// Set when the queue is closed: the time until which failed jobs may be repeated.
     deadline: Option<Instant>,
+}
+
+impl State {
+    /// Until when the oldest job waits for further records. An alarm never waits for a slow
+    /// provider, and so neither do the messages before it.
+    fn collects_until(&self) -> Option<Instant> {
+        let end = self.waiting.front()?.collects_until?;
+        let mut messages = self.waiting.iter().filter_map(|waiting| waiting.job.message());
+
+        let waits_longer = self.awaits_provider && !messages.any(|message| message.is_urgent);
+        Some(if waits_longer { end + SLOW_CHECK_TIME } else { end })
+    }
 }
 
 #[derive(Debug)]
@@ -63,15 +83,18 @@ impl NotificationQueue {
     pub(super) fn push_or_combine(&self, message: NotificationMessage) {
         for waiting in self.state.lock().waiting.iter_mut().rev().take(CAPACITY) {
             let NotificationJob::Message(older) = &waiting.job else { continue };
-            if older.has_common_record(&message) {
-                break;
-            }
             if let Some(combined) = older.combine(&message) {
                 waiting.job = NotificationJob::Message(Arc::new(combined));
                 return;
             }
+            if older.has_common_record(&message) {
+                break;
+            }
         }
-        let collects_until = Some(Instant::now() + COLLECTION_TIME);
+
+        // In a few seconds, the connection may be back and this alarm no longer true.
+        let is_due = message.is_offline_alarm() && !self.state.lock().awaits_provider;
+        let collects_until = if is_due { None } else { Some(Instant::now() + COLLECTION_TIME) };
         self.add(WaitingJob { job: NotificationJob::Message(Arc::new(message)), collects_until });
     }
 
@@ -85,6 +108,37 @@ impl NotificationQueue {
         state.waiting.push_back(new);
         drop(state);
         self.changed.notify_one();
+    }
+
+    /// Notes whether the last check still waits for a provider.
+    pub(super) fn note_check(&self, awaits_provider: bool) {
+        self.state.lock().awaits_provider = awaits_provider;
+        self.changed.notify_one();
+    }
+
+    /// Removes events from the waiting messages, and from further attempts of the current one.
+    pub(super) fn cancel(&self, is_outdated: impl Fn(&HistoryEvent) -> bool) {
+        let remainder = |job: NotificationJob| match job.message() {
+            Some(message) if message.events.iter().any(&is_outdated) => {
+                Some(NotificationJob::Message(Arc::new(message.without(&is_outdated)?)))
+            }
+            _ => Some(job),
+        };
+
+        let mut state = self.state.lock();
+        state.current = state.current.take().and_then(remainder);
+        for WaitingJob { job, collects_until } in std::mem::take(&mut state.waiting) {
+            if let Some(job) = remainder(job) {
+                state.waiting.push_back(WaitingJob { job, collects_until });
+            }
+        }
+        drop(state);
+        self.changed.notify_one();
+    }
+
+    /// What is left of the job that [`Self::next`] has returned last.
+    pub(super) fn current(&self) -> Option<NotificationJob> {
+        self.state.lock().current.clone()
     }
 
     /// Reserves room for more jobs.
@@ -101,13 +155,15 @@ impl NotificationQueue {
 
     /// Waits for the oldest job. Returns `None` if the queue is closed and empty.
     pub(super) async fn next(&self) -> Option<QueuedJob> {
+        self.state.lock().current = None;
         loop {
             let collects_until = {
                 let mut state = self.state.lock();
-                let collects_until = state.waiting.front().and_then(|next| next.collects_until);
+                let collects_until = state.collects_until();
                 let is_complete = collects_until.is_none_or(|end| end <= Instant::now());
                 if state.deadline.is_some() || (is_complete && !state.waiting.is_empty()) {
                     let job = state.waiting.pop_front()?.job;
+                    state.current = Some(job.clone());
                     return Some(QueuedJob { job, dropped: std::mem::take(&mut state.dropped) });
                 }
                 collects_until
@@ -124,9 +180,11 @@ impl NotificationQueue {
         self.state.lock().waiting.is_empty()
     }
 
-    /// Whether a newer job in the queue makes `job` obsolete.
-    pub(super) fn has_superseding(&self, job: &NotificationJob) -> bool {
-        self.state.lock().waiting.iter().any(|newer| newer.job.supersedes(job))
+    /// Whether the current job was cancelled, or a newer one in the queue replaces it.
+    pub(super) fn is_current_obsolete(&self) -> bool {
+        let state = self.state.lock();
+        let Some(current) = &state.current else { return true };
+        state.waiting.iter().any(|newer| newer.job.supersedes(current))
     }
 
     /// Whether the time for retries ends before `time`.
@@ -134,7 +192,7 @@ impl NotificationQueue {
         self.state.lock().deadline.is_some_and(|deadline| deadline < time)
     }
 
-    /// Waits until a job is added or the queue is closed. May also return earlier.
+    /// Waits until a job is added or cancelled, or the queue is closed. May also return earlier.
     pub(super) async fn changed(&self) {
         self.changed.notified().await;
     }

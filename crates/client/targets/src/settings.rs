@@ -101,6 +101,14 @@ impl NotificationSettings {
         self.kind.purpose == ChannelPurpose::Events && self.event_kinds.contains(&kind)
     }
 
+    /// Whether people read its messages. A webhook may lead to a program that relies on the kinds
+    /// of events, even if it does not [receive single records](Self::receives_single_records).
+    pub fn is_for_people(&self) -> bool {
+        self.kind.purpose == ChannelPurpose::Events
+            && self.kind.name != "webhook"
+            && !self.receives_single_records()
+    }
+
     /// Whether it needs a message for each record, because programs process the messages.
     /// Otherwise, it receives one message for all records with the same cause.
     pub fn receives_single_records(&self) -> bool {

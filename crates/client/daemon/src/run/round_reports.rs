@@ -8,6 +8,14 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 impl Daemon {
+    /// Shows new results of records to the host, whose messages about incidents depend on them.
+    pub(super) fn share_results(&self) {
+        if !self.settings.notify.is_empty() {
+            let status = self.recorder.status(self.clock.now());
+            self.dependencies.host.borrow_mut().note_results(&status);
+        }
+    }
+
     /// Sends the published status, unless a failure could still be missing from it.
     pub(super) fn report_round_if_due(&mut self) {
         if self.has_asked_platforms()

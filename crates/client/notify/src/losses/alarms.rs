@@ -1,27 +1,40 @@
-//! The alarms that targets certainly lack. Each is sent again hourly while its problem lasts.
+//! The alarms that targets certainly lack. Each is sent again while its problem lasts.
+//!
+//! A recovery that people have not received takes the place of its alarm, until a newer alarm
+//! replaces it.
 
-use crate::alarm_log::{AlarmLog, AlarmState};
+use crate::alarm_log::{AlarmLog, AlarmState, AlarmStep};
+use crate::context::is_offline;
 use crate::losses::MessageLosses;
-use crate::retry::MAX_DELAY;
+use crate::losses::schedule::AlarmSchedule;
 use dynflare_core::incident::FORGOTTEN_AFTER;
 use dynflare_core::wording::Wording;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::fault_text::waiting_hint;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare_report::status::{DaemonStatus, RecordCondition, RecordStatus};
+use dynflare_report::status::{DaemonStatus, EndedFailure, RecordCondition, RecordStatus};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The seconds from one attempt to the next. An hourly run from cron must not miss its turn because
-/// the previous one was slow.
-const INTERVAL: u64 = 60 * 60 - 30;
+/// For how many seconds a recovery is repeated. Unlike an alarm, it can stay true forever.
+const RECOVERY_LIFETIME: u64 = 24 * 60 * 60;
+
+/// An alarm or a recovery that a target gets again.
+#[derive(Debug)]
+pub struct DueAlarm {
+    pub(crate) event: HistoryEvent,
+    pub(crate) ended_failure: Option<EndedFailure>,
+}
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct MissingAlarm {
     target: String,
-    /// When it is sent again, in seconds since 1970-01-01 UTC.
-    due: u64,
+    #[serde(flatten)]
+    schedule: AlarmSchedule,
     event: HistoryEvent,
+    /// The error that a recovery has ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    last_error: Option<String>,
     #[serde(flatten)]
     wording: Wording,
 }
@@ -35,6 +48,25 @@ enum AlarmKind {
 }
 
 impl MissingAlarm {
+    /// The entry for one event of a step's message.
+    fn new(step: &AlarmStep, event: &HistoryEvent, now: u64) -> Self {
+        let schedule = match step.state {
+            AlarmState::Offline => AlarmSchedule::during_outage(event.at, now),
+            AlarmState::Missing(wait) => AlarmSchedule::hourly(wait, now),
+            AlarmState::Sent => AlarmSchedule::hourly(None, now),
+        };
+        let failure =
+            step.message.context.as_ref().and_then(|context| context.ended_failure(event));
+
+        Self {
+            target: step.target.to_string(),
+            schedule,
+            event: HistoryEvent { ballots: Vec::new(), ..event.clone() },
+            last_error: failure.map(|failure| failure.cause.clone()),
+            wording: Wording::current(),
+        }
+    }
+
     fn key(&self) -> (String, Option<RecordIdentity>, AlarmKind) {
         let kind = match self.event.details {
             HistoryEventDetails::Warning { .. } => AlarmKind::Warning,
@@ -44,12 +76,16 @@ impl MissingAlarm {
         (self.target.clone(), self.event.record.clone(), kind)
     }
 
-    /// Whether it is time for another attempt. The clock may have been set back.
-    fn is_due(&self, now: u64) -> bool {
-        self.due <= now || self.due - now > INTERVAL + MAX_DELAY.as_secs()
+    fn has_expired(&self, now: u64) -> bool {
+        self.event.details.is_recovered() && self.event.at.abs_diff(now) >= RECOVERY_LIFETIME
     }
 
-    /// The alarm with the current cause. `None` if its problem has ended. `record` is the status of
+    /// The address may have changed since the recovery, so it is never called the same.
+    fn ended_failure(&self) -> Option<EndedFailure> {
+        Some(EndedFailure { cause: self.last_error.clone()?, has_same_values: false })
+    }
+
+    /// The alarm with the current cause. `None` if it is not true now. `record` is the status of
     /// its record, if it has one.
     fn current_event(
         &self,
@@ -89,6 +125,9 @@ impl MissingAlarm {
             {
                 (*cause, *hint) = problem?;
             }
+            (HistoryEventDetails::Recovered { .. }, None) if status.failure().is_none() => {}
+            (HistoryEventDetails::Recovered { skipped, .. }, Some(condition))
+                if !condition.is_failure() && condition.is_accepted() != *skipped => {}
             _ => return None,
         }
         Some(event)
@@ -107,14 +146,8 @@ impl MessageLosses {
             let mut alarms: BTreeMap<_, _> =
                 content.alarms.drain(..).map(|alarm| (alarm.key(), alarm)).collect();
             for step in &steps {
-                for event in &step.message.events {
-                    let event = HistoryEvent { ballots: Vec::new(), ..event.clone() };
-                    let alarm = MissingAlarm {
-                        target: step.target.to_string(),
-                        due: 0,
-                        event,
-                        wording: Wording::current(),
-                    };
+                for event in step.message.essential_events() {
+                    let alarm = MissingAlarm::new(step, event, now);
                     let key = alarm.key();
 
                     // A newer alarm may wait behind this one.
@@ -122,13 +155,10 @@ impl MessageLosses {
                     if alarms.get(&key).is_some_and(|known| newer.contains(&known.event.at)) {
                         continue;
                     }
-                    match step.state {
-                        AlarmState::Sent => drop(alarms.remove(&key)),
-                        AlarmState::Missing(wait) => {
-                            let wait = wait.unwrap_or_default().min(MAX_DELAY).as_secs();
-                            alarms
-                                .insert(key, MissingAlarm { due: now + wait + INTERVAL, ..alarm });
-                        }
+                    if step.state == AlarmState::Sent || alarm.has_expired(now) {
+                        alarms.remove(&key);
+                    } else {
+                        alarms.insert(key, alarm);
                     }
                 }
             }
@@ -137,31 +167,43 @@ impl MessageLosses {
     }
 
     /// Forgets the alarms whose problem has ended, and returns those that each target gets again.
+    /// After an outage, updates get `reconnection_time` seconds to recover before an alarm is due.
     pub fn take_due_alarms(
         &mut self,
         status: &DaemonStatus,
+        reconnection_time: u64,
         is_configured: impl Fn(&str) -> bool,
-    ) -> BTreeMap<String, Vec<HistoryEvent>> {
+    ) -> BTreeMap<String, Vec<DueAlarm>> {
         let now = status.at;
+        let is_offline = is_offline(status);
         let records: BTreeMap<&RecordIdentity, &RecordStatus> =
             status.records.iter().map(|record| (&record.record, record)).collect();
 
-        let mut due = BTreeMap::<String, Vec<HistoryEvent>>::new();
+        let mut due = BTreeMap::<String, Vec<DueAlarm>>::new();
         self.change(|content| {
             due.clear();
             content.alarms.retain_mut(|alarm| {
                 let record = alarm.event.record.as_ref().map(|record| records.get(record).copied());
                 // Cron jobs with different records and targets can share the directory.
                 if record == Some(None) || !is_configured(&alarm.target) {
-                    return alarm.due.abs_diff(now) < FORGOTTEN_AFTER;
+                    return alarm.schedule.due.abs_diff(now) < FORGOTTEN_AFTER;
                 }
 
-                let Some(event) = alarm.current_event(status, record.flatten()) else {
-                    return false;
+                let record = record.flatten();
+                let Some(event) = alarm.current_event(status, record) else {
+                    // A recovery is true again after a failure that is too brief for an alarm.
+                    return alarm.event.details.is_recovered() && !alarm.has_expired(now);
                 };
-                if alarm.is_due(now) {
-                    alarm.due = now + INTERVAL;
-                    due.entry(alarm.target.clone()).or_default().push(event);
+
+                if is_offline {
+                    alarm.schedule.note_offline();
+                } else {
+                    alarm.schedule.note_online(now + reconnection_time);
+                }
+                if alarm.schedule.is_due(checked_at(status, record), now) {
+                    alarm.schedule = AlarmSchedule::hourly(None, now);
+                    let repetition = DueAlarm { event, ended_failure: alarm.ended_failure() };
+                    due.entry(alarm.target.clone()).or_default().push(repetition);
                 }
                 true
             });
@@ -171,13 +213,23 @@ impl MessageLosses {
 
     /// The first time after this one at which an alarm is due.
     pub fn next_alarm(&self, after: u64) -> Option<u64> {
-        self.content.alarms.iter().map(|alarm| alarm.due).filter(|due| *due > after).min()
+        let deadlines = self.content.alarms.iter().map(|alarm| alarm.schedule.deadline());
+        deadlines.filter(|deadline| *deadline > after).min()
     }
 
     /// Whether the next process will know the current results.
     pub fn is_saved(&self) -> bool {
         !self.is_unsaved
     }
+}
+
+/// When the last check has ended. `None` while it waits for the provider of this record.
+fn checked_at(status: &DaemonStatus, record: Option<&RecordStatus>) -> Option<u64> {
+    if record.is_some_and(|record| record.unanswered.is_some()) {
+        return None;
+    }
+    // The status of a single run has no round, and is created when the check ends.
+    Some(status.round.as_ref().map_or(status.at, |round| round.at))
 }
 
 #[cfg(test)]

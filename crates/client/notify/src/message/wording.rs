@@ -1,11 +1,10 @@
-//! The titles and sentences of messages, for one record or several ones.
+//! The titles and sentences of messages for programs, about one record or several ones.
 
-use dynflare_core::quantity::format_rounded_duration;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::http_date;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::record_problem::{ListLength, list_records};
-use dynflare_report::words::{group, join_and, pluralize};
+use dynflare_report::words::{failure_duration, group, join_and, pluralize};
 
 /// The maximum number of lines about changes. If records have different addresses, each needs its
 /// own.
@@ -115,7 +114,7 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
 }
 
 /// The changes, one line for each pair of previous and new values.
-fn changes(events: &[&HistoryEvent]) -> String {
+pub(super) fn changes(events: &[&HistoryEvent]) -> String {
     let values = |event: &&HistoryEvent| match &event.details {
         HistoryEventDetails::Changed { from, to } => (from.clone(), to.clone()),
         _ => Default::default(),
@@ -147,7 +146,7 @@ fn change((from, to): &(Option<Vec<String>>, Vec<String>), events: &[&HistoryEve
 }
 
 /// `IPv4` or `IPv6` if all records have that kind of address, or else `IP`.
-fn ip_version(events: &[&HistoryEvent]) -> &'static str {
+pub(super) fn ip_version(events: &[&HistoryEvent]) -> &'static str {
     let records = events.iter().filter_map(|event| event.record.as_ref());
     let are_all = |rtype: &str| records.clone().all(|record| record.rtype == rtype);
 
@@ -169,16 +168,11 @@ fn first_failure(events: &[&HistoryEvent]) -> String {
     http_date::format_utc_minutes(starts.min().unwrap_or_default())
 }
 
-/// How long the records have failed: `3 hours`, or `up to 3 hours` if the durations differ by more
-/// than a tenth.
-fn outage(events: &[&HistoryEvent]) -> String {
+/// How long the records have failed.
+pub(super) fn outage(events: &[&HistoryEvent]) -> String {
     let durations = events.iter().filter_map(|event| match &event.details {
         HistoryEventDetails::Recovered { since, .. } => Some(event.at.saturating_sub(*since)),
         _ => None,
     });
-    let durations: Vec<u64> = durations.collect();
-    let longest = durations.iter().copied().max().unwrap_or_default();
-    let shortest = durations.iter().copied().min().unwrap_or_default();
-    let up_to = if shortest < longest - longest / 10 { "up to " } else { "" };
-    format!("{up_to}{}", format_rounded_duration(longest))
+    failure_duration(durations)
 }

@@ -40,29 +40,38 @@ const EVENTS: &str = "
 By default, a target receives all events. To select some of them, set `on`. `changed` includes \
 changed options, such as the TTL. If you only want the changes of A records or of AAAA records, \
 write `changed-ipv4` or `changed-ipv6` instead. `refused` includes warnings, for example if the \
-address alternates, or if an option differs at the provider. If the machine loses IPv6 \
-while a \
+address alternates, or if an option differs at the provider. If the machine loses IPv6 while a \
 hostname still has an AAAA record, you get one such warning at the first check after \
 `no_address_grace`.
+
+Webhooks, programs and MQTT brokers get the texts below. The other targets are for people, and \
+get [messages about hostnames](../guide/notifications.md#what-you-receive).
 ";
 
 const DELIVERY: &str = "
 ## Delivery and retries
 
-* A failing record is reported once: after several failures in a row (`failing_after`), or \
-immediately if trying again cannot help. If a reported outage turns into a problem that you have \
-to solve, another message says so. The last message follows when the record is up to date again, or skipped. \
-Runs from cron count together.
+* A failing record is reported once: after several failures in a row (`failing_after`), which \
+must last a minute in the daemon, or immediately if trying again cannot help. If a reported \
+outage turns into a problem that you have to solve, another message says so. The last message \
+follows when the record is up to date again, or skipped. Runs from cron count together.
 * Records that fail for the same reason within five seconds share a message. So do records that \
-have changed, or are up to date again. Programs, MQTT brokers and [some webhooks](#placeholders) \
-receive a message for each record, without this delay.
+have changed, or are up to date again. People get the changes and recoveries of one check in one \
+message, which waits up to two minutes for a slow provider. Programs, MQTT brokers and [some \
+webhooks](#placeholders) receive a message for each record, without this delay.
 * If a target cannot be reached, Dynflare tries again up to four times, within about three \
 minutes. If the target asks for a later attempt, Dynflare waits for up to one hour.
 * A message that may have arrived is not sent again, unless the target can recognize duplicates.
 * If an alarm certainly did not arrive, Dynflare tries that target again every hour, with the \
 current cause, until the message arrives or the problem ends. Alarms are the messages about an \
 invalid configuration, and about the problems that `status` shows for a record or a platform. A \
-program that has run has received its message. Single runs only do this if the state can be saved.
+program that has run has received its message. Single runs only do this if the state can be \
+saved.
+* For people, a recovery cancels the report of its failure if that has not arrived yet. A \
+recovery that did not arrive is repeated hourly for a day, unless a new failure replaces it.
+* If an alarm cannot reach people while the machine is offline, it is only repeated directly \
+after a failed check: after three minutes, and then hourly. When the connection is back, it is \
+sent if a check still fails a minute later; from cron, in the first run that fails.
 * Up to 16 messages wait for each target, and two more for each record. If there are more, the \
 oldest are dropped.
 * Waiting messages are kept when the configuration is reloaded. If their target was changed or \
@@ -110,8 +119,8 @@ The URLs of Healthchecks, Uptime Kuma and `generic` pass `on` to their service i
 | Telegram | `tgram://BOT:TOKEN/CHAT` | `telegram://BOT:TOKEN@telegram?chats=CHAT` |
 | Any HTTP endpoint | | `generic+https://SERVER/PATH` |
 
-For Healthchecks and Uptime Kuma, paste the URL that they show. Matrix and MQTT need a table. So \
-does a workflow of Microsoft Teams, because it only shows cards:
+For Healthchecks and Uptime Kuma, paste the URL that they show. Matrix and MQTT need the web UI \
+or a table. A workflow of Microsoft Teams needs a table, because it only shows cards:
 
 ```toml
 [notify.teams]
@@ -183,7 +192,9 @@ logs the last line of the program's standard error.
 (retained) |
 
 Home Assistant shows each record as a sensor and a binary sensor of the device Dynflare. If you \
-remove a record from the configuration while the daemon runs, its topics are deleted.
+remove a record from the configuration while the daemon runs, its topics are deleted. If you \
+remove it while Dynflare is stopped, delete its entities in Home Assistant. The problem sensor \
+turns on after a single failed check, so give its automations a `for:` of five minutes.
 ";
 
 /// Generates the page.

@@ -1,0 +1,92 @@
+//! What the last update check has shown besides its events. Messages for people need it, for
+//! example to say which error has ended. The events cannot carry it, because programs and the
+//! history rely on their fields.
+
+use dynflare_core::address::Family;
+use dynflare_messages::record::RecordIdentity;
+use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::status::{DaemonStatus, EndedFailure, RecordCondition, RecordStatus};
+use dynflare_report::words::group;
+use std::collections::BTreeMap;
+
+/// The circumstances of events.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CheckContext {
+    pub(crate) is_offline: bool,
+    /// Whether the check continues, because a provider has not answered yet.
+    pub(crate) awaits_provider: bool,
+    pub(crate) records: BTreeMap<RecordIdentity, RecordContext>,
+}
+
+/// The circumstances of one record.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RecordContext {
+    pub(crate) ended_failure: Option<EndedFailure>,
+    /// Whether it fails, and the user can only wait.
+    pub(crate) only_needs_time: bool,
+    /// Whether its hostname uses both IPv4 and IPv6.
+    pub(crate) is_dual_stack: bool,
+    /// Whether any record of its hostname fails.
+    pub(crate) is_hostname_failing: bool,
+}
+
+impl CheckContext {
+    pub(crate) fn of(status: &DaemonStatus) -> Self {
+        let hostnames = group(status.records.iter().map(|record| (&record.record.name, record)));
+
+        let mut records = BTreeMap::new();
+        for (_, siblings) in hostnames {
+            let is_dual_stack = uses(&siblings, Family::V4) && uses(&siblings, Family::V6);
+            let is_hostname_failing = siblings.iter().any(|record| record.condition().is_failure());
+
+            for record in siblings {
+                let context = RecordContext {
+                    ended_failure: record.ended_failure.clone(),
+                    only_needs_time: record.cause.is_some() && record.hint.is_none(),
+                    is_dual_stack,
+                    is_hostname_failing,
+                };
+                records.insert(record.record.clone(), context);
+            }
+        }
+
+        let awaits_provider = status.records.iter().any(|record| record.unanswered.is_some());
+        Self { is_offline: is_offline(status), awaits_provider, records }
+    }
+
+    /// The part that concerns these events.
+    pub(crate) fn for_events(&self, events: &[HistoryEvent]) -> Self {
+        let entry =
+            |event: &HistoryEvent| Some((event.record.clone()?, self.record(event)?.clone()));
+        Self { records: events.iter().filter_map(entry).collect(), ..*self }
+    }
+
+    pub(crate) fn record(&self, event: &HistoryEvent) -> Option<&RecordContext> {
+        self.records.get(event.record.as_ref()?)
+    }
+
+    pub(crate) fn ended_failure(&self, event: &HistoryEvent) -> Option<&EndedFailure> {
+        self.record(event)?.ended_failure.as_ref()
+    }
+}
+
+/// Whether sources were asked, and none has answered. This includes a machine without a route, such
+/// as one whose router has no power.
+pub(crate) fn is_offline(status: &DaemonStatus) -> bool {
+    !status.addresses.is_empty() && !status.has_source_answer()
+}
+
+/// The IP version of an A or AAAA record.
+pub(crate) fn family_of(record: &RecordIdentity) -> Option<Family> {
+    match record.rtype.as_str() {
+        "A" => Some(Family::V4),
+        "AAAA" => Some(Family::V6),
+        _ => None,
+    }
+}
+
+fn uses(records: &[&RecordStatus], family: Family) -> bool {
+    records.iter().any(|record| {
+        family_of(&record.record) == Some(family) && record.condition() != RecordCondition::Skipped
+    })
+}

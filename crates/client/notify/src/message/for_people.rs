@@ -1,0 +1,267 @@
+//! The titles and texts that people get about their hostnames. The title has the news, because a
+//! phone may show nothing else.
+
+use crate::context::{CheckContext, RecordContext, family_of};
+use crate::message::wording;
+use dynflare_core::address::Family;
+use dynflare_messages::record::RecordIdentity;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::record_problem::{ListLength, list_records};
+use dynflare_report::words::{capitalize, group, join_some, pluralize};
+use std::net::IpAddr;
+
+#[cfg(test)]
+mod tests;
+
+/// The title and the text for events that share a message. There is at least one.
+pub(super) fn title_and_text(
+    events: &[HistoryEvent],
+    hint: Option<&str>,
+    context: &CheckContext,
+) -> (String, String) {
+    let news = News { events: events.iter().collect(), context };
+    let hostnames = news.subject();
+    let needs = news.verb("needs", "need");
+    let text_about_records = || capitalize(&wording::title_and_text(events).1);
+
+    match &events[0].details {
+        HistoryEventDetails::Failing { cause, .. } | HistoryEventDetails::Refused { cause, .. } => {
+            (format!("Cannot update {}", news.exact_subject()), news.problem(cause, hint))
+        }
+        HistoryEventDetails::Warning { cause, .. } => {
+            (format!("{hostnames} {needs} your attention"), news.problem(cause, hint))
+        }
+        HistoryEventDetails::Recovered { left_alone: true, .. } => {
+            (format!("{hostnames} no longer {needs} an update"), text_about_records())
+        }
+        HistoryEventDetails::Recovered { skipped: true, .. } => {
+            let version = wording::ip_version(&news.events);
+            (format!("No {version} address for {hostnames}"), text_about_records())
+        }
+        HistoryEventDetails::Changed { .. } | HistoryEventDetails::Recovered { .. } => {
+            let (recoveries, changes) = news.split(|event| event.details.is_recovered());
+            if recoveries.events.is_empty() {
+                describe_changes(&changes)
+            } else {
+                describe_recoveries(&recoveries, &changes)
+            }
+        }
+        _ => (format!("{hostnames} changed"), text_about_records()),
+    }
+}
+
+fn describe_changes(changes: &News<'_>) -> (String, String) {
+    let (addresses, other_lines) = find_new_addresses(changes);
+    let Some((first, further)) = addresses.split_first() else {
+        return (format!("{} changed", changes.subject()), other_lines.unwrap_or_default());
+    };
+
+    let mut sentences = vec![first.updated_hostnames()];
+    if let Some(previous) = first.previous() {
+        sentences.push(format!("The previous address was {previous}."));
+    }
+
+    let mut lines = vec![sentences.join(" ")];
+    lines.extend(further.iter().map(|address| address.describe_next_to(&first.changes)));
+    lines.extend(other_lines);
+    (first.headline(), lines.join("\n"))
+}
+
+fn describe_recoveries(recoveries: &News<'_>, changes: &News<'_>) -> (String, String) {
+    let duration = wording::outage(&recoveries.events);
+    let title = match recoveries.only_family() {
+        Some(family) => format!("{family} updates work again after {duration}"),
+        None => format!("Updates work again after {duration}"),
+    };
+
+    let (addresses, other_lines) = find_new_addresses(changes);
+    let mut addresses = addresses.iter().map(|address| address.describe_next_to(recoveries));
+
+    let mut sentences = Vec::from_iter(addresses.next());
+    if changes.events.is_empty() && recoveries.has_same_address() {
+        sentences.push(format!("{}, with the same IP address.", recoveries.up_to_date()));
+    } else {
+        sentences.push(format!("{}.", recoveries.up_to_date()));
+    }
+    if let Some(cause) = recoveries.last_error() {
+        sentences.push(sentence(&format!("the error was: {cause}")));
+    }
+
+    let mut lines = vec![sentences.join(" ")];
+    lines.extend(addresses);
+    lines.extend(other_lines);
+    (title, lines.join("\n"))
+}
+
+/// Returns the new address of each IP version whose records have all received the same one, and the
+/// lines about the remaining changes.
+fn find_new_addresses<'a>(changes: &News<'a>) -> (Vec<NewAddress<'a>>, Option<String>) {
+    let mut addresses = Vec::new();
+    let mut remaining = changes.clone();
+
+    for family in [Family::V4, Family::V6] {
+        let (changes, others) =
+            remaining.split(|event| event.new_address().map(Family::of) == Some(family));
+        if let Some(address) = common(changes.events.iter().map(|event| event.new_address())) {
+            addresses.push(NewAddress { address, changes });
+            remaining = others;
+        }
+    }
+
+    let other_lines = (!remaining.events.is_empty()).then(|| wording::changes(&remaining.events));
+    (addresses, other_lines)
+}
+
+/// An address, and the changes that have published it.
+struct NewAddress<'a> {
+    address: IpAddr,
+    changes: News<'a>,
+}
+
+impl NewAddress<'_> {
+    fn headline(&self) -> String {
+        let version = if self.address.is_ipv6() { "IPv6" } else { "IP" };
+        format!("New {version} address: {}", self.address)
+    }
+
+    /// The address that it has replaced. Some providers do not show that.
+    fn previous(&self) -> Option<&String> {
+        let known = self.changes.events.iter().filter_map(|event| match &event.details {
+            HistoryEventDetails::Changed { from, .. } => from.as_ref(),
+            _ => None,
+        });
+        common(known.map(|values| values.first()))
+    }
+
+    fn updated_hostnames(&self) -> String {
+        format!("Updated {}.", join_some(&self.changes.hostnames()))
+    }
+
+    /// Describes it in a message about other news. Its hostnames are only listed if they differ.
+    fn describe_next_to(&self, other: &News<'_>) -> String {
+        let text = match self.previous() {
+            Some(previous) => format!("{} (was {previous}).", self.headline()),
+            None => format!("{}.", self.headline()),
+        };
+        if self.changes.hostnames() == other.hostnames() {
+            text
+        } else {
+            format!("{text} {}", self.updated_hostnames())
+        }
+    }
+}
+
+/// Events of records, with their circumstances.
+#[derive(Clone)]
+struct News<'a> {
+    events: Vec<&'a HistoryEvent>,
+    context: &'a CheckContext,
+}
+
+impl News<'_> {
+    /// Returns the matching events, and the others.
+    fn split(&self, matches: impl Fn(&HistoryEvent) -> bool) -> (Self, Self) {
+        let (matching, others) = self.events.iter().copied().partition(|event| matches(event));
+        (Self { events: matching, ..*self }, Self { events: others, ..*self })
+    }
+
+    fn records(&self) -> impl Iterator<Item = &RecordIdentity> {
+        self.events.iter().filter_map(|event| event.record.as_ref())
+    }
+
+    fn contexts(&self) -> impl Iterator<Item = &RecordContext> {
+        self.events.iter().filter_map(|event| self.context.record(event))
+    }
+
+    fn hostnames(&self) -> Vec<&str> {
+        let groups = group(self.records().map(|record| (record.name.as_str(), record)));
+        groups.into_iter().map(|(hostname, _)| hostname).collect()
+    }
+
+    /// `home.example.org`, or `3 hostnames`.
+    fn subject(&self) -> String {
+        match self.hostnames()[..] {
+            [hostname] => hostname.to_owned(),
+            ref hostnames => pluralize(hostnames.len(), "hostname"),
+        }
+    }
+
+    /// The same, or `the IPv6 address of 3 hostnames` if their other records are not concerned.
+    fn exact_subject(&self) -> String {
+        let has_address = self.records().any(|record| family_of(record).is_some());
+        let rtype = common(self.records().map(|record| Some(&record.rtype)));
+
+        match (self.only_family(), rtype) {
+            (Some(family), _) => format!("the {family} address of {}", self.subject()),
+            (None, Some(rtype)) if !has_address => {
+                format!("the {rtype} record of {}", self.subject())
+            }
+            (None, _) => self.subject(),
+        }
+    }
+
+    fn verb(&self, singular: &'static str, plural: &'static str) -> &'static str {
+        if self.hostnames().len() == 1 { singular } else { plural }
+    }
+
+    /// The IP version of all events, if a hostname also uses the other one.
+    fn only_family(&self) -> Option<Family> {
+        if !self.contexts().any(|record| record.is_dual_stack) {
+            return None;
+        }
+        common(self.records().map(family_of))
+    }
+
+    /// The cause, what to do, and the hostnames unless the title has the only one.
+    fn problem(&self, cause: &str, hint: Option<&str>) -> String {
+        let first = self.events[0];
+        let only_needs_time = first.details.is_failing()
+            && self.context.record(first).is_some_and(|record| record.only_needs_time);
+        let advice = if only_needs_time { Some("Dynflare keeps trying") } else { hint };
+
+        let mut sentences = vec![sentence(cause)];
+        sentences.extend(advice.map(sentence));
+
+        let hostnames = self.hostnames();
+        if hostnames.len() > 1 {
+            sentences.push(format!("Affected: {}.", join_some(&hostnames)));
+        }
+        sentences.join(" ")
+    }
+
+    /// Says what is up to date. A hostname is not, as long as another of its records fails.
+    fn up_to_date(&self) -> String {
+        if !self.contexts().any(|record| record.is_hostname_failing) {
+            return format!("{} {} up to date", self.subject(), self.verb("is", "are"));
+        }
+
+        let records: Vec<_> = self.records().collect();
+        let is = if records.len() == 1 { "is" } else { "are" };
+        format!("{} {is} up to date", list_records(&records, ListLength::Short))
+    }
+
+    /// Whether no record has changed. The message itself lacks the changes that `on` excludes.
+    fn has_same_address(&self) -> bool {
+        self.events.iter().all(|event| {
+            self.context.ended_failure(event).is_some_and(|failure| failure.has_same_values)
+        })
+    }
+
+    fn last_error(&self) -> Option<&str> {
+        let failures = self.contexts().filter_map(|record| record.ended_failure.as_ref());
+        failures.map(|failure| failure.cause.as_str()).find(|cause| !cause.is_empty())
+    }
+}
+
+/// The value that all items have. `None` if there are no items, or if one differs or has no value.
+fn common<T: PartialEq>(mut items: impl Iterator<Item = Option<T>>) -> Option<T> {
+    let first = items.next()?;
+    if items.all(|item| item == first) { first } else { None }
+}
+
+/// Turns a clause into a sentence. A period after a URL could become part of the link.
+fn sentence(clause: &str) -> String {
+    let last_word = clause.rsplit(' ').next().unwrap_or_default();
+    let needs_period = !last_word.starts_with("https://") && !last_word.ends_with(['.', '?']);
+    capitalize(clause) + if needs_period { "." } else { "" }
+}

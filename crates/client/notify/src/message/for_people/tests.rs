@@ -1,0 +1,142 @@
+//! Tests of the messages that people get.
+
+use super::*;
+use crate::message::NotificationMessage;
+use dynflare_messages::clean::Cleaner;
+use dynflare_report::status::{DaemonStatus, EndedFailure, RecordState, RecordStatus};
+
+const NAMES: [&str; 3] = ["example.org", "home.example.org", "nas.example.org"];
+const LIST: &str = "example.org, home.example.org and nas.example.org";
+
+fn record(name: &str, rtype: &str) -> RecordIdentity {
+    RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: rtype.into() }
+}
+
+/// The same event for each hostname.
+fn events(rtype: &str, details: &HistoryEventDetails) -> Vec<HistoryEvent> {
+    NAMES.map(|name| HistoryEvent::new(120, record(name, rtype), details.clone())).into()
+}
+
+fn changed(rtype: &str, from: &str, to: &str) -> Vec<HistoryEvent> {
+    events(
+        rtype,
+        &HistoryEventDetails::Changed { from: Some(vec![from.into()]), to: vec![to.into()] },
+    )
+}
+
+fn recovered() -> Vec<HistoryEvent> {
+    events("A", &HistoryEventDetails::Recovered { since: 0, skipped: false, left_alone: false })
+}
+
+fn failing(rtype: &str, hint: &str) -> Vec<HistoryEvent> {
+    let hint = Some(hint.to_owned());
+    events(
+        rtype,
+        &HistoryEventDetails::Failing { times: 3, since: 0, cause: "it is down".into(), hint },
+    )
+}
+
+fn working(has_same_values: bool) -> RecordStatus {
+    RecordStatus {
+        state: RecordState::Unchanged,
+        right: true,
+        ended_failure: Some(EndedFailure { cause: "it is down".into(), has_same_values }),
+        ..RecordStatus::default()
+    }
+}
+
+fn broken(hint: Option<&str>) -> RecordStatus {
+    RecordStatus {
+        state: RecordState::Failed,
+        cause: Some("it is down".into()),
+        hint: hint.map(str::to_owned),
+        ..RecordStatus::default()
+    }
+}
+
+/// The only message for these events, if each hostname has records with these types and states.
+fn message(events: &[HistoryEvent], records: &[(&str, RecordStatus)]) -> String {
+    let mut status = DaemonStatus::default();
+    for (rtype, state) in records {
+        let of_name = |name| RecordStatus { record: record(name, rtype), ..state.clone() };
+        status.records.extend(NAMES.map(of_name));
+    }
+
+    let context = CheckContext::of(&status);
+    let events: Vec<_> = events.iter().collect();
+    let messages = NotificationMessage::for_people(&events, &context, &Cleaner::default());
+    let [message] = &messages[..] else { panic!("{messages:?}") };
+    message.chat_text()
+}
+
+#[test]
+fn a_new_address_is_the_title_and_ipv6_adds_a_line() {
+    let ipv4 = changed("A", "203.0.113.5", "203.0.113.7");
+    let ipv6 = changed("AAAA", "2001:db8::5", "2001:db8::7");
+
+    assert_eq!(
+        message(&[ipv6, ipv4].concat(), &[]),
+        format!(
+            "New IP address: 203.0.113.7\nUpdated {LIST}. The previous address was 203.0.113.5.\n\
+             New IPv6 address: 2001:db8::7 (was 2001:db8::5)."
+        )
+    );
+}
+
+#[test]
+fn records_with_different_addresses_keep_their_sentences() {
+    let first = changed("AAAA", "2001:db8::1", "2001:db8:7::1").remove(0);
+    let second = changed("AAAA", "2001:db8::2", "2001:db8:7::2").remove(1);
+
+    assert_eq!(
+        message(&[first, second], &[]),
+        "2 hostnames changed\n\
+         example.org AAAA at cloudflare is now 2001:db8:7::1; it was 2001:db8::1\n\
+         home.example.org AAAA at cloudflare is now 2001:db8:7::2; it was 2001:db8::2"
+    );
+}
+
+#[test]
+fn a_recovery_says_what_is_known_about_the_address() {
+    let with_change = [changed("A", "203.0.113.5", "203.0.113.7"), recovered()].concat();
+    let new = "New IP address: 203.0.113.7 (was 203.0.113.5). 3 hostnames are up to date.";
+
+    for (events, is_same, expected) in [
+        (with_change, false, new),
+        (recovered(), true, "3 hostnames are up to date, with the same IP address."),
+        // The option `on` has hidden the change.
+        (recovered(), false, "3 hostnames are up to date."),
+    ] {
+        assert_eq!(
+            message(&events, &[("A", working(is_same))]),
+            format!("Updates work again after 2 minutes\n{expected} The error was: it is down.")
+        );
+    }
+}
+
+#[test]
+fn an_alarm_has_the_cause_the_advice_and_the_hostnames() {
+    assert_eq!(
+        message(&failing("A", "wait"), &[("A", broken(None))]),
+        format!("Cannot update 3 hostnames\nIt is down. Dynflare keeps trying. Affected: {LIST}.")
+    );
+
+    let hint = "see https://example.org/tokens";
+    assert_eq!(
+        message(&failing("A", hint)[..1], &[("A", broken(Some(hint)))]),
+        "Cannot update example.org\nIt is down. See https://example.org/tokens"
+    );
+}
+
+#[test]
+fn the_ip_version_is_named_if_only_one_of_both_is_concerned() {
+    let records = [("A", working(false)), ("AAAA", broken(None))];
+
+    let alarm = message(&failing("AAAA", "wait"), &records);
+    assert!(alarm.starts_with("Cannot update the IPv6 address of 3 hostnames\n"), "{alarm}");
+    assert_eq!(
+        message(&recovered()[..1], &records),
+        "IPv4 updates work again after 2 minutes\n\
+         example.org A at cloudflare is up to date. The error was: it is down."
+    );
+}
