@@ -1,7 +1,9 @@
 //! A wildcard and a hostname below it stop Unbound, in whichever way and order they are created.
 
 use super::{HOST, Lan, NEW, OLD, WILDCARD, existing};
+use crate::fake::with;
 use crate::fakes::opnsense::Firewall;
+use crate::intercepted::intercepted;
 use crate::interrupted::find_fake;
 use crate::running_fake::{Trouble, With, key};
 use crate::store::FakeRecord;
@@ -17,6 +19,11 @@ const BOTH_ARE_NEW: &str = "both this wildcard and nas.example.org";
 
 async fn firewall(records: &[FakeRecord]) -> Lan {
     Lan::new(find_fake("opnsense"), records).await
+}
+
+/// An existing A record that already has the new address.
+fn current(name: &str) -> FakeRecord {
+    FakeRecord { value: NEW.to_owned(), ..existing(name) }
 }
 
 /// Configures these names, and an app with the hostname [`HOST`].
@@ -143,7 +150,7 @@ async fn enabled_aliases_count_like_overrides() {
         for enabled in ["0", "1"] {
             let child = json!({ "enabled": enabled, "hostname": alias, "domain": "example.org" });
             let extra = json!({ "_children": [child] });
-            let lan = firewall(&[FakeRecord { extra, ..existing("example.org") }]).await;
+            let lan = firewall(&[FakeRecord { extra, ..current("example.org") }]).await;
 
             let result = lan.world.change(&key(new, A), &[NEW]).await;
             assert_eq!(result.is_ok(), enabled == "0", "{alias}: {result:?}");
@@ -160,10 +167,10 @@ async fn overrides_that_unbound_accepts_are_created() {
         (vec![disabled(HOST)], vec![WILDCARD]),
         (vec![], vec![WILDCARD, "example.org", "*.apps.example.org"]),
         (vec![existing("*.s.example.org")], vec![HOST]),
-        (vec![existing(WILDCARD), existing(INNER_WILDCARD)], vec![HOST]),
+        (vec![existing(WILDCARD), current(INNER_WILDCARD)], vec![HOST]),
         (vec![existing(HOST), existing(INNER_WILDCARD)], vec![WILDCARD]),
         (vec![existing(WILDCARD)], vec![HOST, INNER_WILDCARD]),
-        (vec![existing(HOST)], vec![WILDCARD, INNER_WILDCARD]),
+        (vec![current(HOST)], vec![WILDCARD, INNER_WILDCARD]),
         (vec![existing(WILDCARD)], vec!["lan.example.org", "a.b.lan.example.org"]),
         (vec![existing("tv.lan.example.org")], vec![WILDCARD]),
         (vec![], vec![WILDCARD, "tv.lan.example.org"]),
@@ -369,7 +376,7 @@ async fn new_apps_without_a_wildcard_and_existing_wildcards_need_no_diagnostics(
 
 #[dynflare_testkit::test]
 async fn an_app_in_the_firewalls_own_domain_gets_an_override_next_to_an_outer_wildcard() {
-    let lan = firewall(&[FakeRecord { value: NEW.to_owned(), ..existing(WILDCARD) }]).await;
+    let lan = firewall(&[current(WILDCARD)]).await;
     configure_with_app(&lan, &[]);
     set_app(&lan, "tv.lan.example.org");
 
@@ -405,7 +412,7 @@ async fn an_app_replaces_its_wildcard_with_a_hostname_or_the_reverse_in_one_run(
 #[dynflare_testkit::test]
 async fn one_run_is_enough_if_the_inner_wildcard_has_a_slower_source() {
     for [first, second] in ORDERS {
-        let lan = firewall(&[existing(first)]).await;
+        let lan = firewall(&[current(first)]).await;
         let program = lan.folder.path().join("slow");
         write_program(&program, format!("#!/bin/sh\nsleep 1\necho {NEW}\n"));
 
@@ -430,4 +437,44 @@ async fn the_overrides_alone_decide_if_the_diagnostics_are_forbidden() {
 
     lan.configure(&["tv.lan.example.org"]);
     lan.assert_fails("update", "may read its diagnostics").await;
+}
+
+#[dynflare_testkit::test]
+async fn no_wildcard_is_created_while_unbound_restarts() {
+    for body in [json!({ "status": "failed" }), json!({ "status": "ok", "data": [] })] {
+        let restarting = intercepted(find_fake("opnsense"), move |asked| {
+            asked.path.contains("/diagnostics/").then(|| with(200, &body))
+        });
+        let lan = Lan::new(restarting, &[existing(HOST)]).await;
+        lan.configure(&["*.lan.example.org", HOST]);
+
+        lan.assert_fails("update", "check that the DNS server is running").await;
+        assert_eq!(lan.names(), [HOST]);
+        assert_eq!(lan.world.values(HOST, "A"), [NEW]);
+    }
+}
+
+#[dynflare_testkit::test]
+async fn overrides_that_share_an_answer_need_the_same_address() {
+    let extra = json!({ "_children": [{ "enabled": "1", "hostname": "tv", "domain": "" }] });
+    for (other, new) in [
+        (existing(INNER_WILDCARD), HOST),
+        (existing(HOST), INNER_WILDCARD),
+        (FakeRecord { extra, ..existing(HOST) }, "tv.example.org"),
+    ] {
+        let other_name = other.name.clone();
+        let lan = firewall(&[other]).await;
+        let cause =
+            format!("also return {OLD} for this hostname, from the override for {other_name}");
+
+        lan.configure(&[new]);
+        lan.assert_fails("plan", &cause).await;
+        let fault = lan.world.change(&key(new, A), &[NEW]).await.expect_err("another address");
+        assert!(fault.what.contains(&cause), "{fault}");
+
+        lan.configure(&[new, &other_name]);
+        lan.assert_succeeds("update").await;
+        assert_eq!(lan.world.values(new, "A"), [NEW]);
+        lan.world.change(&key(new, A), &[OLD]).await.expect("one of the two must change first");
+    }
 }

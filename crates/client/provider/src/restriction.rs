@@ -6,6 +6,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RrSetKey;
+use itertools::Itertools;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -36,6 +37,8 @@ pub enum RecordRestriction {
     Conflict(Fault),
     /// Other records depend on this one. It can get new values, but cannot be deleted.
     Required(Fault),
+    /// Another entry adds these values to the same answer, so the record can have no other ones.
+    SharedValues(BTreeSet<String>, Fault),
 }
 
 impl RecordRestriction {
@@ -44,10 +47,13 @@ impl RecordRestriction {
         Arc::new(move |_, _| Some(self.clone()))
     }
 
-    /// Why the record cannot get values now. `None` if it can.
-    pub fn into_fault(self) -> Option<Fault> {
+    /// Why the record cannot get these values now. `None` if it can.
+    pub fn into_fault(self, values: &[String]) -> Option<Fault> {
         match self {
             Self::BelowWildcard(_, fault) | Self::Conflict(fault) => Some(fault),
+            Self::SharedValues(shared, fault) => {
+                shared.iter().ne(values.iter().sorted()).then_some(fault)
+            }
             Self::Required(_) => None,
         }
     }
@@ -57,7 +63,7 @@ impl RecordRestriction {
         let adds_value = step.values.iter().any(|value| !step.expect.values.contains(value));
         match self {
             Self::Required(fault) if step.values.is_empty() => Some(fault),
-            _ if adds_value => self.into_fault(),
+            _ if adds_value => self.into_fault(&step.values),
             _ => None,
         }
     }

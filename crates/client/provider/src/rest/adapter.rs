@@ -276,15 +276,20 @@ impl RrSetAdapter for RestAdapter {
     fn served_names(&self) -> Option<BoxFuture<'_, Result<ServedNames, Fault>>> {
         let (request, read) = self.client.api.extras.served_names_request()?;
         Some(Box::pin(async move {
-            match self.client.read(request).await {
-                Ok(response) => Ok(read(&response)),
-                Err(fault) if is_outage(&fault) => {
-                    let what = format!("cannot check whether this change is safe: {}", fault.what);
-                    Err(Fault { what, ..fault })
-                }
+            let fault = match self.client.read(request).await.map(|response| read(&response)) {
+                Ok(names) if !names.is_empty() => return Ok(names),
                 // Waiting would not help, so the listing alone decides.
-                Err(_) => Ok(ServedNames::new()),
-            }
+                Err(fault) if fault.class == FaultClass::Denied => return Ok(ServedNames::new()),
+                Err(fault) if is_outage(&fault) => fault,
+                // The API also answers while the name server restarts.
+                Ok(_) | Err(_) => {
+                    Fault::new(FaultClass::Unavailable, "the DNS server does not list its hosts")
+                        .with_hint("if this continues, check that the DNS server is running")
+                }
+            };
+
+            let what = format!("cannot check whether this change is safe: {}", fault.what);
+            Err(Fault { what, ..fault })
         }))
     }
 

@@ -99,7 +99,8 @@ pub(super) fn check(
 
     let rule = zone.rrset_adapter().and_then(|adapter| adapter.restriction(target.record.key()));
     let restriction = rule.and_then(|rule| rule(plan, served_names));
-    restriction.and_then(RecordRestriction::into_fault).map_or(Ok(decision), Err)
+    let fault = restriction.and_then(|restriction| restriction.into_fault(&target.desired.values));
+    fault.map_or(Ok(decision), Err)
 }
 
 /// The names that the round needs at the account of this zone.

@@ -10,8 +10,10 @@
 
 mod local_data;
 mod overrides;
+mod shared_answer;
 mod wildcards;
 
+use crate::rest::api::opnsense::overrides::{Overrides, is_enabled, row_name};
 use crate::rest::prelude::*;
 use crate::rest::row::ServedNamesReader;
 use dynflare_core::plan::RrSetReplacement;
@@ -27,9 +29,10 @@ const INFO: ProviderInfo = ProviderInfo {
         "Unbound does not start if a wildcard has a hostname below it, so Dynflare does not create \
          the second override of such a pair. If the firewall's own domain is lan.example.org, its \
          hostnames work next to `*.example.org`. Never use `*.lan.example.org` then: it stops \
-         Unbound, too. Dynflare only sees that domain and the hosts from DHCP while Unbound is \
-         running and its diagnostics can be read. In older versions of OPNsense, it may not see \
-         the aliases of overrides",
+         Unbound, too. Dynflare only sees that domain and the hosts from DHCP if the API key may \
+         read Unbound's diagnostics. A wildcard and its domain need the same address, as do an \
+         override and its aliases. In older versions of OPNsense, Dynflare may not see these \
+         aliases",
     ),
     docs: "https://docs.opnsense.org/development/api/core/unbound.html",
     fields: &[
@@ -113,15 +116,17 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
+    let rows = response.items("/rows")?;
+    let overrides = response.parsed_once(Overrides::read);
+
     let mut items = Vec::new();
-    for row in response.items("/rows")? {
-        let (host, domain) = (row.text("/hostname")?, row.text("/domain")?);
-        let name = if host.is_empty() { domain.to_owned() } else { format!("{host}.{domain}") };
+    for position in overrides.row_positions(&query.key.name) {
+        let row = &rows[position];
+        let name = row_name(row)?;
         let rtype = row.text("/rr")?.split_whitespace().next().unwrap_or_default();
         if query.has_type(rtype) && query.has_name(&name) {
             let item = ApiRecord { id: row.id("/uuid")?, ..ApiRecord::new(row.text("/server")?) };
-            let is_disabled = row.has_text("/enabled", "0");
-            items.push(item.disabled_if(is_disabled));
+            items.push(item.disabled_if(!is_enabled(row)));
         }
     }
     Ok(items)

@@ -138,7 +138,7 @@ fn closest_wildcard(
 fn exclusive_wildcard(zone: &ReadableZone, name: &DomainName) -> Option<DomainName> {
     address_keys(name).iter().find_map(|key| match restrictions::current(zone, key)? {
         RecordRestriction::BelowWildcard(wildcard, _) => Some(wildcard),
-        RecordRestriction::Conflict(_) | RecordRestriction::Required(_) => None,
+        _ => None,
     })
 }
 

@@ -3,40 +3,81 @@
 use crate::rest::prelude::*;
 use std::collections::BTreeMap;
 use std::iter::successors;
+use std::net::IpAddr;
 
-/// The enabled overrides of all types, and their enabled aliases.
+/// The listing, by name.
+#[derive(Default)]
 pub(super) struct Overrides {
-    /// The address type of each entry with a name. It is `None` for an alias or another type,
-    /// which Dynflare never deletes.
-    types: BTreeMap<DomainName, Vec<Option<RecordType>>>,
+    /// The enabled overrides of all types, and their enabled aliases.
+    entries: BTreeMap<DomainName, Vec<OverrideEntry>>,
+    /// The positions of all rows. Those whose name cannot be read are under `None`.
+    positions: BTreeMap<Option<DomainName>, Vec<usize>>,
+}
+
+/// An override, or one of its aliases.
+#[derive(Clone)]
+pub(super) struct OverrideEntry {
+    /// The name and type of the override. `None` for other types than A and AAAA.
+    pub(super) key: Option<RrSetKey>,
+    pub(super) address: Option<IpAddr>,
+    pub(super) is_alias: bool,
+}
+
+impl OverrideEntry {
+    fn of_row(row: &Value) -> Self {
+        let rtype = match row.text_or_empty("/rr").split_whitespace().next() {
+            Some("A") => Some(RecordType::A),
+            Some("AAAA") => Some(RecordType::Aaaa),
+            _ => None,
+        };
+        let key = full_name(row, row).zip(rtype).map(|(name, rtype)| RrSetKey { name, rtype });
+        Self { key, address: row.text_or_empty("/server").parse().ok(), is_alias: false }
+    }
 }
 
 impl Overrides {
     pub(super) fn read(list: &ApiResponse) -> Self {
-        let is_enabled = |row: &&Value| !row.has_text("/enabled", "0");
+        let mut overrides = Self::default();
+        for (position, row) in list.items_or_empty("/rows").iter().enumerate() {
+            let name = row_name(row).ok().and_then(|name| parse_name(&name));
+            overrides.positions.entry(name).or_default().push(position);
 
-        let mut entries = Vec::new();
-        for row in list.items_or_empty("/rows").iter().filter(is_enabled) {
-            let address_type = match row.text_or_empty("/rr").split_whitespace().next() {
-                Some("A") => Some(RecordType::A),
-                Some("AAAA") => Some(RecordType::Aaaa),
-                _ => None,
-            };
-            entries.extend(full_name(row, row).map(|name| (name, address_type)));
-
-            for alias in row.items_or_empty("/_children").iter().filter(is_enabled) {
-                entries.extend(full_name(alias, row).map(|name| (name, None)));
+            if is_enabled(row) {
+                overrides.add_entries(row);
             }
         }
-        Self { types: entries.into_iter().into_group_map().into_iter().collect() }
+        overrides
+    }
+
+    fn add_entries(&mut self, row: &Value) {
+        let entry = OverrideEntry::of_row(row);
+
+        let aliases = row.items_or_empty("/_children").iter().filter(|alias| is_enabled(alias));
+        for name in aliases.filter_map(|alias| full_name(alias, row)) {
+            let alias = OverrideEntry { is_alias: true, ..entry.clone() };
+            self.entries.entry(name).or_default().push(alias);
+        }
+        if let Some(name) = full_name(row, row) {
+            self.entries.entry(name).or_default().push(entry);
+        }
+    }
+
+    /// The positions of the rows that may have this name, including the disabled ones.
+    pub(super) fn row_positions(&self, name: &DomainName) -> impl Iterator<Item = usize> {
+        let names = [Some(name.clone()), None].into_iter();
+        names.filter_map(|name| self.positions.get(&name)).flatten().copied()
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = &DomainName> {
-        self.types.keys()
+        self.entries.keys()
     }
 
     pub(super) fn contains(&self, name: &DomainName) -> bool {
-        self.types.contains_key(name)
+        self.entries.contains_key(name)
+    }
+
+    pub(super) fn entries(&self, name: &DomainName) -> &[OverrideEntry] {
+        self.entries.get(name).map_or(&[], Vec::as_slice)
     }
 
     /// The wildcards that answer for a host, the closest one first.
@@ -51,16 +92,24 @@ impl Overrides {
         name: &DomainName,
         is_deleted: impl Fn(&RrSetKey) -> bool,
     ) -> bool {
-        let remains = |address_type: &Option<RecordType>| {
-            address_type.is_none_or(|rtype| !is_deleted(&RrSetKey { name: name.clone(), rtype }))
-        };
-        self.types.get(name).is_some_and(|types| types.iter().any(remains))
+        // Dynflare never deletes an alias, or an override of another type.
+        let mut entries = self.entries(name).iter();
+        entries.any(|entry| entry.is_alias || !entry.key.as_ref().is_some_and(&is_deleted))
     }
 }
 
 /// The wildcard directly below a name. `None` if it would be too long.
 pub(super) fn wildcard_of(domain: &DomainName) -> Option<DomainName> {
     parse_name(&format!("*.{domain}"))
+}
+
+pub(super) fn is_enabled(entry: &Value) -> bool {
+    !entry.has_text("/enabled", "0")
+}
+
+pub(super) fn row_name(row: &Value) -> Result<String, InvalidResponse> {
+    let (host, domain) = (row.text("/hostname")?, row.text("/domain")?);
+    Ok(if host.is_empty() { domain.to_owned() } else { format!("{host}.{domain}") })
 }
 
 /// An alias inherits the parts that it leaves empty from its `row`.

@@ -12,6 +12,7 @@
 use crate::RecordRestriction::{self, BelowWildcard, Conflict, Required};
 use crate::rest::api::opnsense::local_data;
 use crate::rest::api::opnsense::overrides::{Overrides, wildcard_of};
+use crate::rest::api::opnsense::shared_answer::SharedAnswer;
 use crate::rest::prelude::*;
 use crate::{AccountPlan, RestrictionRule, ServedNames, is_below_wildcard};
 use dynflare_core::plan::RrSetReplacement;
@@ -21,7 +22,8 @@ use std::sync::Arc;
 pub(super) fn restriction(query: &RecordQuery<'_>, list: &ApiResponse) -> Option<RestrictionRule> {
     let key = query.key.clone();
     let overrides = list.parsed_once(Overrides::read);
-    if !may_form_pair(&key.name, &overrides) {
+    let shared_answer = SharedAnswer::find(&key, &overrides);
+    if shared_answer.is_none() && !may_form_pair(&key.name, &overrides) {
         return None;
     }
 
@@ -29,13 +31,7 @@ pub(super) fn restriction(query: &RecordQuery<'_>, list: &ApiResponse) -> Option
         let own_domain = local_data::own_domain(served, &overrides);
         let zones = LocalZones { overrides: &overrides, served, own_domain, plan };
 
-        if !key.name.is_wildcard() {
-            zones.for_new_host(&key.name)
-        } else if overrides.contains(&key.name) {
-            zones.for_existing_wildcard(&key)
-        } else {
-            zones.for_new_wildcard(&key.name)
-        }
+        zones.restriction(&key).or_else(|| shared_answer.as_ref()?.restriction(plan))
     }))
 }
 
@@ -79,6 +75,15 @@ struct LocalZones<'a> {
 }
 
 impl LocalZones<'_> {
+    fn restriction(&self, key: &RrSetKey) -> Option<RecordRestriction> {
+        match (key.name.is_wildcard(), self.overrides.contains(&key.name)) {
+            (false, true) => None,
+            (false, false) => self.for_new_host(&key.name),
+            (true, true) => self.for_existing_wildcard(key),
+            (true, false) => self.for_new_wildcard(&key.name),
+        }
+    }
+
     fn for_new_host(&self, host: &DomainName) -> Option<RecordRestriction> {
         if self.is_top_of_wildcard(host) {
             return None;
