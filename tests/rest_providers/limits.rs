@@ -1,7 +1,7 @@
 //! A single run stays within the limits of an API: it paces its requests, combines writes, and
 //! waits if it is asked to.
 
-use crate::fake::Fake;
+use crate::fake::{Fake, Reply};
 use crate::fakes;
 use crate::intercepted::intercepted;
 use crate::running_fake::{NAME, RunningFake, key};
@@ -116,4 +116,14 @@ async fn an_invalid_record_does_not_prevent_the_others_of_its_request() {
         results.into_iter().map(|result| result.map_err(|fault| fault.class)).collect();
     assert_eq!(classes, [Err(FaultClass::Invalid), Ok(()), Ok(())]);
     assert_eq!(world.values(NAME, "A"), ["192.0.2.2"]);
+}
+
+#[dynflare_testkit::test]
+async fn a_response_with_millions_of_values_is_not_parsed() {
+    let body = format!("[{}0]", "0,".repeat(2_000_000));
+    let flood = intercepted(fake("adguard-home"), move |_| Some(Reply::new(body.clone().into())));
+    let world = RunningFake::new(flood).await;
+
+    let fault = world.change(&key(NAME, A), &["192.0.2.1"]).await.expect_err("it is too large");
+    assert_eq!(fault.what, "the response has more than 2000000 JSON values");
 }

@@ -17,7 +17,7 @@ async fn with_rewrites(rewrites: &[FakeRecord]) -> Lan {
 
 #[dynflare_testkit::test]
 async fn a_record_without_effect_is_not_created() {
-    for (domain, answer) in [(WILDCARD, "proxy.lan"), (HOST, "A"), (HOST, HOST)] {
+    for (domain, answer) in [(WILDCARD, "proxy.lan"), (WILDCARD, HOST), (HOST, "A"), (HOST, HOST)] {
         let lan = with_rewrites(&[rewrite(domain, answer)]).await;
 
         lan.assert_fails("update", &format!("{domain} -> {answer}")).await;

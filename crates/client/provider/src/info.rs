@@ -75,8 +75,8 @@ pub struct ProviderInfo {
     pub(crate) example_target: Option<(&'static str, &'static str)>,
     /// What the adapter was tested against.
     pub evidence: ProviderTestEvidence,
-    /// The provider's own server software, if version 0.8.0 ran against it in one trial, and what
-    /// was replaced in it. The tests do not run that server.
+    /// The latest trial with the provider's own server software: the versions of Dynflare and of
+    /// the server, and what was replaced in it. The tests do not run that server.
     pub server_trial: Option<&'static str>,
 }
 

@@ -20,6 +20,9 @@ use std::time::Duration;
 /// <https://developers.cloudflare.com/fundamentals/api/reference/limits/>.
 const BLOCK_TIME: Duration = Duration::from_secs(300);
 
+/// Users report this code, with status 429, after five requests with an invalid token.
+const TOO_MANY_FAILED_LOGINS: i64 = 10502;
+
 /// What a request was about, for error messages.
 #[derive(Clone, Copy)]
 pub(super) struct CloudflareErrorContext<'a> {
@@ -55,6 +58,8 @@ const REJECTED: &str = "your Cloudflare {who} has expired or is invalid";
 const REJECTED_OR_LIMITED: &str = "your Cloudflare {who} is expired, revoked or lacks access";
 
 const GIVE_EDIT: &str = "{give} the permission Zone.DNS:Edit on {zone} ({page})";
+const CHECK_CREDENTIAL: &str = "check that your {who} is valid, because Cloudflare blocks requests \
+                                after several failed logins ({page})";
 const USE_ONE_KIND: &str =
     "set either a token alone, or a global API key and the e-mail address of its user";
 
@@ -230,6 +235,9 @@ pub(super) fn refused(
     let code = known_row.map(|row| row.code);
 
     let error = match (response.status, known_row) {
+        (429, _) if codes.contains(&TOO_MANY_FAILED_LOGINS) => {
+            rate_limit_fault(response).with_hint(fill(CHECK_CREDENTIAL, context)).into()
+        }
         (429, _) => rate_limit_fault(response).into(),
         (500.., _) => outage_fault(effect).into(),
         (403, Some(row)) if row.code == READ_ONLY.code && effect == RequestEffect::Write => {

@@ -6,6 +6,7 @@ use crate::budgets::{CredentialRequestBudget, LimitSignal, RequestBudgets};
 use crate::info::ProviderInfo;
 use crate::quota::RequestQuota;
 use crate::rest::auth::{ApiLogin, LoginRequest, Session, SigningContext};
+use crate::rest::json_size;
 use crate::rest::paging::{CompleteList, ListPage};
 use crate::rest::refusal::ApiRefusal;
 use crate::rest::request::ApiRequest;
@@ -401,8 +402,10 @@ impl ApiClient {
         let attempt = || async {
             let request = http_request(&api_request(), self.api.extras.timeout())?;
             let response = client.send_with_effect(request, effect).await;
-            let mut response =
-                ApiResponse::new(response.map_err(|error| error.into_fault(effect))?);
+            let response = response.map_err(|error| error.into_fault(effect))?;
+            json_size::check(&response.body, effect)?;
+
+            let mut response = ApiResponse::new(response);
             response.session_token = session.map(|session| session.token.clone());
             Ok(match self.refusal(&response) {
                 None => Reply::Accepted(response),

@@ -25,7 +25,7 @@ pub(super) struct ApiResponse {
 }
 
 /// What is missing or invalid in a response.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct InvalidResponse(pub(super) String);
 
 impl From<&str> for InvalidResponse {
@@ -47,7 +47,10 @@ impl ApiResponse {
     }
 
     /// The result of `parse`, which only runs once for all records that share this response.
-    pub(super) fn parsed_once<T: Any + Send + Sync>(&self, parse: fn(&Self) -> T) -> Arc<T> {
+    pub(super) fn parsed_once<T: Any + Send + Sync>(
+        &self,
+        parse: impl FnOnce(&Self) -> T,
+    ) -> Arc<T> {
         let parsed = self.parsed.get_or_init(|| Arc::new(parse(self)));
         Arc::clone(parsed).downcast().expect("invariant: a row parses a response into one type")
     }

@@ -33,8 +33,8 @@ were published only as a code or a message, and the rest is from the documentati
 names neither published replies nor recordings nor a server, no real reply was compared.";
 
 const TRIALS: &str = "\
-Each of the following providers also ran in one trial with its own server software and Dynflare \
-0.8.0, partly with replaced components. These servers are not part of the test suite";
+Each of the following providers also ran in one trial with its own server software, \
+partly with replaced components. These servers are not part of the test suite";
 
 const CLOUDFLARE_NOTE: &str = "
 Without `CLOUDFLARE_EMAIL`, the variable `CLOUDFLARE_API_KEY` is an API token. It can also contain \
@@ -128,8 +128,8 @@ fn add_provider(info: &ProviderInfo, page: &mut String) {
     let replies =
         published_replies(info.id).map(|replies| format!("; {replies}")).unwrap_or_default();
     write_to(page, format_args!("* Tested with: {evidence}{replies}\n"));
-    if let Some(server) = info.server_trial {
-        write_to(page, format_args!("* One trial of Dynflare 0.8.0 with: {server}\n"));
+    if let Some(trial) = info.server_trial {
+        write_to(page, format_args!("* One trial of {trial}\n"));
     }
     let docs = match info.docs.strip_prefix(OWN_PAGES) {
         Some(page) => format!("[Guide](../{page})"),

@@ -334,6 +334,16 @@ fn a_rate_limit_fault_contains_the_time_to_wait() {
 }
 
 #[test]
+fn a_block_after_failed_logins_keeps_the_wait_and_names_the_token() {
+    let errors = [error(10502, "Too many authentication failures")];
+    let fault = judge(&answer(429, &[], ""), &errors, READ).fault;
+
+    assert_eq!((fault.class, fault.retry_after), (FaultClass::RateLimited, Some(BLOCK_TIME)));
+    let hint = fault.hint.as_deref().expect("a hint");
+    assert!(hint.starts_with("check that your token is valid"), "{hint}");
+}
+
+#[test]
 fn an_outage_leaves_a_write_unconfirmed_and_a_read_unavailable() {
     for status in [500, 502, 503, 504, 520, 524] {
         for page in [false, true] {

@@ -115,7 +115,6 @@ fn has_precedence(domain: &DomainName, answer: &str, query: &RecordQuery<'_>) ->
         "A" | "AAAA" => has_same_name && query.has_type(answer),
         _ if answer.parse::<IpAddr>().is_ok() => false,
         _ if has_same_name => true,
-        // A wildcard is not known to hide its own target.
-        _ => is_below_wildcard(&query.key.name, domain) && !query.has_name(answer),
+        _ => is_below_wildcard(&query.key.name, domain),
     }
 }

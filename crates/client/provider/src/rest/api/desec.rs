@@ -28,15 +28,17 @@ const INFO: ProviderInfo = ProviderInfo {
     quota: Some(RequestQuota::daily(2_000)),
     note: Some(
         "with this API, most domains have a TTL of at least an hour; the provider `desec-dyndns` \
-         sets a TTL of one minute",
+         sets a TTL of one minute. deSEC allows 300 writes a day for each domain, and counts \
+         refused ones. A cron job repeats a refused update in every run, which can block the \
+         domain's other hostnames, so correct or pause such a hostname",
     ),
     docs: "https://desec.readthedocs.io/en/latest/dns/rrsets.html",
     credential_page: Some("https://desec.io/tokens"),
     fields: &[AccountField::secret("token", "an API token, created under Token Management")],
     evidence: ProviderTestEvidence::Recorded("2025"),
     server_trial: Some(
-        "deSEC's source of August 2026 with PostgreSQL and PowerDNS, without its cache and \
-         secondary servers",
+        "Dynflare 0.9.0 with deSEC's source of August 2026 with PostgreSQL and PowerDNS, without \
+         its cache and secondary servers",
     ),
     ..ProviderInfo::DEFAULT
 };

@@ -34,7 +34,9 @@ const INFO: ProviderInfo = ProviderInfo {
             "the URL of Designate: the public endpoint of the service `dns` in the catalog",
         ),
     ],
-    server_trial: Some("Designate 23 with Keystone 30, without its worker and a name server"),
+    server_trial: Some(
+        "Dynflare 0.8.0 with Designate 23 with Keystone 30, without its worker and a name server",
+    ),
     ..ProviderInfo::DEFAULT
 };
 

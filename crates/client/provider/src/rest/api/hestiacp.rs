@@ -29,7 +29,10 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::plain("username", "the HestiaCP user who owns the zone"),
     ],
     evidence: ProviderTestEvidence::Recorded("2026"),
-    server_trial: Some("HestiaCP's source of August 2026 with BIND, without its restart script"),
+    server_trial: Some(
+        "Dynflare 0.8.0 with HestiaCP's source of August 2026 with BIND, without its restart \
+         script",
+    ),
     ..ProviderInfo::DEFAULT
 };
 

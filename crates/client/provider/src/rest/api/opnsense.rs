@@ -50,8 +50,8 @@ const INFO: ProviderInfo = ProviderInfo {
         .also_from_env(&["OPNSENSE_HOST"]),
     ],
     server_trial: Some(
-        "OPNsense's API and configuration generator of August 2026 with Unbound 1.17, without \
-         configd and Phalcon",
+        "Dynflare 0.9.0 with OPNsense's API and configuration generator of August 2026 with \
+         Unbound 1.17, without configd and Phalcon",
     ),
     ..ProviderInfo::DEFAULT
 };

@@ -12,6 +12,7 @@
 use crate::info::FieldChoice;
 use crate::rest::prelude::*;
 use dynflare_core::address::Family;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -37,7 +38,7 @@ const INFO: ProviderInfo = ProviderInfo {
         )
         .also_from_env(&["PIHOLE_URL", "PIHOLE_BASE_URL"]),
     ],
-    server_trial: Some("Pi-hole FTL 6.4.1, without TLS"),
+    server_trial: Some("Dynflare 0.8.0 with Pi-hole FTL 6.4.1, without TLS"),
     ..ProviderInfo::DEFAULT
 };
 
@@ -85,12 +86,39 @@ fn entry(entry: &str) -> String {
     format!("{HOSTS}/{}", percent_encode(entry))
 }
 
+/// The positions of the entries in which each name occurs.
+type NameIndex = BTreeMap<DomainName, Vec<usize>>;
+
+fn index_names(response: &ApiResponse, setting: &str) -> Result<NameIndex, InvalidResponse> {
+    let mut index = NameIndex::new();
+    for (position, entry) in response.items(setting)?.iter().enumerate() {
+        let words = entry.text("")?.split([',', '#']).flat_map(str::split_whitespace);
+        for name in words.filter_map(parse_name).unique() {
+            index.entry(name).or_default().push(position);
+        }
+    }
+    Ok(index)
+}
+
+/// The entries of a setting that mention a name. All records of a listing share one index.
+fn entries_with<'a>(
+    name: &DomainName,
+    response: &'a ApiResponse,
+    setting: &str,
+) -> Result<Vec<&'a str>, InvalidResponse> {
+    let entries = response.items(setting)?;
+    let index = response.parsed_once(|response| index_names(response, setting));
+    let positions = Result::as_ref(&index).map_err(InvalidResponse::clone)?.get(name);
+
+    positions.into_iter().flatten().map(|position| entries[*position].text("")).collect()
+}
+
 /// The aliases with this name. An entry consists of one or more names, their target and optionally
 /// a TTL, separated by commas.
 fn aliases(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
-    for entry in response.items(ALIASES)? {
-        let mut names = entry.text("")?.split(',').map(str::trim).collect_vec();
+    for entry in entries_with(&query.key.name, response, ALIASES)? {
+        let mut names = entry.split(',').map(str::trim).collect_vec();
         names.pop_if(|last| last.parse::<u32>().is_ok());
 
         if let Some(target) = names.pop()
@@ -148,8 +176,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<A
         return aliases(query, response);
     }
     let mut items = Vec::new();
-    for entry in response.items("/config/dns/hosts")? {
-        let entry = entry.text("")?;
+    for entry in entries_with(&query.key.name, response, HOSTS)? {
         let data = entry.split('#').next().unwrap_or_default();
         let mut words = data.split_whitespace();
         let Some(address) = words.next().and_then(|word| word.parse::<IpAddr>().ok()) else {

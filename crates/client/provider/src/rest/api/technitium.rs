@@ -26,7 +26,10 @@ const INFO: ProviderInfo = ProviderInfo {
         )
         .also_from_env(&["TECHNITIUM_SERVER_BASE_URL"]),
     ],
-    server_trial: Some("Technitium DNS Server 15.2, without EdDSA, single sign-on and QR codes"),
+    server_trial: Some(
+        "Dynflare 0.8.0 with Technitium DNS Server 15.2, without EdDSA, single sign-on and QR \
+         codes",
+    ),
     ..ProviderInfo::DEFAULT
 };
 
