@@ -127,7 +127,7 @@ const TWODNS: &str =
     "TwoDNS was shut down on 20 December 2024; move the hostname to another provider";
 const SITELUTIONS: &str = "Sitelutions accepts only API keys since 30 November 2025: replace the \
                            password with an API key";
-pub(crate) const HETZNER: &str = "the API of Hetzner's old DNS console has been shut down; use \
+const HETZNER: &str = "the API of Hetzner's old DNS console has been shut down; use \
                        `hetzner-cloud` with a token from the Cloud console";
 const NO_API: &str = "Dynflare does not support this provider; define it yourself with `type = \
                       \"http\"` or `type = \"get\"`";

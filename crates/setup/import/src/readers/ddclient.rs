@@ -317,7 +317,10 @@ fn account(
                 .peek("server")
                 .is_some_and(|server| url::host(&server) == "dns.hetzner.com") =>
         {
-            draft.report_lost(protocol, mapping::HETZNER);
+            let reason = "the API of Hetzner's old DNS console has been shut down; remove \
+                          `server`, set `password` to a token from the Cloud console, and import \
+                          again";
+            draft.report_lost(protocol, reason);
             return None;
         }
         "nsupdate" => add_nsupdate_credentials(draft, settings, credentials),

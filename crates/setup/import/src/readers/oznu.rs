@@ -68,13 +68,13 @@ fn credentials(variables: &SettingTable) -> ImportedCredentials {
 
 /// The zone. `None` if it is not known, as when a file has priority.
 fn zone(variables: &SettingTable) -> Option<NamedScalar> {
-    let zone = variables.scalar("ZONE");
+    let zone = unquoted_name(variables, "ZONE");
     if variables.has("ZONE_FILE") { None } else { zone }
 }
 
 /// The name relative to the zone. `None` if it is not known, as when a file has priority.
 fn subdomain(variables: &SettingTable, zone: Option<&NamedScalar>) -> Option<NamedScalar> {
-    let subdomain = variables.scalar("SUBDOMAIN");
+    let subdomain = unquoted_name(variables, "SUBDOMAIN");
     if variables.has("SUBDOMAIN_FILE") {
         return None;
     }
@@ -83,6 +83,16 @@ fn subdomain(variables: &SettingTable, zone: Option<&NamedScalar>) -> Option<Nam
     // missing.
     let is_apex = !variables.has("SUBDOMAIN") && !variables.is_incomplete;
     if is_apex { zone.map(|zone| zone.with_text("@")) } else { subdomain }
+}
+
+/// In a list such as `- ZONE="example.org"`, Compose keeps the quotes as part of the value.
+fn unquoted_name(variables: &SettingTable, key: &str) -> Option<NamedScalar> {
+    let name = variables.scalar(key)?;
+    let inside = |quote| name.text.strip_prefix(quote)?.strip_suffix(quote);
+
+    // An empty name would silently become the zone itself.
+    let unquoted = ['"', '\''].into_iter().find_map(inside).filter(|text| !text.is_empty());
+    Some(name.with_text(unquoted.unwrap_or(&name.text)))
 }
 
 fn read_source(draft: &mut ImportDraft, variables: &SettingTable, families: Families) {

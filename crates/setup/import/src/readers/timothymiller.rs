@@ -210,5 +210,10 @@ fn subdomain(
     if keys.is_unknown("name") {
         return None;
     }
+    if table.find("name").is_some_and(|name| matches!(name.value, NodeValue::Null)) {
+        let reason = "it is null, so the record is for the domain itself; remove that record if \
+                      you do not want it";
+        draft.report_changed(&keys.label("name"), reason);
+    }
     Some((name.unwrap_or_default().text, proxied))
 }

@@ -142,6 +142,16 @@ fn keeps_variables_for_credentials_and_reports_the_others() {
 }
 
 #[test]
+fn says_that_a_null_name_becomes_the_domain() {
+    let text = r#"{"cloudflare": [{"authentication": {"api_token": "t"},
+        "zone_id": "${CF_DDNS_ZONE_ID}", "subdomains": [{"name": null}]}], "aaaa": false}"#;
+    let imported = read(text, &["CF_DDNS_ZONE_ID=example.org"]);
+
+    assert!(configuration(&imported).contains("\"cloudflare:example.org:A:@"));
+    assert!(imported.report().contains("it is null, so the record is for the domain itself"));
+}
+
+#[test]
 fn duckdns_names_of_godns_are_in_the_zone_duckdns_org() {
     let imported = read(
         r#"{"provider": "DuckDNS", "login_token": "t",
@@ -214,7 +224,7 @@ fn hetzner_of_ddclient_is_the_cloud_api_unless_it_names_the_old_server() {
     assert!(imported.findings.iter().any(|finding| finding.reason.contains("no longer work")));
 
     let old = one(&format!("server=dns.hetzner.com/api/v1, {text}"));
-    assert!(problems(&old).iter().any(|problem| problem.contains("has been shut down")));
+    assert!(problems(&old).iter().any(|problem| problem.contains("shut down; remove `server`")));
     assert!(!configuration(&old).contains("\"hetzner-cloud:"));
 }
 

@@ -27,6 +27,15 @@ fn merges_env_file_with_environment() {
 }
 
 #[test]
+fn quotes_in_a_list_of_variables_are_not_part_of_a_hostname() {
+    let compose = compose("      - ZONE=\"${DOMAIN}\"\n      - SUBDOMAIN='home'\n");
+    let env = "API_KEY=t\nDOMAIN=example.com\n";
+
+    let imported = files(&[("docker-compose.yml", &compose), (".env", env)]);
+    assert_eq!(records(&imported), ["cloudflare:example.com:A:home docker-compose.yml:7"]);
+}
+
+#[test]
 fn takes_variables_in_values_from_env() {
     let compose = "services:\n  ddns:\n    image: oznu/cloudflare-ddns:${TAG:-latest}\n    \
                    environment:\n      - API_KEY=${CF_KEY}\n      - ZONE=${DOMAIN:?}\n      - \
