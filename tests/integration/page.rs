@@ -7,6 +7,8 @@ mod login;
 #[cfg(unix)]
 mod notifications;
 #[cfg(target_os = "linux")]
+mod platforms;
+#[cfg(target_os = "linux")]
 mod port;
 #[cfg(target_os = "linux")]
 mod removed_hostnames;

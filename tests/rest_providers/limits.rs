@@ -124,6 +124,6 @@ async fn a_response_with_millions_of_values_is_not_parsed() {
     let flood = intercepted(fake("adguard-home"), move |_| Some(Reply::new(body.clone().into())));
     let world = RunningFake::new(flood).await;
 
-    let fault = world.change(&key(NAME, A), &["192.0.2.1"]).await.expect_err("it is too large");
+    let fault = world.put(&key(NAME, A), &["192.0.2.1"], 60).await.expect_err("it is too large");
     assert_eq!(fault.what, "the response has more than 2000000 JSON values");
 }

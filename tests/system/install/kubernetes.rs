@@ -156,6 +156,7 @@ fn the_helm_chart_is_valid_with_every_option() {
         assert_eq!(made.code, 0, "{options:?}: {}", made.stderr);
         assert!(manifests.contains(&format!("kind: {kind}\n")), "{options:?}: {manifests}");
         assert_eq!(manifests.contains("imagePullSecrets"), has("imagePullSecrets"), "{manifests}");
+        assert_eq!(manifests.contains("rollingUpdate:"), has("replicas=2"), "{manifests}");
         tools.validate(&manifests).unwrap_or_else(|why| panic!("{options:?}: {why}\n{manifests}"));
         is_restricted(&manifests);
     }

@@ -338,3 +338,26 @@ async fn an_update_by_hand_waits_for_a_write_of_the_daemon_and_reaches_the_lease
     let (output, code) = replica.ask(&update).await;
     assert!(code == 0 && !output.contains(note), "nothing has changed: {output}");
 }
+
+#[dynflare_testkit::test]
+async fn a_standby_does_not_offer_to_delete_the_records_of_the_writer() {
+    let Some(cluster) = TestCluster::shared() else { return };
+    prepare_namespace(&cluster, "notes");
+    let lab = world().await;
+    let mut writer = Replica::start(&lab, &cluster, ("notes", "pod-1"), TOKEN);
+    writer.says("created 203.0.113.7").await;
+
+    let other_lab = world().await;
+    other_lab.folder.file("dynflare.toml", &other_lab.config(&SETTINGS.replace(":home", ":nas")));
+    let mut standby = Replica::start(&other_lab, &cluster, ("notes", "pod-2"), OTHER_TOKEN);
+    standby.says("standby").await;
+    wait_until("the standby has the writer's state", async || {
+        standby.signal(Signal::USR1);
+        let state = fs::read_to_string(standby.state_file("memory.json"));
+        state.is_ok_and(|state| state.contains("home.example.org"))
+    })
+    .await;
+
+    let (status, _) = standby.ask(&["status"]).await;
+    assert!(status.contains("standby") && !status.contains("no longer updated"), "{status}");
+}

@@ -3,8 +3,10 @@
 
 mod engine;
 mod host_commands;
+mod platform;
 
 pub use host_commands::HostCommands;
+pub use platform::ContainerPlatform;
 
 use crate::container::engine::ContainerEngine;
 use dynflare_core::address::Family;
@@ -19,10 +21,6 @@ pub const CONTAINER_VARIABLE: &str = "DYNFLARE_IN_CONTAINER";
 
 /// Its value in the app of Home Assistant, whose users have no Docker commands.
 const HOME_ASSISTANT: &str = "home-assistant";
-
-/// How to give the container the addresses and ports of its host.
-pub const USE_HOST_NETWORK: &str =
-    "add `network_mode: host` to its Compose file, or start it with `--network host`";
 
 /// Stands for an ID that cannot be found.
 const UNKNOWN_ID: &str = "CONTAINER";
@@ -43,6 +41,8 @@ static HOST: OnceLock<HostCommands> = OnceLock::new();
 pub struct ContainerUser {
     ids: Ids,
     engine: ContainerEngine,
+    /// What manages the container.
+    pub platform: ContainerPlatform,
 }
 
 /// A user and a group.
@@ -64,10 +64,15 @@ pub fn detect<'e>(variable: impl Fn(&str) -> Option<&'e str>) {
         let is_podman = variable("container") == Some("podman");
         let engine = ContainerEngine::detect(ids, is_podman);
 
-        if mark != HOME_ASSISTANT && variable("KUBERNETES_SERVICE_HOST").is_none() {
+        let platform = match (mark, variable("KUBERNETES_SERVICE_HOST")) {
+            (HOME_ASSISTANT, _) => ContainerPlatform::HomeAssistant,
+            (_, Some(_)) => ContainerPlatform::Kubernetes,
+            (_, None) => ContainerPlatform::Docker,
+        };
+        if platform == ContainerPlatform::Docker {
             HOST.get_or_init(|| describe_for_host(engine, is_podman));
         }
-        Some(ContainerUser { ids, engine })
+        Some(ContainerUser { ids, engine, platform })
     });
 }
 
@@ -107,14 +112,26 @@ pub fn note_daemon() {
 
 /// Whether the container runs a daemon, which is then the only job with its state.
 pub fn has_daemon() -> bool {
-    host().is_some_and(HostCommands::keeps_running)
+    is_home_assistant() || host().is_some_and(HostCommands::keeps_running)
+}
+
+/// Whether this is the app of Home Assistant. It passes the hostnames of its Configuration tab to
+/// the daemon as arguments.
+pub fn is_home_assistant() -> bool {
+    current().is_some_and(|container| container.platform == ContainerPlatform::HomeAssistant)
+}
+
+/// How to give the container the addresses and ports of its host, if it may lack them.
+pub fn host_network_hint() -> Option<&'static str> {
+    current()?.platform.host_network_hint()
 }
 
 /// Whether an address of this container is probably in the default network of Docker or Podman, so
 /// that it is not the host's. A LAN can use the same range, so this is only good for messages.
 pub fn is_engine_address(address: IpAddr) -> bool {
     let IpAddr::V4(address) = address else { return false };
-    current().is_some() && matches!(address.octets(), [172, 16..=31, ..] | [10, 88 | 89, ..])
+    host_network_hint().is_some()
+        && matches!(address.octets(), [172, 16..=31, ..] | [10, 88 | 89, ..])
 }
 
 /// The container of this process.
@@ -138,7 +155,7 @@ pub fn first_step(port: u16) -> String {
 
 /// What to do about a missing address family, if the container is the likely reason.
 pub fn family_hint(family: Family) -> Option<&'static str> {
-    (current().is_some() && family == Family::V6).then_some(USE_HOST_NETWORK)
+    if family == Family::V6 { host_network_hint() } else { None }
 }
 
 /// The ID of this container. Docker and Podman mount its `/etc/hostname` from a directory with that
@@ -187,6 +204,10 @@ impl ContainerUser {
     /// How to get access to a path after "permission denied". The command changes the mount that
     /// contains the path.
     pub fn access_hint(self, path: &Path, quoted_mount: &str) -> String {
+        if self.platform == ContainerPlatform::Kubernetes {
+            return format!("set `fsGroup: {}` in the pod's `securityContext`", self.ids.group);
+        }
+
         let id = host().map_or(UNKNOWN_ID, |host| &host.id);
         let (program, image, ids) = match self.engine {
             ContainerEngine::RootlessPodman(ids) => ("podman", "docker.io/library/busybox", ids),
@@ -223,6 +244,10 @@ impl ContainerUser {
 
     /// The same for a single file, whose mount can be read-only.
     pub fn file_hint(self, path: &Path) -> String {
+        if self.platform == ContainerPlatform::Kubernetes {
+            return self.secret_volume_hint();
+        }
+
         let (hidden, owner) = Ids::of_owner(path).unwrap_or((path, self.ids));
         if self.engine.is_unmapped(owner) {
             return self.unmapped_owner_hint(hidden, "it");
@@ -242,11 +267,25 @@ impl ContainerUser {
         )
     }
 
-    /// The commands that hide a mounted file from other users, in backquotes.
-    pub fn protect_commands(self, path: &Path) -> String {
+    /// How to hide a mounted file from other users.
+    pub fn protect_hint(self, path: &Path) -> String {
+        if self.platform == ContainerPlatform::Kubernetes {
+            return self.secret_volume_hint();
+        }
+
         let owner = Ids::of_owner(path).map_or(self.ids, |(_, owner)| owner);
         let chown = self.chown_commands("chown", owner);
-        format!("{chown} and {} for this file on the host", self.engine.host_command("chmod 600"))
+        let chmod = self.engine.host_command("chmod 600");
+        format!("run {chown} and {chmod} for this file on the host")
+    }
+
+    /// How to let a pod read a file, and nobody else.
+    fn secret_volume_hint(self) -> String {
+        format!(
+            "mount the file from a Secret with `defaultMode: 0440`, and set `fsGroup: {}` in the \
+             pod's `securityContext`",
+            self.ids.group
+        )
     }
 
     /// The hint for a path whose owner has no ID in the container. No `user:` can select it, and no

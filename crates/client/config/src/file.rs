@@ -7,7 +7,7 @@ use crate::installation::{Installation, is_root};
 use crate::layers::Layers;
 use crate::origin::{ConfigInput, ConfigLocation};
 use crate::relative_path::expand_home;
-use crate::secret::{is_readable_by_all, protect_command};
+use crate::secret::{is_readable_by_all, protect_hint};
 use dynflare_core::encoding::decode_text;
 use dynflare_messages::container;
 #[cfg(unix)]
@@ -118,7 +118,7 @@ pub(super) fn read_part(
     if is_public && let Some(location) = first_secret {
         let message = format!("every user on this machine can read the secret in `{name}`");
         let note = Diagnostic::note(message, &location).with_exposed_secret();
-        layers.diagnostics.push(note.with_hint(format!("run {}", protect_command(path))));
+        layers.diagnostics.push(note.with_hint(protect_hint(path)));
     }
 }
 

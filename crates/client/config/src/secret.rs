@@ -421,7 +421,7 @@ impl SecretReference {
             let message =
                 format!("every user on this machine can read {} in `{path_text}`", self.noun);
             let notice = Diagnostic::note(message, &self.location).with_exposed_secret();
-            notes.push(notice.with_hint(format!("run {}", protect_command(path))));
+            notes.push(notice.with_hint(protect_hint(path)));
         }
 
         let bytes = read_at_most(file, MAX_SIZE + 1).map_err(to_error)?;
@@ -644,16 +644,16 @@ pub(super) fn passed_credential(path: &Path, environment: &Environment) -> Optio
         .find(|copy| copy.exists())
 }
 
-/// The command that hides a file from other users, but not from the service, in backquotes.
-pub(super) fn protect_command(path: &Path) -> String {
+/// How to hide a file from other users, but not from the service.
+pub(super) fn protect_hint(path: &Path) -> String {
     if let Some(container) = Installation::current().container() {
-        return container.protect_commands(path);
+        return container.protect_hint(path);
     }
     #[cfg(unix)]
     if path.starts_with(SERVICE_CONFIG_DIR) && Installation::current().service_user.is_some() {
-        return share_command(path);
+        return format!("run {}", share_command(path));
     }
-    chmod_command("600", path)
+    format!("run {}", chmod_command("600", path))
 }
 
 fn share_command(path: &Path) -> String {

@@ -203,6 +203,7 @@ impl<'a> ConfiguredKeys<'a> {
     /// Whether a command has only named some records, and other commands may update the others.
     fn has_arguments(&self) -> bool {
         matches!(self.settings.records_origin, Origin::Argument(_))
+            && !jobs::is_from_configuration_tab(self.settings)
     }
 
     /// Whether neither the configuration, nor another job, nor a choice of the user covers a
@@ -300,7 +301,7 @@ impl<'a> ConfiguredKeys<'a> {
                         .filter(|_| entry.sent.is_some() || !entry.changes.is_empty()),
                     hint: removed.hint(self.settings),
                     name_configured: configured_names.contains(name),
-                    page_advice: removed.page_advice(),
+                    page_advice: removed.page_advice(self.settings),
                 };
                 notes.push((key.clone(), note));
             }

@@ -268,9 +268,8 @@ fn page(request: &IncomingRequest<'_>, problems: &[Problem]) -> ServerResponse {
 }
 
 fn forgotten_password_hint() -> &'static str {
-    if dynflare_config::Installation::current().container().is_some() {
-        "to set a new password, change `DYNFLARE_PAGE_PASSWORD`, and recreate the container, \
-         for example with `docker compose up --detach`"
+    if let Some(container) = dynflare_config::Installation::current().container() {
+        container.platform.password_hint()
     } else {
         "to set a new password, run `dynflare page` on the machine where Dynflare is installed"
     }

@@ -125,12 +125,15 @@ impl TaskPages {
         draft.adapters = self.adapters.clone();
 
         if has_records_argument(&self.arguments) {
-            let cause = "the hostnames were given on the command line of `run`";
-            return Err(EditError::failed(
-                "cannot change the configuration",
-                cause,
-                Some("move them to the configuration file"),
-            ));
+            let (cause, hint) = if dynflare_messages::container::is_home_assistant() {
+                ("the app's Configuration tab has hostnames", "to use the web UI, remove them")
+            } else {
+                (
+                    "the hostnames were given on the command line of `run`",
+                    "move them to the configuration file",
+                )
+            };
+            return Err(EditError::failed("cannot change the configuration", cause, Some(hint)));
         }
         Ok(draft)
     }

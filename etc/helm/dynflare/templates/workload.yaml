@@ -8,7 +8,15 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   strategy:
-    type: {{ if gt (int .Values.replicas) 1 }}RollingUpdate{{ else }}Recreate{{ end }}
+    {{- if gt (int .Values.replicas) 1 }}
+    type: RollingUpdate
+    # Helm 4 only removes fields that it has set, and the server's defaults would prevent a return to Recreate.
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
+    {{- else }}
+    type: Recreate
+    {{- end }}
   selector:
     matchLabels:
       {{- include "dynflare.labels" . | nindent 6 }}

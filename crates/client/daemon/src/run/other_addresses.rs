@@ -1,9 +1,10 @@
 //! Keeps the notes about other addresses in the status current, and logs each address once.
 
 use crate::run::Daemon;
+use dynflare_core::lease::LeaseRole;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::address_notes::group::NoteGroup;
-use dynflare_report::address_notes::{self, LookedUpRecords, saving};
+use dynflare_report::address_notes::{self, AddressNoteKind, LookedUpRecords, saving};
 use dynflare_report::event::LogEvent;
 use std::collections::BTreeMap;
 
@@ -43,7 +44,13 @@ impl Daemon {
     }
 
     fn find_other_addresses(&mut self) {
-        self.recorder.daemon.other_addresses =
+        let mut notes =
             address_notes::find(&self.state.lock(), Some(&self.settings), &LookedUpRecords::new());
+
+        // The state has the writer's records, and this replica may not know all of their hostnames.
+        if self.role() != LeaseRole::Writer {
+            notes.retain(|note| note.kind != AddressNoteKind::Removed);
+        }
+        self.recorder.daemon.other_addresses = notes;
     }
 }

@@ -112,7 +112,8 @@ pub const METRICS: &[Metric] = &[
     ),
     gauge(
         "dynflare_address_agreed",
-        "1 if the sources agreed on the result of the last detection, an address or none.",
+        "1 if the sources agreed in the last detection; 0 if they did not or none answered, as \
+         on a connection without IPv6.",
         PerAddress(|address| {
             Some(
                 matches!(address.verdict, AddressVerdict::Agreed | AddressVerdict::NoAddress)

@@ -1,5 +1,6 @@
 //! The hints of the notes. Each says how to delete the address, and how to keep it.
 
+use crate::address_notes::jobs::is_from_configuration_tab;
 use dynflare_config::{Origin, RecordSettings, Settings, StrandedRecord};
 use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::record::RecordType;
@@ -14,6 +15,8 @@ const UNNOTICED: &str =
     "Dynflare cannot see the deletion in DNS, so an update may restore the record";
 const ADD_AGAIN: &str =
     "add the record again, because this provider restores a deleted A record with each update";
+const CHANGE_TAB: &str = "add the hostname on the app's Configuration tab, or remove all \
+                          hostnames there to use those of the web UI";
 const OTHER_FAMILY_URL: &str = "https://github.com/dynflare/dynflare/blob/main/docs/reference/rules.md#the-other-family-at-write-only-providers";
 
 /// The marks for an address of another machine. This instance can only have one of them itself.
@@ -57,6 +60,10 @@ pub(super) struct RemovedRecords<'a> {
 
 impl RemovedRecords<'_> {
     pub(super) fn hint(&self, settings: &Settings) -> String {
+        if is_from_configuration_tab(settings) {
+            return CHANGE_TAB.to_owned();
+        }
+
         let keep = remove_step(&self.selector, "--keep-records", settings);
         let dismiss = format!("to dismiss this note, {keep}");
         let delete = remove_step(&self.selector, "--delete-records", settings);
@@ -80,7 +87,11 @@ impl RemovedRecords<'_> {
     }
 
     /// The same without commands.
-    pub(super) fn page_advice(&self) -> String {
+    pub(super) fn page_advice(&self, settings: &Settings) -> String {
+        if is_from_configuration_tab(settings) {
+            return CHANGE_TAB.to_owned();
+        }
+
         let steps = match self.deletion {
             DeletionMethod::Command | DeletionMethod::ByHand => DELETE.to_owned(),
             DeletionMethod::ByHandUnnoticed => {

@@ -32,6 +32,11 @@ fn of_settings(settings: &Settings) -> RecordJob {
     }
 }
 
+/// Whether the hostnames on Home Assistant's Configuration tab replace those of the web UI.
+pub(super) fn is_from_configuration_tab(settings: &Settings) -> bool {
+    container::is_home_assistant() && matches!(settings.records_origin, Origin::Argument(_))
+}
+
 /// A path as the state has it.
 pub(super) fn absolute_text(path: &Path) -> Option<String> {
     Some(std::path::absolute(path).ok()?.display().to_string())
@@ -46,6 +51,12 @@ pub(super) fn is_other(job: &RecordJob, settings: &Settings) -> bool {
     }
 
     let own = of_settings(settings);
+    // While Home Assistant's Configuration tab has hostnames, no note can be dismissed. A hostname
+    // that the user has deleted from that list therefore gets none.
+    if container::is_home_assistant() {
+        return own.is_argument;
+    }
+
     let real_path = |job: &RecordJob| Path::new(job.file.as_ref()?).canonicalize().ok();
 
     *job != own && real_path(job).is_none_or(|path| Some(path) != real_path(&own))

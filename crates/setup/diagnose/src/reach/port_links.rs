@@ -119,21 +119,23 @@ fn judge_missing_listener(target: &ServiceTarget, port: &PortFacts, place: &str)
     }
 
     let Some(other) = port.elsewhere else {
-        if container::is_engine_address(port.device.ip()) {
+        if container::is_engine_address(port.device.ip())
+            && let Some(hint) = container::host_network_hint()
+        {
             let message = "this container seems to have its own network, so it cannot see the app";
-            return LinkOutcome::not_tested(message).with_hint(container::USE_HOST_NETWORK);
+            return LinkOutcome::not_tested(message).with_hint(hint);
+        }
+
+        let start = Hint::from(format!("start your app on {}", target.port_text()));
+        if container::current().is_some() {
+            return LinkOutcome::broken(missing, start);
         }
 
         let protocol = if target.protocol == PortProtocol::Udp { "/udp" } else { "" };
-        let place = if container::current().is_some() {
-            "outside this container"
-        } else {
-            "on another device"
-        };
         let service = quote(&format!("{}:{}{protocol}", target.name, target.port));
-        let elsewhere = format!("if it runs {place}, run `dynflare doctor {service}` there");
-        let fix = Hint::from(format!("start your app on {}", target.port_text())).and(elsewhere);
-        return LinkOutcome::broken(missing, fix);
+        let elsewhere =
+            format!("if it runs on another device, run `dynflare doctor {service}` there");
+        return LinkOutcome::broken(missing, start.and(elsewhere));
     };
 
     let all_addresses = if port.device.is_ipv4() { "0.0.0.0" } else { "[::]" };

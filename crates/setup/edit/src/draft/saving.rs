@@ -153,16 +153,15 @@ impl ConfigDraft {
                     None => container.file_hint(path),
                 });
             }
-            (Some(_), Obstacle::File { .. }) => {
-                "mount a volume or a whole folder there, not a single file, and leave out `:ro`"
-            }
-            (Some(_), Obstacle::Variables) if self.is_for_browser => {
-                "change RECORDS in your Compose file or its `.env`; to manage your hostnames in \
-                 the web UI instead, remove RECORDS"
-            }
-            (Some(_), Obstacle::Variables) => {
-                "change RECORDS in your Compose file or its `.env`; to manage your hostnames in \
-                 the web UI instead, remove RECORDS and set DYNFLARE_PAGE_PASSWORD"
+            (Some(container), Obstacle::File { .. }) => container.platform.read_only_hint(),
+            (Some(container), Obstacle::Variables) => {
+                let place = container.platform.variables_place();
+                let password =
+                    if self.is_for_browser { "" } else { " and set DYNFLARE_PAGE_PASSWORD" };
+                return Some(format!(
+                    "change RECORDS {place}; to manage your hostnames in the web UI instead, \
+                     remove RECORDS{password}"
+                ));
             }
             (None, _) if self.is_for_browser && self.is_of_service() => {
                 "to let the service save changes, run `sudo dynflare service install`"
