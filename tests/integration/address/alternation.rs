@@ -63,7 +63,7 @@ async fn delays_a_second_return_and_reports_it_once() {
 async fn flap_window_sets_how_long_an_alternating_address_waits() {
     let lab = after_failover().await;
     let ran = update(&lab, BACKUP, "flap_window = \"40m\"", &[]).await.exits(75);
-    assert!(ran.stderr.contains("it is published in 40 min"), "{ran:?}");
+    assert!(ran.stderr.contains("it is published in 40 minutes"), "{ran:?}");
     update(&lab, BACKUP, "flap_window = \"0s\"", &[]).await.exits(0);
     assert_eq!(published(&lab), [BACKUP]);
 }

@@ -116,7 +116,7 @@ fn status_shows_an_unanswered_provider_after_a_configuration_reload() {
     let scenario = toml::from_str(scenario).expect("a scenario");
     let status = event_loop::play_with(&scenario, 1, "waiting");
     let shown = state_text(&status.records[0], status.at);
-    assert_eq!(shown.as_deref(), Some("waiting for the provider for 9 s"));
+    assert_eq!(shown.as_deref(), Some("waiting for the provider for 9 seconds"));
 }
 
 #[dynflare_testkit::test(start_paused)]

@@ -426,11 +426,11 @@ async fn compares_the_clock_with_several_servers_and_ignores_a_single_wrong_one(
         };
         lab.sources[source].set_answer(EchoAnswer::At(date(ahead), Box::new(address)));
     };
-    // The offset is two and a half hours, so that the message says 2 h on a slow machine too.
+    // The offset is two and a half hours, so that the message says 2 hours on a slow machine too.
     dated(&lab, 0, 9000);
     let ran = lab.run(RECORD, &["doctor", "-v"]).await;
     let [note, clock] = about(&ran, "clock")[..] else { panic!("{}", ran.stdout) };
-    assert!(note.starts_with("note:") && note.contains("is wrong by 2 h"), "{note}");
+    assert!(note.starts_with("note:") && note.contains("is wrong by 2 hours"), "{note}");
     assert!(
         clock.starts_with("ok:") && clock.ends_with("agrees with that of 5 servers"),
         "{clock}"
@@ -439,8 +439,9 @@ async fn compares_the_clock_with_several_servers_and_ignores_a_single_wrong_one(
     (0..5).for_each(|source| dated(&lab, source, 9000));
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 5);
     let lines = about(&ran, "clock");
-    let told =
-        |line: &&&str| line.starts_with("warning:") && line.contains("this machine's clock is 2 h");
+    let told = |line: &&&str| {
+        line.starts_with("warning:") && line.contains("this machine's clock is 2 hours")
+    };
     let warning = lines.iter().find(told).expect("the majority");
     assert!(warning.ends_with("behind that of 5 servers"), "{warning}");
     assert!(ran.stdout.contains("  hint: set the clock"), "{}", ran.stdout);

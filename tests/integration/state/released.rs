@@ -93,7 +93,7 @@ async fn commands_show_the_stored_records_and_events() {
     for text in [
         "existing.example.org A at cloudflare: 192.0.2.3 -> 203.0.113.7",
         "several.example.org A at cloudflare: not updated: ",
-        "www.example.org A at gandi: failing for 0 s (2 times in a row): could not confirm",
+        "www.example.org A at gandi: failing for 0 seconds (2 times in a row): could not confirm",
         "the new configuration is invalid; the previous one stays active",
         "the configuration is valid again and active",
     ] {

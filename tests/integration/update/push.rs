@@ -392,7 +392,7 @@ async fn waits_after_a_server_error_even_in_the_next_process() {
         world.server.set_behaviour(Dyndns2Behaviour::Reply(200, reply.to_owned()));
         let ran = world.run(HOME).await.exits(75);
         let end = format!(
-            "the record was not changed; next attempt in {} min at the earliest",
+            "the record was not changed; next attempt in {} minutes at the earliest",
             wait / 60
         );
         assert!(ran.stderr.contains(&end), "{ran:?}");
@@ -427,7 +427,7 @@ async fn an_unknown_response_is_not_a_success_and_the_update_is_repeated() {
         world.server.set_behaviour(Dyndns2Behaviour::Protocol);
 
         let is_outage = status == 502;
-        assert_eq!(ran.stderr.ends_with("in 2 min at the earliest\n"), !is_outage, "{ran:?}");
+        assert_eq!(ran.stderr.ends_with("in 2 minutes at the earliest\n"), !is_outage, "{ran:?}");
         if !is_outage {
             let held = world.run(HOME).await.exits(75);
             assert!(held.stderr.contains(words), "{held:?}");

@@ -25,7 +25,7 @@ async fn deletes_a_record_without_an_address_after_the_grace_period_if_configure
     assert_eq!(contents(&lab), ["203.0.113.7"], "kept unless asked for");
     run(&lab, &delete, &[]).await.exits(0).says("").warns(
         "warning: home.example.org A: this machine has no IPv4 address; the record will be \
-         deleted in 10 min unless an address appears\n",
+         deleted in 10 minutes unless an address appears\n",
     );
     let saved_state = lab.folder.path().join("state/memory.json");
     let saved_state = fs::read_to_string(saved_state).expect("the runs have saved their state");

@@ -177,7 +177,7 @@ async fn an_explained_refusal_is_only_retried_if_the_credentials_have_worked() {
     change_address(&lab, "203.0.113.8");
     provider.account().response = Some((401, "invalid authentication token"));
     let ran = update(&lab, &settings("first token")).await.exits(1);
-    assert!(ran.stderr.contains("next attempt in 60 min"), "{ran:?}");
+    assert!(ran.stderr.contains("next attempt in 60 minutes"), "{ran:?}");
     let times = retry_times(&lab, &provider, &settings("first token"), (13 * HOUR, 3)).await;
     assert_eq!(times, [13 * HOUR, 26 * HOUR, 39 * HOUR]);
     assert_eq!(

@@ -125,7 +125,7 @@ async fn reports_a_rate_limit_and_sends_no_further_request() {
     lab.cloudflare
         .fail_next(RequestFilter::Any, ScriptedFailure::RateLimited { retry_after: Some(37) });
     let ran = lab.update(&[RECORD], &[]).await.exits(75);
-    assert!(ran.stderr.contains("37 s"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("37 seconds"), "{}", ran.stderr);
     assert_eq!(lab.cloudflare.log().len(), 1);
 }
 

@@ -92,7 +92,7 @@ async fn a_command_in_a_file_name_does_not_look_like_advice() {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn a_deletion_is_only_announced_for_records_that_dynflare_has_created() {
-    const MIXED: &str = "unless the app comes back, Dynflare deletes A at pihole in 2 s, and \
+    const MIXED: &str = "unless the app comes back, Dynflare deletes A at pihole in 2 seconds, and \
                          stops updating A at cloudflare";
     for (domains, take_over, expected) in [
         ("cloudflare:example.org", "false", None),

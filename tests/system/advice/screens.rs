@@ -12,8 +12,8 @@ use std::path::Path;
 /// What differs between two runs, and what takes its place.
 const VARYING: [(&str, &str); 6] = [
     (r"\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?", "TIME"),
-    (r"just now|\d+ s ago", "RECENTLY"),
-    (r"\d+(\.\d)? m?s\b", "DURATION"),
+    (r"just now|\d+ seconds? ago", "RECENTLY"),
+    (r"\d+(\.\d)? (m?s|seconds?)\b", "DURATION"),
     (r"\d+ checks passed(, \d+ notes?)?", "SOME checks passed"),
     (r"127\.0\.0\.1:\d+", "SERVER"),
     (r"\(reported by [^)]*\)", "(reported by SERVICES)"),

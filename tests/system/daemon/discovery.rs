@@ -68,7 +68,7 @@ async fn a_container_has_a_record_while_it_runs() {
     let log = daemon.stop().await;
     assert!(
         log.contains(
-            "container web no longer requests web.example.org; its record is deleted in 2 s"
+            "container web no longer requests web.example.org; its record is deleted in 2 seconds"
         ),
         "{log}"
     );
@@ -97,7 +97,7 @@ async fn an_unreachable_platform_deletes_nothing_and_the_next_daemon_remembers_i
     keeps(&daemon.lab, &["other.example.org", "web.example.org"]).await;
     let log = daemon.stop().await;
     assert!(
-        log.contains("no longer requests web.example.org; its record is deleted in 32 s"),
+        log.contains("no longer requests web.example.org; its record is deleted in 32 seconds"),
         "{log}"
     );
 }

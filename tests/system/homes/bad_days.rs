@@ -269,7 +269,7 @@ fn compare(title: &str, output: &str) {
 
 /// The words of a text, without those that depend on the time.
 fn without_times(text: &str) -> String {
-    let duration = r"\d+ (s|ms|minutes?|hours?)\b";
+    let duration = r"\d+ (s|ms|seconds?|minutes?|hours?)\b";
     let date = r"\d{4}-\d\d-\d\d \d\d:\d\d";
     let times = format!(
         "(next check )?in {duration}|{duration} ago|{duration}|{date}|just now|checking now|is due|\

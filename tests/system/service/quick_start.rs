@@ -170,7 +170,8 @@ fn assert_is_block(shown: &str, number: usize) {
 
 fn without_durations(line: &str) -> Vec<&str> {
     let is_duration = |word: &str| {
-        word.parse::<u32>().is_ok() || ["just", "now", "s", "ago", "minutes"].contains(&word)
+        word.parse::<u32>().is_ok()
+            || ["just", "now", "second", "seconds", "ago", "minutes"].contains(&word)
     };
     line.split([' ', ',']).filter(|word| !word.is_empty() && !is_duration(word)).collect()
 }

@@ -6,6 +6,7 @@
 
 pub mod clean;
 pub mod container;
+pub mod duration;
 pub mod event_kind;
 pub mod explanation;
 pub mod hint;

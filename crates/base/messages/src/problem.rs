@@ -2,10 +2,10 @@
 //! their own way.
 
 use crate::clean::Cleaner;
+use crate::duration::format_wait;
 use crate::explanation::{Explanation, fault_cause};
 use crate::hint::Hint;
 use dynflare_core::fault::Fault;
-use dynflare_core::quantity::format_wait;
 use std::fmt;
 
 /// How serious a problem is, in ascending order.

@@ -10,12 +10,12 @@ use dynflare_messages::explanation::fault_cause;
 use itertools::Itertools;
 use serde_json::{Value, json};
 
-/// Formats when something last happened: `37 s ago`, `5 days ago`, `never`.
+/// Formats when something last happened: `37 seconds ago`, `5 days ago`, `never`.
 pub fn ago(at: Option<u64>, now: u64) -> String {
     at.map_or_else(|| "never".to_owned(), |at| format_ago(at, now))
 }
 
-/// Formats the state of a source: `active`, `paused for 12 min: 3 failures in a row`.
+/// Formats the state of a source: `active`, `paused for 12 minutes: 3 failures in a row`.
 pub fn describe_breaker(breaker: &SourceBreaker, now: u64) -> String {
     let (state, separator) = match breaker.state(now) {
         BreakerState::Open(until) => {
@@ -87,7 +87,7 @@ mod tests {
         for (events, elapsed, expected) in [
             (&[][..], 0, "active"),
             (&[SourceRequestOutcome::Failed], 0, "active, 1 failure in a row"),
-            (&[SourceRequestOutcome::Failed; 3], 60, "paused for 4 min: 3 failures in a row"),
+            (&[SourceRequestOutcome::Failed; 3], 60, "paused for 4 minutes: 3 failures in a row"),
             (
                 &[SourceRequestOutcome::Failed; 3],
                 300,
@@ -96,7 +96,7 @@ mod tests {
             (
                 &[SourceRequestOutcome::AskedForRest(90)],
                 20,
-                "paused for 70 s: requested by the service (Retry-After)",
+                "paused for 70 seconds: requested by the service (Retry-After)",
             ),
             (
                 &[

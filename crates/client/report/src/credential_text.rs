@@ -1,7 +1,7 @@
 //! Warnings about a credential that still works, but may not work for the next change. `doctor`,
 //! the tasks and the daemon use these.
 
-use crate::words::{format_duration, join_some};
+use crate::words::{format_rounded_duration, join_some};
 use dynflare_core::name::DomainName;
 use dynflare_net::http_date;
 use dynflare_provider::permissions::{CredentialPermissions, CredentialValidity};
@@ -31,7 +31,7 @@ pub fn expiry_warning(permissions: &CredentialPermissions, now: u64) -> Option<C
         cause: format!(
             "the {} expires in {}, on {end}",
             permissions.noun,
-            format_duration(remaining)
+            format_rounded_duration(remaining)
         ),
         hint: renewal_hint(permissions.page_url),
     })

@@ -194,7 +194,7 @@ impl HistoryEventDetails {
 
     /// The same with another arrow between the old and the new values.
     pub fn sentence_with_arrow(&self, at: u64, arrow: &str) -> String {
-        let duration = |since: &u64| words::format_duration(at.saturating_sub(*since));
+        let duration = |since: &u64| words::format_rounded_duration(at.saturating_sub(*since));
         match self {
             Self::Changed { from: None, to } => format!("set to {}", words::join_and(to)),
             Self::Changed { from: Some(from), to } => match (from.as_slice(), to.as_slice()) {

@@ -314,7 +314,7 @@ impl DaemonStatus {
             Ok(()) => {
                 format!(
                     "{healthy} starting, no successful check yet (up {})",
-                    words::format_duration(uptime)
+                    words::format_rounded_duration(uptime)
                 )
             }
             Err(reason) => format!("{} {reason}", Style::Bad.paint("not healthy:")),

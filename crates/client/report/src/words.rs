@@ -1,11 +1,11 @@
 //! Formats lists, counts and durations, and the values from `dynflare_core` as sentences.
 
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
-use dynflare_core::quantity::format_rounded_duration;
-pub use dynflare_core::quantity::{format_duration, format_wait, pluralize};
+pub use dynflare_core::quantity::pluralize;
 use dynflare_core::record::RecordAttributes;
 use dynflare_engine::event::RecordEvent;
 use dynflare_messages::clean::Cleaner;
+pub use dynflare_messages::duration::{format_rounded_duration, format_wait};
 use dynflare_messages::shell::without_commands;
 use dynflare_net::suggest;
 use dynflare_provider::alias_hint;

@@ -2,9 +2,9 @@
 
 use crate::lookup::{self, FoundRecords};
 use dynflare_config::{RecordSelector, Settings};
-use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_engine::confirm::{Confirmer, DnsQuestion, NameServers as _};
+use dynflare_messages::duration::format_rounded_duration;
 use dynflare_messages::shell::quote;
 use futures_util::future::join_all;
 use itertools::Itertools as _;

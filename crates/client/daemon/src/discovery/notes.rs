@@ -3,10 +3,10 @@
 use crate::discovery::ServiceListing;
 use dynflare_config::{DiscoverySettings, NginxFolder, PlatformSettings};
 use dynflare_core::name::DomainName;
-use dynflare_core::quantity::format_wait;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::duration::format_wait;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::without_commands;
 use dynflare_report::words::{STRANDED_HINT, join_and, join_some};

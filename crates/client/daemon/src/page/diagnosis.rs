@@ -2,7 +2,7 @@
 
 use crate::page::detection::{format_millis, render_detection};
 use crate::page::{PageButton, PageContent, PageRoute, ago, capitalize, section, text};
-use dynflare_core::quantity::format_rounded_duration;
+use dynflare_messages::duration::format_rounded_duration;
 use dynflare_report::status::{DaemonStatus, TriggerStatus, confirmation_text};
 use dynflare_report::words::format_count;
 use maud::{Markup, html};

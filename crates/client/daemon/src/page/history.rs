@@ -3,7 +3,8 @@
 use crate::page::address_periods::{AddressPeriod, AddressTimeline};
 use crate::page::incidents::{HistoryIncident, IncidentState, ONE_CHECK, find_incidents};
 use crate::page::{PageContent, capitalize, prose, section, text, time, value};
-use dynflare_core::quantity::{format_rounded_duration, pluralize};
+use dynflare_core::quantity::pluralize;
+use dynflare_messages::duration::format_rounded_duration;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::words::join_and;

@@ -6,7 +6,8 @@
 
 use crate::page::address_periods::{AddressPeriod, AddressTimeline};
 use crate::page::{PageContent, section, text, time};
-use dynflare_core::quantity::{format_rounded_duration, pluralize};
+use dynflare_core::quantity::pluralize;
+use dynflare_messages::duration::format_rounded_duration;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use itertools::Itertools as _;
 use maud::{Markup, html};

@@ -324,7 +324,7 @@ fn the_headline_never_contradicts_a_record_or_a_problem() {
 fn records_with_the_same_error_are_one_problem_with_a_solution() {
     let page = shown(&checked(vec![failing("a"), failing("b"), up_to_date("c")]), &[]);
     let problem = "Problems The API token was rejected a.example.org and b.example.org \
-                   Create a token: https://dash.example.org/tokens Started 60 s ago";
+                   Create a token: https://dash.example.org/tokens Started 60 seconds ago";
     let text = visible_text(&page);
     assert!(text.contains(problem), "{text}");
     assert!(page.contains("<a href=\"https://dash.example.org/tokens\">"), "{page}");
@@ -372,14 +372,15 @@ fn a_warning_is_shown_with_its_solution_and_is_never_green() {
 #[test]
 fn a_check_or_an_attempt_that_is_due_is_in_progress() {
     let next = |at| Some(dynflare_report::status::NextRound { at, cause: "retry".into() });
-    for (at, check, attempt) in
-        [(100, "checking now", "next attempt is due"), (105, "next in 5 s", "next attempt in 5 s")]
-    {
+    for (at, check, attempt) in [
+        (100, "checking now", "next attempt is due"),
+        (105, "next in 5 seconds", "next attempt in 5 seconds"),
+    ] {
         let record = RecordStatus { next_try: Some(at), ..failing("a") };
         let text =
             visible_text(&shown(&DaemonStatus { next: next(at), ..checked(vec![record]) }, &[]));
-        assert!(text.contains(&format!("Last check 10 s ago , {check}")), "{text}");
-        assert!(text.contains(&format!("Started 60 s ago , {attempt}")), "{text}");
+        assert!(text.contains(&format!("Last check 10 seconds ago , {check}")), "{text}");
+        assert!(text.contains(&format!("Started 60 seconds ago , {attempt}")), "{text}");
     }
 }
 
@@ -700,10 +701,10 @@ fn the_timeline_only_has_changes_of_the_address() {
 
     let text =
         visible_text(&shown_to(PageViewer::Reader, &checked(Vec::new()), &events, history_page));
-    let addresses = "problems 1970-01-01 00:01 UTC 203.0.113.1 10 s so far a.example.org \
-                     1970-01-01 00:00 UTC 203.0.113.2 used for 50 s 2 hostnames";
+    let addresses = "problems 1970-01-01 00:01 UTC 203.0.113.1 10 seconds so far a.example.org \
+                     1970-01-01 00:00 UTC 203.0.113.2 used for 50 seconds 2 hostnames";
     assert!(text.contains(addresses), "{text}");
-    assert!(text.contains("203.0.113.1 used for 30 s 2 hostnames"), "{text}");
+    assert!(text.contains("203.0.113.1 used for 30 seconds 2 hostnames"), "{text}");
     assert_eq!(text.matches("used for").count(), 2, "{text}");
     assert!(
         text.contains("Changed b") && text.contains("198.51.100.9 → 192.168.1.5 c.example.org"),
@@ -740,7 +741,8 @@ fn an_address_ends_when_only_new_names_get_another_one() {
     let status = checked(vec![up_to_date("new")]);
     let text = visible_text(&shown_to(PageViewer::Reader, &status, &events, history_page));
     assert!(
-        text.contains("203.0.113.2 60 s so far") && text.contains("203.0.113.1 used for 30 s"),
+        text.contains("203.0.113.2 60 seconds so far")
+            && text.contains("203.0.113.1 used for 30 seconds"),
         "{text}"
     );
 }
@@ -757,7 +759,7 @@ fn a_partly_paused_name_is_not_up_to_date_and_a_task_counts_as_its_last_change()
     status.add_earlier_changes(&[HistoryEvent::new(95, subject("a"), details)]);
 
     let text = visible_text(&shown(&status, &[]));
-    assert!(text.contains("203.0.113.7 paused Partly paused 5 s ago"), "{text}");
+    assert!(text.contains("203.0.113.7 paused Partly paused 5 seconds ago"), "{text}");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::status::text::{result_text, state_text};
 use dynflare_report::status::{DaemonStatus, RecordState, RecordStatus};
-use dynflare_report::words::{format_duration, group};
+use dynflare_report::words::{format_rounded_duration, group};
 use std::collections::BTreeSet;
 
 impl Recorder {
@@ -45,7 +45,7 @@ impl Recorder {
                 continue;
             }
 
-            let duration = format_duration(now.saturating_sub(since));
+            let duration = format_rounded_duration(now.saturating_sub(since));
             let text = match state_text(&status, now) {
                 None => format!("up to date again after {duration}"),
                 Some(state) => format!("the problem has ended after {duration} (now: {state})"),

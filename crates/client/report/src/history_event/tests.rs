@@ -37,7 +37,7 @@ fn every_kind_of_event_is_one_sentence() {
             cause: cause.clone(),
             hint: None
         }),
-        "home.example.org A at cloudflare: failing for 12 min (3 times in a row): the token was \
+        "home.example.org A at cloudflare: failing for 12 minutes (3 times in a row): the token was \
          rejected"
     );
     assert_eq!(
@@ -55,7 +55,7 @@ fn every_kind_of_event_is_one_sentence() {
             skipped: false,
             left_alone: false
         }),
-        "home.example.org A at cloudflare: up to date again after 2 h 5 min"
+        "home.example.org A at cloudflare: up to date again after 2 hours"
     );
     let program = HistoryEvent {
         at: 1,

@@ -51,7 +51,7 @@ fn a_record_that_fails_for_long_makes_the_daemon_unhealthy() {
 fn a_daemon_without_a_successful_check_is_starting() {
     let starting = DaemonStatus { fine: None, started: 1_000, healthy_until: u64::MAX, ..status() };
     let text = crate::style::plain(&starting.health_text(1_008));
-    assert_eq!(text, "healthy: starting, no successful check yet (up 8 s)");
+    assert_eq!(text, "healthy: starting, no successful check yet (up 8 seconds)");
 }
 
 #[test]
@@ -288,16 +288,16 @@ fn text(status: &DaemonStatus, detail: DetailLevel) -> String {
 
 #[test]
 fn the_text_begins_with_the_result_and_lists_errors_before_the_records() {
-    let expected = "1 of 2 hostnames failing · last checked 10 s ago, next check in 5 minutes
+    let expected = "1 of 2 hostnames failing · last checked 10 seconds ago, next check in 5 minutes
 error: cannot \
          update www.example.org A at cloudflare
   cause: the token was rejected [2J
   hint: give \
          the token Zone.DNS:Edit
-  next attempt in 60 s
+  next attempt in 60 seconds
 
   home.example.org | A | 203.0.113.7 | \
-         changed 60 s ago
+         changed 60 seconds ago
   www.example.org | A |  | failing for 10 minutes
 IPv4 203.0.113.7 · no \
          IPv6 over fibre";
@@ -309,7 +309,7 @@ fn says_in_the_first_line_that_all_records_are_up_to_date() {
     let mut status = everything();
     status.records.pop();
     let shown = text(&status, DetailLevel::All);
-    assert!(shown.starts_with("up to date: 1 hostname · last checked 10 s ago, "), "{shown}");
+    assert!(shown.starts_with("up to date: 1 hostname · last checked 10 seconds ago, "), "{shown}");
     status.records.push(RecordStatus {
         state: RecordState::Absent,
         right: true,
@@ -384,7 +384,7 @@ fn an_attempt_that_is_due_is_in_progress() {
     status.next = status.next.map(|next| NextRound { at: 999, ..next });
     let shown = text(&status, DetailLevel::All);
     assert!(
-        shown.starts_with("1 of 2 hostnames failing · last checked 10 s ago, checking now\n"),
+        shown.starts_with("1 of 2 hostnames failing · last checked 10 seconds ago, checking now\n"),
         "{shown}"
     );
     assert!(shown.contains("\n  next attempt is due\n"), "{shown}");
@@ -405,7 +405,7 @@ fn records_that_fail_for_the_same_reason_share_one_error() {
         shown.contains(&format!("\nerror: cannot update 3 records at cloudflare: {names}\n")),
         "{shown}"
     );
-    assert!(shown.contains("\n  next attempt in 60 s\n"), "{shown}");
+    assert!(shown.contains("\n  next attempt in 60 seconds\n"), "{shown}");
     assert_eq!(shown.matches("error: ").count(), 1, "{shown}");
 }
 
@@ -442,7 +442,7 @@ fn a_record_without_address_or_response_is_not_called_up_to_date() {
     let unanswered = RecordStatus { unanswered: Some(978), ..up_to_date };
     assert_eq!(
         text::state_text(&unanswered, 1_000).as_deref(),
-        Some("waiting for the provider for 22 s")
+        Some("waiting for the provider for 22 seconds")
     );
 }
 
@@ -451,11 +451,11 @@ fn verbose_output_contains_complete_tables() {
     let shown = text(&everything(), DetailLevel::Verbose);
     for line in [
         "hostname | type | account | value | state | changed | confirmed by | next attempt",
-        "home.example.org | A | cloudflare | 203.0.113.7 | up to date | 60 s ago | 4 of 4 name \
+        "home.example.org | A | cloudflare | 203.0.113.7 | up to date | 60 seconds ago | 4 of 4 name \
          servers in 0.8 s | ",
-        "www.example.org | A | cloudflare |  | failing for 10 minutes |  |  | in 60 s",
+        "www.example.org | A | cloudflare |  | failing for 10 minutes |  |  | in 60 seconds",
         "IPv4 | liar | Liar |  | 192.0.2.1",
-        "manual request (kick) | active | 2 | 30 s ago",
+        "manual request (kick) | active | 2 | 30 seconds ago",
         "message from the router | inactive: it does not answer | 0 | ",
         "dynflare 0.1.0, running for 8 minutes (process 7): 0 checks, 0 with errors, 0 changes",
     ] {
@@ -498,7 +498,7 @@ fn a_write_does_not_count_as_a_read() {
     };
 
     assert_eq!(evidence(Some(970)).as_deref(), Some("not verified since the change"));
-    assert_eq!(evidence(Some(900)).as_deref(), Some("last verified 30 s ago"));
+    assert_eq!(evidence(Some(900)).as_deref(), Some("last verified 30 seconds ago"));
 }
 
 #[test]

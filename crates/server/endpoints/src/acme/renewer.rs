@@ -11,7 +11,7 @@ use crate::acme::transport::AcmeTransport;
 use crate::acme::{AcmeDependencies, CertificateStatus};
 use crate::event::{ServerEvent, ServerEventSink};
 use dynflare_core::name::DomainName;
-use dynflare_core::quantity::format_rounded_duration;
+use dynflare_messages::duration::format_rounded_duration;
 use std::io;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};

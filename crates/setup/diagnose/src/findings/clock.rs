@@ -6,7 +6,7 @@ use crate::findings::FindingSubject::Clock;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::http_date;
 use dynflare_net::suggest::quoted_list;
-use dynflare_report::words::{format_duration, pluralize};
+use dynflare_report::words::{format_rounded_duration, pluralize};
 
 /// The earliest time that a correct clock can show: 2025-01-01, in seconds since 1970.
 const MIN_TIME: u64 = 1_735_689_600;
@@ -61,7 +61,7 @@ pub fn judge(
 
     let mut findings = Vec::new();
     for (server, offset) in wrong {
-        let error = format_duration(offset.abs_diff(median));
+        let error = format_rounded_duration(offset.abs_diff(median));
         let finding = Finding::note(
             Clock,
             format!("the clock of {} is wrong by {error}", cleaner.excerpt(server)),
@@ -81,8 +81,10 @@ fn judge_offset(offset: i64, server_count: usize, signed_accounts: &[&str]) -> F
     }
 
     let direction = if offset > 0 { "behind" } else { "ahead of" };
-    let difference =
-        format!("this machine's clock is {} {direction} that of {servers}", format_duration(skew));
+    let difference = format!(
+        "this machine's clock is {} {direction} that of {servers}",
+        format_rounded_duration(skew)
+    );
     let finding = match skew {
         ..MAX_SKEW => Finding::note(Clock, difference),
         MAX_TLS_SKEW.. => {
@@ -139,7 +141,7 @@ mod tests {
                 vec![],
                 vec![(
                     ProblemLevel::Note,
-                    "this machine's clock is 1 min 30 s behind that of 3 servers",
+                    "this machine's clock is 90 seconds behind that of 3 servers",
                 )],
             ),
             (
@@ -147,7 +149,7 @@ mod tests {
                 vec![],
                 vec![(
                     ProblemLevel::Warning,
-                    "this machine's clock is 10 min ahead of that of 3 servers",
+                    "this machine's clock is 10 minutes ahead of that of 3 servers",
                 )],
             ),
             (
@@ -155,7 +157,7 @@ mod tests {
                 vec!["bind"],
                 vec![(
                     ProblemLevel::Error,
-                    "this machine's clock is 10 min behind that of 3 servers: signed requests to \
+                    "this machine's clock is 10 minutes behind that of 3 servers: signed requests to \
                      `bind` will be rejected",
                 )],
             ),
@@ -164,7 +166,7 @@ mod tests {
                 vec![],
                 vec![(
                     ProblemLevel::Error,
-                    "this machine's clock is 1 d behind that of 2 servers: certificates look \
+                    "this machine's clock is 24 hours behind that of 2 servers: certificates look \
                      expired or not yet valid",
                 )],
             ),
@@ -172,7 +174,7 @@ mod tests {
                 vec![0, 7200, 0, 0],
                 vec![],
                 vec![
-                    (ProblemLevel::Note, "the clock of s1 is wrong by 2 h"),
+                    (ProblemLevel::Note, "the clock of s1 is wrong by 2 hours"),
                     (ProblemLevel::Ok, "this machine's clock agrees with that of 3 servers"),
                 ],
             ),

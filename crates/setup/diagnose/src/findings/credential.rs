@@ -334,7 +334,7 @@ mod tests {
             (
                 token(Ok(good(Some(NOW + 3 * 86_400))), zones()),
                 ProblemLevel::Warning,
-                "`cf`: the token expires in 3 d, on 2026-11-21 11:06 UTC",
+                "`cf`: the token expires in 3 days, on 2026-11-21 11:06 UTC",
             ),
             (
                 token(Ok(good(Some(NOW))), zones()),

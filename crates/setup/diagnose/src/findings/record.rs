@@ -359,7 +359,7 @@ mod tests {
             (
                 RecordOutcome::Grace(Family::V4, 60),
                 ProblemLevel::Note,
-                "this machine has no IPv4 address; the record will be deleted in 60 s unless an \
+                "this machine has no IPv4 address; the record will be deleted in 60 seconds unless an \
                  address appears",
             ),
             (

@@ -9,7 +9,7 @@ use dynflare_core::record::RrSetKey;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
 use dynflare_net::port_probe::PortProtocol;
-use dynflare_report::words::{format_duration, join_and};
+use dynflare_report::words::{format_rounded_duration, join_and};
 use std::net::IpAddr;
 
 /// The ports that Cloudflare's proxy passes, for HTTP and for HTTPS
@@ -168,7 +168,7 @@ fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
     }
 
     // A resolver rounds the remaining time down.
-    let time = format_duration(answer.ttl.max(1).into());
+    let time = format_rounded_duration(answer.ttl.max(1).into());
     let fix = if answer.addresses.is_empty() {
         format!(
             "wait {time}; if that does not help, exempt the hostname from your router's DNS rebind \

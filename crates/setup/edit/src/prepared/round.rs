@@ -3,11 +3,11 @@
 use crate::EditError;
 use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_config::Settings;
-use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::{Interrupt, RoundMode};
 use dynflare_engine::state::StateHandle;
+use dynflare_messages::duration::format_rounded_duration;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use std::collections::BTreeSet;
 use std::sync::Arc;
