@@ -15,6 +15,7 @@ async fn demo_publishes_the_correct_address_although_two_of_five_sources_lie() {
         ran.stdout
     );
     assert!(ran.stdout.contains("\nafter    home.example.org A 203.0.113.7\n"), "{}", ran.stdout);
+    assert_eq!(ran.stdout.matches("198.51.100.4 -> 203.0.113.7").count(), 1, "{}", ran.stdout);
     assert!(!ran.stdout.contains("dig "), "the name server has already stopped: {}", ran.stdout);
     assert!(ran.stdout.contains("IPv4: 203.0.113.7 (3 of 5 services agree)"), "{}", ran.stdout);
 }

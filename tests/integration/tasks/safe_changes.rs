@@ -110,6 +110,7 @@ async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
     let _daemon =
         home.start_daemon(&[("RECORDS", HOME), ("CLOUDFLARE_API_TOKEN", ORG_TOKEN)]).await;
     assert_says(&home.type_in("add nas.example.org").await.exits(1), "it takes its hostnames from");
+    assert_says(&home.type_in("check").await, "to use the saved hostnames, remove RECORDS");
     assert_says(
         &home.type_in(&format!("login {}", home.token_option(NEW_TOKEN))).await.exits(1),
         "CLOUDFLARE_API_TOKEN",

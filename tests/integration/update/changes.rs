@@ -6,7 +6,7 @@ use hyper::Method;
 use serde_json::{Value, json};
 
 /// The output of `plan` for one record that is up to date.
-const NO_CHANGE: &str = "no changes pending · 1 record up to date\n";
+const NO_CHANGE: &str = "no changes pending · 1 hostname is up to date\n";
 
 async fn world() -> Lab {
     let lab = Lab::new().await;
@@ -59,7 +59,7 @@ async fn dry_run_and_plan_only_read() {
         ["cloudflare:example.org:A:home", "cloudflare:example.org:A:new?ttl=120&proxied=true"];
     let plan = lab.update(&records, &["plan"]).await.exits(4).warns("");
     plan.says(
-        "2 changes pending\n\
+        "2 hostnames will change\n\
          home.example.org A: 198.51.100.4 -> 203.0.113.7\n\
          new.example.org A: create 203.0.113.7 with TTL 120 s, proxy on and comment \"dynflare\"\n\
          to apply them, run the same command with `update` instead of `plan`\n",
@@ -70,7 +70,7 @@ async fn dry_run_and_plan_only_read() {
     lab.update(&records, &["plan"])
         .await
         .exits(0)
-        .says("no changes pending · 2 records up to date\n");
+        .says("no changes pending · 2 hostnames are up to date\n");
 }
 
 #[dynflare_testkit::test]
@@ -108,7 +108,7 @@ async fn writes_records_at_the_apex_a_wildcard_and_a_template_in_one_batch() {
     lab.update(&records, &["plan"])
         .await
         .exits(0)
-        .says("no changes pending · 3 records up to date\n");
+        .says("no changes pending · 2 hostnames are up to date\n");
 }
 
 #[dynflare_testkit::test]

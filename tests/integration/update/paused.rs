@@ -36,7 +36,7 @@ async fn a_paused_record_is_shown_but_not_updated() {
     let records = &[PAUSED, WWW];
 
     lab.update(records, &["plan"]).await.exits(4).says(
-        "1 change pending · 1 record paused\n\
+        "1 hostname will change, 1 is paused\n\
          www.example.org A: 203.0.113.7 -> 203.0.113.8\n\
          home.example.org A: paused\n\
          to apply them, run the same command with `update` instead of `plan`\n",

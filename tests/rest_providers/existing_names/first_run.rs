@@ -18,7 +18,7 @@ async fn a_wildcard_protects_its_sites_in_the_run_that_writes_it() {
     lab.settings = format!("records = {records:?}");
     lab.set_sites(["app.new", "app.direct", "app.alias", "app.lan"]);
 
-    assert!(lab.run("update --dry-run", 0).await.contains(", 1 hostname left alone\n"));
+    assert!(lab.run("update --dry-run", 0).await.contains(", 1 is left alone\n"));
     let update = lab.run("update", 0).await;
     assert_eq!(update.matches("free certificate does not cover this hostname").count(), 3);
     for host in ["app.new", "app.direct", "app.alias"] {

@@ -75,7 +75,7 @@ async fn the_pictures_work_without_scripts_on_a_phone_and_in_the_dark() {
 
             let vote = browser.text(".ipv4 .vote").await.join(" ");
             assert!(
-                ["3 IP lookups agree", "1 disagrees", "1 failed"]
+                ["Confirmed by 3 services", "1 disagrees", "1 failed"]
                     .iter()
                     .all(|part| vote.contains(part)),
                 "{vote}"

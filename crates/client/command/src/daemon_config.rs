@@ -130,13 +130,16 @@ impl DaemonConfig {
             Self::Active(ConfigStatus { restart_reason: Some(reason), .. }) => {
                 (reason.clone(), restart.to_owned())
             }
-            Self::Active(config) => (
-                format!(
-                    "{daemon} takes its hostnames from {}, not from the configuration file",
-                    config.records_override.as_ref()?
-                ),
-                format!("to use the hostnames in the file, start {daemon} without that setting"),
-            ),
+            Self::Active(config) => {
+                let origin = config.records_override.as_ref()?;
+                let setting = origin.trim_start_matches('$');
+                (
+                    format!(
+                        "{daemon} takes its hostnames from {origin}, not from the configuration file"
+                    ),
+                    format!("to use the saved hostnames, remove {setting}"),
+                )
+            }
         };
         let cleaner = Cleaner::default();
         Some((cleaner.clean(&message), cleaner.clean(&hint)))

@@ -46,7 +46,7 @@ fn blame_provider(account: &str, fault: &Fault, explanation: Explanation) -> Exp
     // Most accounts have the ID of their provider. Only a hosted one has a page for credentials.
     let hosted = registry::find(account).filter(|info| info.credential_page.is_some());
     let (culprit, hint) = match hosted.map(|info| without_remark(info.name)) {
-        Some(name) if is_unresolved => (format!("the name servers of {name} are down"), None),
+        Some(name) if is_unresolved => (format!("cannot look up {name}'s server"), None),
         Some(name) => (format!("{name} does not answer"), explanation.hint),
         None => (
             format!("the server of the account `{account}` does not answer"),

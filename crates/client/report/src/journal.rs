@@ -7,6 +7,7 @@
 
 use crate::event::{LogEvent, OutcomeSeverity, RecordEvent};
 use crate::human::StandardStream;
+use crate::style;
 
 /// The socket of the journal.
 pub const SOCKET: &str = "/run/systemd/journal/socket";
@@ -46,6 +47,8 @@ pub fn encode_systemd_entry(events: &[&LogEvent], stream: StandardStream, text: 
         (_, StandardStream::Err) => Priority::Warning,
     };
     fields.push(("PRIORITY", (priority as u8).to_string()));
+
+    let text = style::plain(text);
     let mut end = text.len().min(MAX_MESSAGE);
     while !text.is_char_boundary(end) {
         end -= 1;
@@ -98,6 +101,13 @@ mod tests {
             encode_systemd_entry(&[&LogEvent::Notice("x".into())], StandardStream::Err, "note: x");
         let text = String::from_utf8(entry).expect("text");
         assert_eq!(text, "SYSLOG_IDENTIFIER=dynflare\nPRIORITY=4\nMESSAGE=note: x\n");
+    }
+
+    #[test]
+    fn a_message_has_no_colours() {
+        let text = style::Style::Good.paint("up to date");
+        let entry = encode_systemd_entry(&[], StandardStream::Out, &text);
+        assert!(entry.ends_with(b"\nMESSAGE=up to date\n"));
     }
 
     #[test]

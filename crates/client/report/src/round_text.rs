@@ -12,12 +12,12 @@ use crate::history_event::HistoryEvent;
 use crate::human::{DetailLevel, min_detail};
 use crate::outcome_text::outcome_text;
 use crate::record_problem::RecordProblem;
+use crate::round_text::counts::HostnameCounts;
 use crate::style::Style;
 use crate::warning::{
     dns_problem, explain_warnings, has_difference, is_difference, record_warning,
 };
-use crate::words::{group, pluralize, record_note};
-use dynflare_core::address::Family;
+use crate::words::{group, record_note};
 use dynflare_core::dns_state::DnsState;
 use dynflare_core::plan::{PlanNote, UnmanagedReason};
 use dynflare_core::record_policy::GraceState;
@@ -28,6 +28,7 @@ use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;
 use std::sync::Arc;
 
+mod counts;
 #[cfg(test)]
 mod tests;
 
@@ -93,7 +94,7 @@ impl RoundResults<'_> {
     }
 }
 
-/// The number of changes, the changes, errors and notes.
+/// How many hostnames will change, the changes, errors and notes.
 pub fn preview_blocks(
     report: &RoundResults<'_>,
     detail: DetailLevel,
@@ -104,15 +105,8 @@ pub fn preview_blocks(
         return writer.errors();
     }
 
-    let pending = match report.count(OutcomeKind::Pending) {
-        0 if report.count(OutcomeKind::Failed) > 0 => None,
-        0 => Some("no changes pending".to_owned()),
-        changes => Some(format!("{} pending", pluralize(changes, "change"))),
-    };
-    let mut headline =
-        pending.map(|text| Style::Strong.paint(text)).into_iter().chain(writer.counts());
-
-    let headline = address_notes::text::with_count(&headline.join(" · "), report.address_notes);
+    let counts = HostnameCounts::new(report, cleaner).for_plan();
+    let headline = address_notes::text::with_count(&counts, report.address_notes);
     let mut blocks = vec![Block::Text(headline)];
     blocks.extend(writer.changes());
     blocks.extend(writer.existing_names());
@@ -125,23 +119,24 @@ pub fn preview_blocks(
     blocks
 }
 
-/// The kinds of outcomes that the summary counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The kinds of outcomes that the summary counts, the most important one first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum OutcomeKind {
+    Failed,
     Updated,
     Pending,
-    UpToDate,
     /// The record has the current address, but DNS or one of its options differs.
     Different,
-    /// The provider has the current address, and there is a warning about DNS.
-    NotConfirmed,
-    /// The machine has no address for the record.
-    Skipped,
-    /// The hostname of an app already works without the record.
-    LeftAlone,
     /// The record still has an address that the machine no longer has.
     Outdated,
-    Failed,
+    /// The provider has the current address, and there is a warning about DNS.
+    NotConfirmed,
+    UpToDate,
+    /// The hostname of an app already works without the record.
+    LeftAlone,
+    Paused,
+    /// The machine has no address for the record.
+    Skipped,
 }
 
 impl OutcomeKind {
@@ -435,6 +430,7 @@ impl<'a> RoundWriter<'a> {
             | OutcomeKind::NotConfirmed
             | OutcomeKind::Skipped
             | OutcomeKind::LeftAlone
+            | OutcomeKind::Paused
             | OutcomeKind::Failed => false,
         };
         let has_address_note = record.is_address()
@@ -443,63 +439,14 @@ impl<'a> RoundWriter<'a> {
         (is_useful || self.is_verbose()) && !is_difference(record, note) && !has_address_note
     }
 
-    /// `1 record updated, 3 up to date · IPv4 203.0.113.7 (3 services agree)`.
+    /// `1 hostname updated, 3 up to date · IPv4 203.0.113.7 (3 services agree)`.
     fn summary(&self) -> String {
         let detections = self.report.detections.iter();
         let addresses = detections
             .filter_map(|report| Some(format!("{} {}", report.label(), address_text(report)?)));
-        let counts = self
-            .counts()
+        let counts = HostnameCounts::new(self.report, self.cleaner)
+            .for_update()
             .map(|counts| address_notes::text::with_count(&counts, self.report.address_notes));
         counts.into_iter().chain(addresses).join(" · ")
-    }
-
-    /// Why records are skipped: ` (no IPv6)`.
-    fn missing_families(&self) -> String {
-        let is_missing = |family: &Family| {
-            self.report.records.iter().any(|record| {
-                matches!(
-                    record.outcome, RecordOutcome::Absent(absent) if absent == *family
-                )
-            })
-        };
-        let missing = Family::BOTH.into_iter().filter(is_missing).join(" or ");
-        if missing.is_empty() { String::new() } else { format!(" (no {missing})") }
-    }
-
-    /// How many records have which outcome, without pending changes:
-    /// `1 record updated, 3 up to date`.
-    fn counts(&self) -> Option<String> {
-        let count = |kind| self.report.count(kind);
-        let outcomes = [
-            (count(OutcomeKind::Updated), Style::Good.paint("updated")),
-            (count(OutcomeKind::Failed), Style::Bad.paint("failed")),
-            (count(OutcomeKind::Different), Style::Warning.paint("not up to date")),
-            (count(OutcomeKind::NotConfirmed), Style::Warning.paint("not confirmed by DNS")),
-            (count(OutcomeKind::UpToDate), Style::Good.paint("up to date")),
-            (count(OutcomeKind::Outdated), Style::Warning.paint("outdated")),
-            (count(OutcomeKind::Skipped), format!("skipped{}", self.missing_families())),
-            (self.report.paused.len(), "paused".to_owned()),
-        ];
-
-        let mut counts = Vec::new();
-        for (count, text) in outcomes {
-            if count > 0 {
-                let number =
-                    if counts.is_empty() { pluralize(count, "record") } else { count.to_string() };
-                counts.push(format!("{number} {text}"));
-            }
-        }
-
-        // Such a hostname has no records to count.
-        let is_left = |record: &&RecordEvent| {
-            record.outcome.is_left_alone() && hostname_text(record, self.cleaner).is_some()
-        };
-        let left =
-            self.report.records.iter().filter(is_left).unique_by(|record| &record.key.name).count();
-        if left > 0 {
-            counts.push(format!("{} left alone", pluralize(left, "hostname")));
-        }
-        (!counts.is_empty()).then(|| counts.join(", "))
     }
 }

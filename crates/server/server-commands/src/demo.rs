@@ -164,7 +164,7 @@ impl DemoEnvironment {
     }
 
     /// Runs one round of the real program.
-    async fn round(&self, mode: RoundMode) -> io::Result<RoundOutcome> {
+    async fn round(&self) -> io::Result<RoundOutcome> {
         let template = RecordTemplate::new(self.record.clone(), OwnerMark::unnamed(), Vec::new())
             .map_err(io::Error::other)?;
         let round = Round {
@@ -198,7 +198,7 @@ impl DemoEnvironment {
             },
             state: StateHandle::default(),
             now: 0,
-            mode,
+            mode: RoundMode::Apply,
             interrupt: Interrupt::default(),
             dns: None,
             is_forced: false,
@@ -233,7 +233,7 @@ async fn show(arguments: &Args, output: &Output) -> io::Result<Exit> {
     let demo = DemoEnvironment::new().await?;
     let text_output = Output { detail: DetailLevel::All, ..output.clone() };
     if output.format == OutputFormat::Json {
-        let outcome = demo.round(RoundMode::Apply).await?;
+        let outcome = demo.round().await?;
         let published = demo.published_values().await?;
         let exit = exit(&demo, &published);
         output.json(&json!({
@@ -274,11 +274,8 @@ async fn step(demo: &DemoEnvironment, arguments: &Args, output: &Output) -> io::
     let mut blocks = answer_blocks(&[&detection], &output.cleaner);
     blocks.insert(0, Block::Text(detection_text(&detection, &output.cleaner)));
     output.blocks(&blocks);
-    let plan = demo.round(RoundMode::Plan).await?;
-    output.line("\nPlanned change:");
-    print_records(plan, output);
     output.line("\nUpdate:");
-    print_records(demo.round(RoundMode::Apply).await?, output);
+    print_records(demo.round().await?, output);
     let published = demo.published_values().await?;
     output.line(&format!(
         "\nafter    {} A {}{}",

@@ -2,7 +2,7 @@
 
 use crate::deletion::RecordDeletion;
 use crate::lookup::RecordPlace;
-use crate::name_answer::ANSWERING_TYPES;
+use crate::name_answer::{ANSWERING_TYPES, NameAnswer};
 use crate::name_change::AnswerChange;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
@@ -31,7 +31,7 @@ pub(super) fn describe(
     for AnswerChange { place, before, after, .. } in answers {
         let (Some(before), Some(after)) = (before, after) else { continue };
         if before.to_string() != after.to_string() {
-            add(&place.key, format!("{before} -> {after}"));
+            add(&place.key, describe_answer(before, after));
             shown.extend(ANSWERING_TYPES.map(|rtype| place.with_type(rtype).key));
         }
     }
@@ -51,4 +51,46 @@ pub(super) fn describe(
         }
     }
     previews
+}
+
+fn describe_answer(before: &NameAnswer, after: &NameAnswer) -> String {
+    let falls_back = before.has_own_records() && after.wildcard.is_some();
+    if !falls_back {
+        return format!("{before} -> {after}");
+    }
+
+    let text = "The wildcard will answer for this hostname instead";
+    if before.values() == after.values() && before.is_proxied() == after.is_proxied() {
+        return text.to_owned();
+    }
+    let loses_proxy = before.is_proxied() && !after.is_proxied();
+    let remark = if loses_proxy { " and without Cloudflare's proxy" } else { "" };
+    format!("{text}, with {}{remark}", NameAnswer { wildcard: None, ..after.clone() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::record::RecordType;
+    use dynflare_engine::event::ExistingValues;
+
+    fn answer(address: &str, is_proxied: bool) -> NameAnswer {
+        let values = ExistingValues { values: vec![address.to_owned()], is_proxied, ttl: None };
+        NameAnswer { sets: [(RecordType::A, values)].into(), wildcard: None }
+    }
+
+    #[test]
+    fn the_answer_of_a_wildcard_is_only_shown_if_it_differs() {
+        for (after, end) in [
+            (answer("192.0.2.1", true), ""),
+            (answer("192.0.2.2", true), ", with 192.0.2.2 via Cloudflare's proxy"),
+            (answer("192.0.2.1", false), ", with 192.0.2.1 and without Cloudflare's proxy"),
+        ] {
+            let after = NameAnswer { wildcard: DomainName::parse("*.example.org").ok(), ..after };
+            assert_eq!(
+                describe_answer(&answer("192.0.2.1", true), &after),
+                format!("The wildcard will answer for this hostname instead{end}")
+            );
+        }
+    }
 }

@@ -194,6 +194,9 @@ fn summarize(
         _ if failing > 0 && is_only_address_unknown(status) => {
             (StatusIcon::Bad, names(failing, "cannot be checked", "cannot be checked"))
         }
+        _ if failing > 0 && failing == status.count_names(&[RecordCondition::Failing]) => {
+            (StatusIcon::Bad, names(failing, "cannot be updated", "cannot be updated"))
+        }
         _ if failing > 0 => (StatusIcon::Bad, not_up_to_date(failing)),
         (Some(problem), ..) => (StatusIcon::Bad, problem.title.clone()),
         (None, 0, _) if unconfirmed > 0 => (

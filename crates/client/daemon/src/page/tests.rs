@@ -221,8 +221,8 @@ fn says_first_whether_all_records_are_up_to_date() {
     for (records, title, sentence) in [
         (vec![up_to_date("a")], "Up to date", "The hostname is up to date"),
         (vec![up_to_date("a"), up_to_date("b")], "Up to date", "Both hostnames are up to date"),
-        (vec![up_to_date("a"), failing("b")], "1 problem", "1 of 2 hostnames is not up to date"),
-        (vec![failing("a")], "1 problem", "The hostname is not up to date"),
+        (vec![up_to_date("a"), failing("b")], "1 problem", "1 of 2 hostnames cannot be updated"),
+        (vec![failing("a")], "1 problem", "The hostname cannot be updated"),
     ] {
         let page = shown(&checked(records), &[]);
         assert!(page.contains(&format!("<title>{title} · Dynflare</title>")), "{page}");
@@ -271,7 +271,7 @@ fn the_headline_never_contradicts_a_record_or_a_problem() {
         ),
         (unanswered, "1 of 2 hostnames is not up to date", "Waiting for the provider"),
         (outdated, "1 of 2 hostnames is not up to date", "Outdated"),
-        (failing("a"), "1 of 2 hostnames is not up to date", "Failing"),
+        (failing("a"), "1 of 2 hostnames cannot be updated", "Failing"),
         (warned(true), "1 of 2 hostnames is not up to date", "Not up to date"),
     ];
     for (record, expected, state) in records {
@@ -480,7 +480,7 @@ fn a_name_is_not_called_outdated_while_its_address_is_unknown() {
     assert!(text.contains("Not confirmed") && !text.contains("Outdated"), "{text}");
 
     let with_other_problem = checked(vec![not_agreed, failing("b")]);
-    assert_eq!(headline(&shown(&with_other_problem, &[])).1, "2 hostnames are not up to date");
+    assert_eq!(headline(&shown(&with_other_problem, &[])).1, "2 hostnames cannot be updated");
 }
 
 /// The status of a machine with IPv4 and IPv6 whose Internet connection is down.

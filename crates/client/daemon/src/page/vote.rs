@@ -19,7 +19,6 @@ enum Part {
     /// It has answered through a VPN or a proxy.
     Detour,
     Failed,
-    NotNeeded,
 }
 
 impl Part {
@@ -42,7 +41,6 @@ impl Part {
             Self::Disagreed => "disagreed",
             Self::Undecided | Self::Detour => "undecided",
             Self::Failed => "failed",
-            Self::NotNeeded => "unneeded",
         }
     }
 
@@ -50,18 +48,17 @@ impl Part {
     fn describe(self, count: usize, has_majority: bool) -> String {
         let ending = if count == 1 { "s" } else { "" };
         match self {
-            Self::Agreed => format!("{} agree{ending}", pluralize(count, "IP lookup")),
+            Self::Agreed => format!("Confirmed by {}", pluralize(count, "service")),
             Self::Disagreed => format!("{count} disagree{ending}"),
             Self::Undecided => format!("{} without a majority", pluralize(count, "answer")),
             Self::Detour => format!("{} through a VPN or proxy", pluralize(count, "answer")),
             Self::Failed if has_majority => format!("{count} failed"),
             Self::Failed => format!("{} failed", pluralize(count, "IP lookup")),
-            Self::NotNeeded => format!("{count} not needed"),
         }
     }
 }
 
-/// The operators that had each part. Those that were not needed have no name.
+/// The operators that had each part.
 pub(super) struct Vote<'a>(BTreeMap<Part, Vec<&'a str>>);
 
 impl<'a> Vote<'a> {
@@ -71,14 +68,8 @@ impl<'a> Vote<'a> {
             .iter()
             .map(|ballot| (Part::of(ballot, status), ballot.operator.as_str()));
         let mut operators: BTreeMap<Part, Vec<&str>> = BTreeMap::new();
-        let mut open_seats = status.panel;
         for (part, operator) in ballots.sorted().unique_by(|(_, operator)| *operator) {
             operators.entry(part).or_default().push(operator);
-            open_seats = open_seats.saturating_sub(1);
-        }
-
-        if status.verdict == AddressVerdict::Agreed && !operators.is_empty() && open_seats > 0 {
-            operators.insert(Part::NotNeeded, vec![""; open_seats as usize]);
         }
         Self(operators)
     }
@@ -87,7 +78,7 @@ impl<'a> Vote<'a> {
         self.0.contains_key(&Part::Agreed)
     }
 
-    /// The answers as a clause: `3 IP lookups agree, 1 disagrees, 1 failed`.
+    /// The answers as a clause: `Confirmed by 3 services, 1 disagrees, 1 failed`.
     pub(super) fn summary(&self) -> String {
         self.0
             .iter()
@@ -109,9 +100,7 @@ impl<'a> Vote<'a> {
                     @for (part, operators) in &self.0 {
                         span {
                             @for operator in operators {
-                                i class=(part.class()) title=[
-                                    (!operator.is_empty()).then(|| text(operator))
-                                ] {}
+                                i class=(part.class()) title=(text(operator)) {}
                             }
                             (part.describe(operators.len(), self.has_majority()))
                         } " "
@@ -157,13 +146,13 @@ mod tests {
     }
 
     #[test]
-    fn each_operator_has_one_dot_and_open_seats_were_not_needed() {
+    fn each_operator_that_was_asked_has_one_dot() {
         let answers =
             [("a", "timeout"), ("a", "203.0.113.7"), ("b", "203.0.113.7"), ("c", "203.0.113.7")];
         let status = status(AddressVerdict::Agreed, &answers);
 
-        assert_eq!(dots(&status), ["agreed", "agreed", "agreed", "unneeded", "unneeded"]);
-        assert_eq!(Vote::of(&status).summary(), "3 IP lookups agree, 2 not needed");
+        assert_eq!(dots(&status), ["agreed", "agreed", "agreed"]);
+        assert_eq!(Vote::of(&status).summary(), "Confirmed by 3 services");
     }
 
     #[test]

@@ -156,7 +156,7 @@ note: b.example.org A: the existing record 198.51.100.9 is left unchanged, becau
 note: b.example.org A: if the hostname also has an IPv6 address, the provider may \
          delete it, because each update replaces all addresses
 note: everyone can read the token
-1 record updated, 1 failed, 2 up to date · IPv4 203.0.113.7 (3 of 4 services agree)";
+1 hostname failed, 1 updated, 2 up to date · IPv4 203.0.113.7 (3 of 4 services agree)";
     assert_eq!(text(update_blocks, &records, &notes, DetailLevel::All), expected);
 }
 
@@ -211,7 +211,7 @@ fn a_plan_begins_with_the_number_of_changes_and_ends_with_the_command_that_appli
         vec![PlanNote::Adopted(ObservedValue { content: "198.51.100.7".to_owned(), id: None })];
     let records = [first, event("b", pending()), event("c", unchanged())];
     let expected = "\
-2 changes pending · 1 record up to date
+2 hostnames will change, 1 is up to date
 a.example.org A: 198.51.100.7 -> 203.0.113.7
 b.example.org A: 198.51.100.7 -> 203.0.113.7
 to apply them, run `dynflare update`";
@@ -219,7 +219,19 @@ to apply them, run `dynflare update`";
         assert_eq!(text(plan, &records, &[], detail), expected);
     }
     let nothing = text(plan, &records[2..], &[], DetailLevel::All);
-    assert_eq!(nothing, "no changes pending · 1 record up to date");
+    assert_eq!(nothing, "no changes pending · 1 hostname is up to date");
+}
+
+#[test]
+fn a_hostname_counts_once_with_the_most_important_outcome_of_its_records() {
+    let no_ipv6 = |name| event(name, RecordOutcome::Absent(Family::V6));
+    for (records, expected) in [
+        ([no_ipv6("a"), event("a", pending())], "1 hostname will change"),
+        ([event("a", pending()), event("a", failed("refused"))], "1 hostname failed"),
+        ([no_ipv6("a"), event("b", pending())], "1 hostname will change, 1 is skipped (no IPv6)"),
+    ] {
+        assert_eq!(text(plan, &records, &[], DetailLevel::All).lines().next(), Some(expected));
+    }
 }
 
 #[test]

@@ -30,7 +30,7 @@ impl VisitorLink {
             Self::Record => "DNS record",
             Self::Resolver => "DNS lookup",
             Self::Proxy => "Proxy",
-            Self::Connection => "Internet connection",
+            Self::Connection => "CGNAT",
             Self::Listener => "Your app",
             Self::Outside => "From the Internet",
             Self::Inside => "From your network",
