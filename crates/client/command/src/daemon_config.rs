@@ -135,7 +135,8 @@ impl DaemonConfig {
                 let setting = origin.trim_start_matches('$');
                 (
                     format!(
-                        "{daemon} takes its hostnames from {origin}, not from the configuration file"
+                        "{daemon} takes its hostnames from {origin}, not from the configuration \
+                         file"
                     ),
                     format!("to use the saved hostnames, remove {setting}"),
                 )

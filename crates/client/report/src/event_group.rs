@@ -157,9 +157,8 @@ mod tests {
     fn records_that_recover_together_share_a_line() {
         assert_eq!(
             texts(&[recovered("a.example.org"), recovered("b.example.org")]),
-            [
-                "a.example.org A and b.example.org A at cloudflare: up to date again after 10 minutes"
-            ]
+            ["a.example.org A and b.example.org A at cloudflare: up to date again after 10 \
+                 minutes"]
         );
     }
 }

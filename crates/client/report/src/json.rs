@@ -7,6 +7,7 @@ use crate::existing_names::left_reason;
 use crate::fault_text::explain_fault;
 use crate::nat::NatReport;
 use crate::status::RecordState;
+use crate::style;
 use crate::warning::{dns_problem, warnings};
 use crate::{cause, words};
 use dynflare_core::fault::Fault;
@@ -20,7 +21,7 @@ use serde_json::{Value, json};
 pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
     let (kind, mut object) = match event {
         LogEvent::Notice(text) | LogEvent::Lifecycle(text) => {
-            ("note", json!({ "text": cleaner.mask_secrets(text) }))
+            ("note", json!({ "text": cleaner.mask_secrets(&style::plain(text)) }))
         }
         LogEvent::Record(event) | LogEvent::RepeatedProblem(event) => {
             let mut object = record(event, cleaner);

@@ -163,7 +163,7 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
     let imported = host.paste(&command, "");
     assert!(!imported.contains("service install"), "{imported}");
     assert!(host.paste(&copy(&imported, "dynflare check"), "").contains("is valid"));
-    assert!(host.paste(&copy(&imported, "dynflare plan"), "").contains(" hostname"));
+    assert!(host.paste(&copy(&imported, "dynflare plan"), "").contains("1 hostname will change"));
     assert!(!host.has_record("home"));
 
     host.paste(&copy(&imported, "--detach"), "");

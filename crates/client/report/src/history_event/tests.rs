@@ -37,8 +37,8 @@ fn every_kind_of_event_is_one_sentence() {
             cause: cause.clone(),
             hint: None
         }),
-        "home.example.org A at cloudflare: failing for 12 minutes (3 times in a row): the token was \
-         rejected"
+        "home.example.org A at cloudflare: failing for 12 minutes (3 times in a row): the token \
+         was rejected"
     );
     assert_eq!(
         sentence(HistoryEventDetails::Failing {

@@ -451,8 +451,8 @@ fn verbose_output_contains_complete_tables() {
     let shown = text(&everything(), DetailLevel::Verbose);
     for line in [
         "hostname | type | account | value | state | changed | confirmed by | next attempt",
-        "home.example.org | A | cloudflare | 203.0.113.7 | up to date | 60 seconds ago | 4 of 4 name \
-         servers in 0.8 s | ",
+        "home.example.org | A | cloudflare | 203.0.113.7 | up to date | 60 seconds ago | 4 of 4 \
+         name servers in 0.8 s | ",
         "www.example.org | A | cloudflare |  | failing for 10 minutes |  |  | in 60 seconds",
         "IPv4 | liar | Liar |  | 192.0.2.1",
         "manual request (kick) | active | 2 | 30 seconds ago",

@@ -157,8 +157,8 @@ mod tests {
                 vec!["bind"],
                 vec![(
                     ProblemLevel::Error,
-                    "this machine's clock is 10 minutes behind that of 3 servers: signed requests to \
-                     `bind` will be rejected",
+                    "this machine's clock is 10 minutes behind that of 3 servers: signed \
+                     requests to `bind` will be rejected",
                 )],
             ),
             (

@@ -94,8 +94,8 @@ mod tests {
         let events =
             [event(names[0], pending()), event(names[1], pending()), event(names[2], unchanged)];
         let findings = judge(&events, &incidents, 1_000, &Cleaner::default());
-        let message = "the last update of a.example A and b.example A at cf failed 100 seconds ago: the \
-                       token cannot write";
+        let message = "the last update of a.example A and b.example A at cf failed 100 seconds \
+                       ago: the token cannot write";
         assert_eq!(level_and_message(findings), [(ProblemLevel::Error, message.to_owned())]);
     }
 }

@@ -359,8 +359,8 @@ mod tests {
             (
                 RecordOutcome::Grace(Family::V4, 60),
                 ProblemLevel::Note,
-                "this machine has no IPv4 address; the record will be deleted in 60 seconds unless an \
-                 address appears",
+                "this machine has no IPv4 address; the record will be deleted in 60 seconds \
+                 unless an address appears",
             ),
             (
                 RecordOutcome::NotAgreed(Family::V4),
