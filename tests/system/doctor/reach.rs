@@ -97,6 +97,8 @@ fn names_a_program_that_is_missing_or_listens_at_the_wrong_address() {
     site.add_device();
     let doctor = |port: u16| site.doctor("home", &format!("home.example.org:{port}"));
     doctor(8001).reports(1, ["visitors cannot connect: no app answers"; 2]).hints("start your app");
+    site.doctor_with("home", "home.example.org:8001", &[("DYNFLARE_IN_CONTAINER", "true")])
+        .shows("start your app on TCP port 8001\n");
 
     let _loopback = site.listen("127.0.0.1:8002");
     doctor(8002).reports(1, ["only on loopback"; 2]).hints("listen on 0.0.0.0:8002");

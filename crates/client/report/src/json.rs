@@ -228,3 +228,14 @@ fn step(change: &RecordChange, cleaner: &Cleaner) -> Value {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_note_has_no_colours() {
+        let note = LogEvent::Lifecycle(style::Style::Good.paint("up to date"));
+        assert_eq!(event(&note, 0, &Cleaner::default())["text"], "up to date");
+    }
+}

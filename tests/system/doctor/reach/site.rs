@@ -225,10 +225,20 @@ impl Site {
 
     /// Runs the command at home, with this record in the configuration.
     pub(super) fn doctor(&self, record: &str, arguments: &str) -> Diagnosis {
+        self.doctor_with(record, arguments, &[])
+    }
+
+    /// The same with environment variables.
+    pub(super) fn doctor_with(
+        &self,
+        record: &str,
+        arguments: &str,
+        variables: &[(&str, &str)],
+    ) -> Diagnosis {
         let (_server, config) = (self.start_server(), self.config(record));
         let words: Vec<&str> =
             ["doctor", "--config", &config].into_iter().chain(arguments.split(' ')).collect();
-        let output = self.lab.run(LabHost::HOME, dynflare(words));
+        let output = self.lab.run(LabHost::HOME, dynflare(words).envs(variables));
         Diagnosis { text: output.text(), exit: output.code }
     }
 }
