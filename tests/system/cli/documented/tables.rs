@@ -263,7 +263,7 @@ pub(crate) const FOREIGN: &[Foreign] = &[
     ),
     (
         "docs/guide/installation.md",
-        "apt install ./target/dynflare_*.deb$",
+        "apt install \"$(cargo xtask package deb target/release/dynflare target)\"$",
         "it installs a package",
         Some(("tests/system/service/packages.rs", "dpkg")),
     ),
@@ -284,7 +284,7 @@ pub(crate) const FOREIGN: &[Foreign] = &[
     ),
     (
         "docs/guide/installation.md",
-        "dnf install ./target/dynflare-*.rpm$",
+        "dnf install \"$(cargo xtask package rpm target/release/dynflare target)\"$",
         "it installs a package",
         Some(("tests/system/service/packages.rs", "rpm")),
     ),
