@@ -25,7 +25,7 @@ async fn home_assistant_says_that_its_configuration_tab_replaces_the_hostnames_o
     let load = async || visitor.send("GET", "/", "", "").await;
     let page = wait_for(load, |page| page.body.contains("Last check")).await;
     page.shows(&["1 hostname is no longer updated", "remove all hostnames there"]);
-    visitor.get("/accounts").await.shows(&["Configuration tab has hostnames"]);
+    visitor.get("/add").await.shows(&["Configuration tab has hostnames"]);
 }
 
 #[dynflare_testkit::test]
