@@ -347,9 +347,9 @@ async fn a_standby_does_not_offer_to_delete_the_records_of_the_writer() {
     let mut writer = Replica::start(&lab, &cluster, ("notes", "pod-1"), TOKEN);
     writer.says("created 203.0.113.7").await;
 
-    let other_lab = world().await;
-    other_lab.folder.file("dynflare.toml", &other_lab.config(&SETTINGS.replace(":home", ":nas")));
-    let mut standby = Replica::start(&other_lab, &cluster, ("notes", "pod-2"), OTHER_TOKEN);
+    // The second replica does not know the hostname that the first one has written.
+    lab.folder.file("dynflare.toml", &lab.config(&SETTINGS.replace(":home", ":nas")));
+    let mut standby = Replica::start(&lab, &cluster, ("notes", "pod-2"), OTHER_TOKEN);
     standby.says("standby").await;
     wait_until("the standby has the writer's state", async || {
         standby.signal(Signal::USR1);
