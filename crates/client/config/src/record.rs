@@ -240,7 +240,11 @@ pub fn complete_notation(
     let name = match zone {
         None => name.as_str(),
         Some(zone) if zone == name => "@",
-        Some(zone) => name.relative_to(zone).unwrap_or(name.as_str()),
+        // `www.example.org.example.org` must not be read as `www.example.org`.
+        Some(zone) => name
+            .relative_to(zone)
+            .filter(|short| DomainName::parse_in(short, zone).is_ok_and(|read| read == *name))
+            .unwrap_or(name.as_str()),
     };
     let zone = zone.map_or("auto", DomainName::as_str);
     format!("{account}:{zone}:{}:{name}", types.iter().join("+"))
