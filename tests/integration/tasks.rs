@@ -12,3 +12,5 @@ mod safe_changes;
 mod shared_state;
 #[cfg(target_os = "linux")]
 pub(crate) mod whole_name;
+#[cfg(target_os = "linux")]
+mod with_apps;

@@ -226,6 +226,11 @@ impl DiscoverySettings {
         self.domains.iter().map(|domain| domain.name.as_str()).unique().collect()
     }
 
+    /// The account of each entry of `domains`.
+    pub fn account_names(&self) -> impl Iterator<Item = &str> {
+        self.domains.iter().map(|domain| domain.account.as_str())
+    }
+
     /// The accounts that get a name, and whether its records can and may be deleted there.
     pub fn accounts_for(&self, name: &DomainName) -> Vec<(&str, bool)> {
         let mut entries = self.entries_for(name);

@@ -33,7 +33,12 @@ pub fn all(draft: &ConfigDraft) -> Result<BTreeMap<String, &'static ProviderInfo
     let used = settings.all_records().map(|record| record.account.as_str());
     let unused = settings.unused_accounts.iter().map(|account| account.value.as_str());
 
-    let names: BTreeSet<&str> = used.chain(unused).chain(draft.file.keys(&["providers"])).collect();
+    let mut names: BTreeSet<&str> = used.chain(unused).collect();
+    names.extend(draft.file.keys(&["providers"]));
+    if let Some(discovery) = &settings.discovery {
+        names.extend(discovery.account_names());
+    }
+
     Ok(names
         .into_iter()
         .filter_map(|name| Some((name.to_owned(), draft.provider_of(name)?)))

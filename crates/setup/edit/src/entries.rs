@@ -106,6 +106,20 @@ impl<'s> ConfigEntries<'s> {
         EditError::usage(&format!("cannot remove {text}"), REQUESTED_BY_APP, Some(&hint))
     }
 
+    /// The error for pausing the hostname of an app, which only an entry of `records` can do.
+    /// `None` for other hostnames.
+    pub(crate) fn pausing_error(&self, text: &str) -> Option<EditError> {
+        let name = DomainName::parse(&RecordSelector::parse(text).name).ok()?;
+        if self.by_name.contains_key(name.as_str()) || !self.is_requested_by_service(name.as_str())
+        {
+            return None;
+        }
+
+        let entry = self.settings.discovery.as_ref()?.pausing_entry(&name)?;
+        let hint = format!("add `{entry}` to `records`, and remove that entry to resume");
+        Some(EditError::usage(&format!("cannot pause {text}"), REQUESTED_BY_APP, Some(&hint)))
+    }
+
     /// How to make discovery skip the selected hostname.
     fn step_to_skip(&self, selector: &RecordSelector) -> Option<String> {
         let name = DomainName::parse(&selector.name).ok()?;

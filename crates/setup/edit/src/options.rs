@@ -67,7 +67,13 @@ pub fn set(
 
     let mut edit = PreparedEdit::new(draft);
     let settings = edit.draft.settings_without_secrets()?;
-    let entries = ConfigEntries::new(&settings).require(selector, "change")?;
+    let configured = ConfigEntries::new(&settings);
+    if given.get("paused") == Some("true")
+        && let Some(error) = configured.pausing_error(selector)
+    {
+        return Err(error);
+    }
+    let entries = configured.require(selector, "change")?;
 
     let (options, types) = take_types(&given)?;
     let has_separate_families = types.as_ref().is_some_and(|types| types.len() > 1)
