@@ -21,14 +21,16 @@ async fn a_hostname_from_the_variable_stays_listed_until_it_is_added_again() {
     page.shows(&[
         "1 hostname is up to date",
         "nas.example.org A is no longer updated",
-        "href=\"add?names=nas.example.org&amp;",
+        "href=\"add?names=cloudflare%3Aauto%3AA%3Anas.example.org&amp;",
         "Add it again",
     ]);
 
-    let form = visitor.get("/add?names=nas.example.org").await;
-    form.shows(&["value=\"nas.example.org\""]);
+    visitor.submit(&page, "/doctor", "").await.shows(&["Dismiss this note"]);
 
-    let added = visitor.submit(&form, "/add", "names=nas.example.org").await;
+    let form = visitor.get("/add?names=cloudflare:auto:A:nas.example.org").await;
+    form.shows(&["value=\"cloudflare:auto:A:nas.example.org\""]);
+
+    let added = visitor.submit(&form, "/add", "names=cloudflare:auto:A:nas.example.org").await;
     added.shows(&["Added nas.example.org"]);
     wait_for(
         async || visitor.send("GET", "/", "", "").await,

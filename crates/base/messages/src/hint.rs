@@ -9,18 +9,22 @@ use std::fmt;
 /// A task that both a command and the page can do.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HintAction {
-    /// Add this name.
+    /// Add these names or entries, which are separated by spaces.
     AddName(String),
     /// Choose a name, and check one of its ports.
     CheckPort,
     /// Run the checks of `doctor`.
     Diagnose,
+    /// End the note about the removed records with this selector.
+    DismissNote(String),
     /// Replace the credentials of this account.
     LogIn(String),
     /// Show the accounts, where an unused one can be removed.
     ShowAccounts,
     /// Show the answer of each source.
     ShowAnswers,
+    /// Show the notification targets, where one can be tested.
+    ShowNotifications,
     /// Set options of a name.
     SetOptions {
         /// The name, which can start with its account.
@@ -111,6 +115,12 @@ impl Hint {
     #[must_use]
     pub fn and_command(self, clause: impl Into<String>, action: HintAction) -> Self {
         self.and(Self::command(clause, action))
+    }
+
+    /// Replaces what the user reads next to the button, if the command has a condition.
+    #[must_use]
+    pub fn with_advice(self, advice: impl Into<String>) -> Self {
+        Self { advice: advice.into(), ..self }
     }
 
     /// What the user must still read next to the button.

@@ -9,6 +9,7 @@ use crate::failure;
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
+use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::quote;
 use dynflare_net::{atomic_file, http_date};
@@ -100,7 +101,12 @@ impl MessageLoss {
             Some(hint) => format!("{hint}; then {test}"),
             None => format!("{test} to see whether it works again"),
         };
-        DaemonProblem { is_warning: true, ..DaemonProblem::new(&self.title, cause, Some(&hint)) }
+        let advice = Hint::from(self.hint.clone().unwrap_or_default())
+            .and("send a test message to see whether it works again");
+        let page_hint = Hint::command(&hint, HintAction::ShowNotifications).with_advice(advice);
+
+        let problem = DaemonProblem::new(&self.title, cause, Some(&hint));
+        DaemonProblem { is_warning: true, page_hint: Some(page_hint), ..problem }
     }
 }
 

@@ -175,32 +175,34 @@ pub fn left_over_reason(
 
 /// What to do about a record that keeps an address of a family that is gone.
 pub(crate) fn outdated_hint(record: &RecordEvent, family: Family) -> Hint {
-    let step = step_to_drop_family(record, family);
-
     // The record's own source, such as a fixed IPv4 address, need not depend on the network.
     if record.entry.named_source.is_some() {
-        return format!("if that is intended, {step}").into();
+        return hint_to_drop_family("if that is intended", record, family);
     }
 
-    let advice = format!("if {family} does not come back, {step}");
+    let advice = hint_to_drop_family(&format!("if {family} does not come back"), record, family);
     match host_network_hint(family) {
         Some(hint) => Hint::from(hint).with_detail(advice),
-        None => advice.into(),
+        None => advice,
     }
 }
 
 /// How to stop publishing a family. That depends on where the record is configured.
-fn step_to_drop_family(record: &RecordEvent, family: Family) -> String {
+fn hint_to_drop_family(condition: &str, record: &RecordEvent, family: Family) -> Hint {
     let other = family.other();
 
     if let Some(Ipv6Remedy::ChangeVariable(step)) = &record.entry.ipv6_remedy {
-        format!("{step} to publish only {other}, and {DELETE_RECORD}")
+        format!("{condition}, {step} to publish only {other}, and {DELETE_RECORD}").into()
     } else if record.entry.is_in_file && record.is_address() {
-        let name = quote(record.key.name.as_str());
+        let name = record.key.name.as_str();
         let rtype = RecordType::from(other);
-        format!("run `dynflare set {name} type={rtype}` to publish only {other}")
+        let step =
+            format!("run `dynflare set {} type={rtype}` to publish only {other}", quote(name));
+        let action = HintAction::set(format!("{}:{name}", record.account), "type", rtype);
+        Hint::command(format!("{condition}, {step}"), action)
+            .with_advice(format!("{condition}, publish only {other}"))
     } else {
-        DELETE_RECORD.to_owned()
+        format!("{condition}, {DELETE_RECORD}").into()
     }
 }
 

@@ -63,10 +63,14 @@ pub fn add(
         if settings.notify[existing].event_kinds == settings.notify[&name].event_kinds {
             edit.note(format!("the notification target `{existing}` has these settings already"));
         } else {
+            let removal = if edit.draft.is_for_browser {
+                "remove it".to_owned()
+            } else {
+                format!("run `dynflare notify remove {}`", shell::quote(existing))
+            };
             edit.note(format!(
                 "`{existing}` is the same notification target, but with other events; to change \
-                 its events, run `dynflare notify remove {}`, and add it again",
-                shell::quote(existing)
+                 its events, {removal}, and add it again"
             ));
         }
         return Ok(existing.clone());

@@ -41,9 +41,9 @@ impl PageButton {
         Self::new("Check now", PageRoute::Check, Request::Form(fields))
     }
 
-    /// Opens the form for a new hostname with one that is no longer updated.
-    pub(super) fn add_again(name: &str) -> Self {
-        Self::new("Add it again", PageRoute::Add, Request::Query("names", name.to_owned()))
+    /// Opens the form for a new hostname with an entry that is no longer updated.
+    pub(super) fn add_again(entry: String) -> Self {
+        Self::new("Add it again", PageRoute::Add, Request::Query("names", entry))
     }
 
     /// Ends the note about these removed records, and leaves DNS as it is.
@@ -59,13 +59,16 @@ impl PageButton {
     /// The button for an action. `None` if the page cannot do it.
     pub(super) fn of(action: &HintAction) -> Option<Self> {
         Some(match action.clone() {
-            HintAction::AddName(name) => {
-                Self::new("Add this hostname", PageRoute::Add, Request::Query("names", name))
+            HintAction::AddName(names) => {
+                let label =
+                    if names.contains(' ') { "Add these hostnames" } else { "Add this hostname" };
+                Self::new(label, PageRoute::Add, Request::Query("names", names))
             }
             HintAction::CheckPort => {
                 Self::new("Choose a hostname to check a port", PageRoute::Home, Request::Link)
             }
             HintAction::Diagnose => Self::doctor(),
+            HintAction::DismissNote(selector) => Self::dismiss_note(selector),
             HintAction::LogIn(account) => Self::new(
                 "Replace the credentials",
                 PageRoute::Accounts,
@@ -74,6 +77,9 @@ impl PageButton {
             HintAction::ShowAccounts => Self::new("Accounts", PageRoute::Accounts, Request::Link),
             HintAction::ShowAnswers => {
                 Self::new("Show the IP lookups", PageRoute::Diagnosis, Request::Link)
+            }
+            HintAction::ShowNotifications => {
+                Self::new("Show the notification targets", PageRoute::Notifications, Request::Link)
             }
             HintAction::SetOptions { selector, options } => Self::for_options(selector, options)?,
             HintAction::TryAgain => Self::new(

@@ -36,6 +36,18 @@ impl PageFrame {
         html! { (self.steps(hint, None)) (details(&[hint.details()])) }
     }
 
+    /// The same for a note after a success. Its button must not look like the next step.
+    pub fn optional_advice(&self, hint: &Hint) -> Markup {
+        match hint.action().and_then(PageButton::of) {
+            Some(button) if self.offers(&button) => html! {
+                (paragraph(hint.advice()))
+                (self.secondary_buttons(&[button]))
+                (details(&[hint.details()]))
+            },
+            _ => self.advice(hint),
+        }
+    }
+
     fn steps(&self, hint: &Hint, fallback: Option<&HintAction>) -> Markup {
         match hint.action().or(fallback).and_then(PageButton::of) {
             Some(button) if self.offers(&button) => {

@@ -6,6 +6,7 @@ use crate::page::{PageContent, paragraph, section};
 use dynflare_report::address_notes::AddressNoteKind;
 use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::address_notes::text::MAX_EXPLAINED;
+use itertools::Itertools as _;
 use maud::{Markup, html};
 
 /// The section with all notes, or an empty element in its place.
@@ -50,7 +51,7 @@ fn render_note(note: &NoteGroup<'_>, page: PageContent<'_>) -> Markup {
 }
 
 fn render_buttons(note: &NoteGroup<'_>, page: PageContent<'_>) -> Markup {
-    let add_again = PageButton::add_again(&note.first().record.name);
+    let add_again = PageButton::add_again(complete_entry(note));
     let dismiss = PageButton::dismiss_note(note.selector());
 
     if note.is_removed_hostname() && page.frame.offers(&add_again) {
@@ -58,4 +59,12 @@ fn render_buttons(note: &NoteGroup<'_>, page: PageContent<'_>) -> Markup {
     } else {
         page.frame.optional_buttons(&[dismiss])
     }
+}
+
+/// The removed records with their account and types. Without the account, a hostname that was only
+/// in a local DNS server could be published at another provider.
+fn complete_entry(note: &NoteGroup<'_>) -> String {
+    let record = &note.first().record;
+    let types = note.notes().iter().map(|one| &one.record.rtype).sorted().join("+");
+    format!("{}:auto:{types}:{}", record.account, record.name)
 }

@@ -30,8 +30,10 @@ pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
     };
 
     let mut problems = Vec::new();
-    for DaemonProblem { title, cause, hint, .. } in status.all_problems(page.now) {
-        problems.push(general(&title, Explanation::of_texts(&cause, hint.as_deref())));
+    for DaemonProblem { title, cause, hint, page_hint, .. } in status.all_problems(page.now) {
+        let mut explanation = Explanation::of_texts(&cause, hint.as_deref());
+        explanation.hint = page_hint.or(explanation.hint);
+        problems.push(general(&title, explanation));
     }
 
     let is_missing = |address| detection::is_missing(status, address);

@@ -16,6 +16,9 @@ pub struct DaemonProblem {
     pub cause: String,
     /// What the user can do.
     pub hint: Option<String>,
+    /// The same hint with a button, if the web UI has one for it.
+    #[serde(skip)]
+    pub page_hint: Option<Hint>,
     /// Whether names may be missing or outdated because of it. The daemon is then not healthy.
     pub is_failure: bool,
     /// Whether the records are updated as configured despite it.
@@ -31,6 +34,7 @@ impl DaemonProblem {
             title: title.into(),
             cause: cause.into(),
             hint,
+            page_hint: None,
             is_failure: false,
             is_warning: false,
         }

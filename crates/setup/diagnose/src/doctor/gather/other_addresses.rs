@@ -8,6 +8,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_edit::name_answer::read_from_dns;
 use dynflare_edit::{lookup, unconfigured};
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_provider::push::OmittedFamily;
 use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::address_notes::text::describe_other_family;
@@ -49,7 +50,13 @@ pub(super) async fn check(
         if note.kind == AddressNoteKind::NotConfigured {
             hint.push_str(deletion_remark(&note.record.account, settings, adapters));
         }
-        findings.push(finding.hint(cleaner.clean(&hint)));
+        let hint = if note.kind == AddressNoteKind::Removed {
+            Hint::command(hint, HintAction::DismissNote(group.selector()))
+                .with_advice(&note.page_advice)
+        } else {
+            Hint::from(hint)
+        };
+        findings.push(finding.hint(hint.cleaned(cleaner)));
     }
 
     let remembered = address_notes::find(&state, Some(settings), &LookedUpRecords::new());
@@ -116,6 +123,7 @@ fn outdated_notes(
             format!("{} no longer has the value that Dynflare last wrote", group.subject());
         let remove = advice::remove_step(&group.selector(), "--keep-records", settings);
         let hint = format!("if you no longer want to be reminded of it, {remove}");
+        let hint = Hint::command(hint, HintAction::DismissNote(group.selector()));
         findings.push(Finding::prominent_note(Record, message).hint(hint));
     }
     findings
