@@ -13,6 +13,8 @@ mod interaction;
 mod port;
 #[cfg(unix)]
 mod setup;
+#[cfg(target_os = "linux")]
+mod slow_check;
 #[cfg(unix)]
 pub(crate) mod tasks;
 #[cfg(unix)]

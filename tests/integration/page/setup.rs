@@ -154,3 +154,22 @@ async fn a_daemon_opens_the_form_before_its_first_start_but_not_if_its_configura
         "{messages}"
     );
 }
+
+#[dynflare_testkit::test]
+async fn more_options_keep_the_hostname_and_a_mistyped_domain_keeps_the_token() {
+    let lab = world().await;
+    let mut setup = BrowserSetup::start(&lab, &[]).await;
+    let form = setup.open().await;
+    let mut submit = async |answers: String| setup.visitor.submit(&form, "/add", &answers).await;
+
+    let options = submit("names=nas.example.org&more_options=true".to_owned()).await;
+    options.shows(&["value=\"nas.example.org\"", "Choose which IP address to use"]);
+
+    let account = "provider=cloudflare&has_credentials=true";
+    let refusal = submit(format!("names=nas.exmaple.org&{account}&token={TOKEN}")).await;
+    refusal.shows(&["you do not need to enter the credentials again"]);
+
+    let corrected = format!("names=nas.example.org&{account}&token=");
+    submit(corrected.clone()).await.shows(&["Check and save"]);
+    submit(corrected).await.shows(&["is empty"]);
+}

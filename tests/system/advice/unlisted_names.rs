@@ -28,7 +28,8 @@ async fn only_names_without_an_owner_are_listed_and_at_most_five() {
     }
     let shown = user.read("doctor").await;
     assert_has(&shown, "d.example.org, e.example.org and 2 more also have your IP address");
-    assert_has(&shown, "unless another client updates them, run `dynflare add a.example.org b.");
+    assert_has(&shown, "unless another client updates them, run `dynflare add");
+    assert_has(&shown, "cloudflare:example.org:A:f cloudflare:example.org:A:g`");
     assert_eq!(user.run("doctor").await.1, usual_code);
 }
 

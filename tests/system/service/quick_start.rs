@@ -236,7 +236,7 @@ async fn init_and_later_hints_work_if_sudo_does_not_search_the_folder_of_the_pro
         home.talk(command, &[], 0)
     };
 
-    let init = home.talk("dynflare init home.example.org", &ANSWERS, 0);
+    let init = home.talk("dynflare init home.example.org --yes", &ANSWERS, 0);
     assert!(init.contains("mail.example.org also has your IP address"), "{init}");
     assert!(home.talk("sudo dynflare status", &[], 1).contains("command not found"));
     paste(&init);

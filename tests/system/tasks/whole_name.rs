@@ -43,12 +43,16 @@ async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent_or_a_w
         assert!(!ran.stderr.contains(BECOMES_PUBLIC), "{ran:?}");
     }
 
-    let steps = [("behind Cloudflare's proxy. Continue? [y/N]: ", "")];
-    let Some((shown, code, _)) = talk("dumb", &home.words(&["add", SHOP]), &steps).await else {
-        return;
-    };
-    assert_eq!((code, home.record(SHOP)), (1, None), "{shown}");
-    assert!(shown.contains("(from *.example.org), and will point to 203.0.113.7"), "{shown}");
+    for (name, answer, is_proxied) in
+        [("app.example.org", "", true), ("vpn.example.org", "y", false)]
+    {
+        let steps = [("and make the address public? [y/N]: ", answer)];
+        let Some((shown, code, _)) = talk("dumb", &home.words(&["add", name]), &steps).await else {
+            return;
+        };
+        assert_eq!(code, 0, "{shown}");
+        assert_eq!(home.record(name).map(|record| record.proxied), Some(is_proxied), "{shown}");
+    }
 
     assert_says(&home.type_in("add shop.example.org").await.exits(0), BECOMES_PUBLIC);
     assert_eq!(shop_records(&home.lab), ["A"]);
@@ -130,4 +134,19 @@ async fn a_name_server_shows_wildcards_aliases_and_the_other_family() {
             expected,
         );
     }
+}
+
+#[dynflare_testkit::test]
+async fn a_name_server_keeps_the_types_and_the_alias_of_typed_hostnames() {
+    let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
+    knot.change(
+        "update add shop.example.org 60 A 203.0.113.7\n\
+         update add blog.example.org 60 CNAME shop.example.org.",
+    );
+    let home = home_with_name_server(&knot).await;
+
+    let words = home.words(&["add", "rfc2136:blog.example.org", "rfc2136:shop.example.org"]);
+    let Some((shown, code, _)) = talk("dumb", &words, &[]).await else { return };
+    assert!(code == 0 && shown.contains("blog.example.org was left out"), "{shown}");
+    assert!(home.read("dynflare.toml").contains("rfc2136:example.org:A:shop"), "{shown}");
 }

@@ -29,7 +29,7 @@ mod vote;
 
 pub use buttons::PageButton;
 pub use explanation::paragraph;
-pub use frame::{POLICY, PageBody, PageFrame, PageViewer, TOKEN_FIELD, hidden};
+pub use frame::{GUIDED_FIELD, POLICY, PageBody, PageFrame, PageViewer, TOKEN_FIELD, hidden};
 pub use icon::StatusIcon;
 pub use recent_events::RecentEvents;
 pub use records::name_address;

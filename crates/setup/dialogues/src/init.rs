@@ -159,7 +159,11 @@ async fn add_to_service(
                  pass them to the command `add`",
             );
         }
-        service::add_names(&names, terminal.output)
+        let mut words = names;
+        if arguments.yes {
+            words.push("--yes".to_owned());
+        }
+        service::add_names(&words, terminal.output)
     };
 
     if exit == Exit::Success && is_service_missing(terminal) {
@@ -276,6 +280,7 @@ async fn add_names(
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
     options.records = ask_names(&options.records, terminal).await?;
+    options.audience = terminal.audience(arguments.yes);
     let mut edit =
         manage::names::add(draft, &mut options, &arguments.credentials, terminal).await?;
     terminal.review_before_start(&mut edit, arguments.yes).await?;
@@ -365,7 +370,6 @@ fn add_options(arguments: &Args) -> Result<AddOptions, EditError> {
         base_url: arguments.base_url.clone(),
         types: types.map_err(|reason| EditError::in_argument("--type", &reason))?,
         accepts_untested: true,
-        notes_unlisted_names: true,
         ..AddOptions::default()
     })
 }

@@ -35,7 +35,7 @@ use dynflare_edit::{EditError, notifications, options};
 use dynflare_engine::round::Interrupt;
 use dynflare_install::service;
 use dynflare_messages::hint::Hint;
-use dynflare_messages::problem::ProblemLevel;
+use dynflare_messages::problem::{Problem, ProblemLevel};
 use dynflare_messages::shell::{adapt_commands, quote};
 use dynflare_net::suggest::quoted_list;
 use dynflare_report::block::Block;
@@ -196,6 +196,7 @@ async fn prepare(
         EditCommand::Add(add) => {
             draft.prefer_saved_credentials();
             let mut options = add.to_options(&draft)?;
+            options.audience = terminal.audience(add.yes);
             options.needs_new_account = answers.needs_new_account;
             options.account = answers.credentials.take();
             if let Some(records) = answers.records.take() {
@@ -234,6 +235,7 @@ async fn prepare(
     };
 
     edit.draft.check_writable()?;
+    terminal.ask_about_zone(&mut edit).await?;
     let planned = terminal.plan(&mut edit).await?;
     if !std::mem::replace(&mut answers.has_seen_options, true) {
         Box::pin(unsaved_options::warn(command, &edit, &planned, terminal)).await?;
@@ -277,6 +279,7 @@ fn print_result(
     let all_notes: Vec<String> = concerns
         .iter()
         .map(NameConcern::sentence)
+        .chain(edit.warnings.iter().map(Problem::sentence))
         .chain(notes.iter().map(Hint::to_string))
         .collect();
     let lines: Vec<String> = lines.iter().map(Block::plain).collect();

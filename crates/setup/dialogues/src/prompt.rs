@@ -49,6 +49,18 @@ pub(crate) fn has_whole_terminal() -> bool {
     io::stdout().is_terminal()
 }
 
+/// Whether input is waiting to be read. Before the first question, it comes from a script.
+#[cfg(unix)]
+pub(crate) fn has_waiting_input() -> bool {
+    rustix::io::ioctl_fionread(io::stdin()).is_ok_and(|bytes| bytes > 0)
+}
+
+/// On other systems, Dynflare cannot tell.
+#[cfg(not(unix))]
+pub(crate) fn has_waiting_input() -> bool {
+    false
+}
+
 /// The number of questions so far. A step that has asked one cannot be repeated without the user.
 pub(crate) fn questions_asked() -> usize {
     QUESTIONS.load(Ordering::Relaxed)

@@ -1,6 +1,7 @@
 //! The questions of a command that changes the configuration, and what happens without a terminal.
 
 mod review;
+mod zone_questions;
 
 use crate::prompt::{self, PromptError};
 use dynflare_command::options::{Invocation, StepMode};
@@ -9,6 +10,7 @@ use dynflare_command::progress;
 use dynflare_config::Environment;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::signals::ignore_suspension;
+use dynflare_edit::zone_choices::AddAudience;
 use dynflare_edit::{EditError, transaction};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_messages::container;
@@ -26,6 +28,9 @@ pub struct TerminalSession<'t> {
     pub(crate) output: &'t Output,
     /// Whether a user can answer questions.
     pub(crate) is_interactive: bool,
+    /// Whether a person reads the questions. A script may have sent its answers to the terminal in
+    /// advance, and a question that depends on the zone would then get the wrong one.
+    pub(crate) has_person: bool,
     /// The sessions at the providers, which all steps of the command share.
     pub(crate) adapters: OpenAdapters,
     /// The secret on standard input, once it was read. A step can be repeated.
@@ -51,14 +56,22 @@ impl<'t> TerminalSession<'t> {
         output: &'t Output,
     ) -> Self {
         let is_interactive = prompt::is_interactive();
+        let has_person =
+            is_interactive && prompt::has_whole_terminal() && !prompt::has_waiting_input();
         Self {
             invocation,
             environment,
             output,
             is_interactive,
+            has_person,
             adapters: OpenAdapters::default(),
             standard_input: Arc::default(),
         }
+    }
+
+    /// For whom hostnames are added. A command that `is_confirmed` has the option `--yes`.
+    pub(crate) fn audience(&self, is_confirmed: bool) -> AddAudience {
+        if self.has_person && !is_confirmed { AddAudience::Person } else { AddAudience::Script }
     }
 
     /// Whether the command only shows its steps.

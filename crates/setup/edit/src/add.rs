@@ -1,40 +1,47 @@
 //! Adds names, or moves them to another account. [`account_search`] finds the account that can
 //! update each of them.
+//!
+//! For a person, the new entries also fit what the zone already has: [`existing_types`] keeps the
+//! record types, [`followed_name`] leaves out aliases, and [`zone_survey`] prepares the questions
+//! about the proxy and the other hostnames.
 
 mod account_search;
+mod answers;
 mod candidates;
+mod existing_types;
 mod followed_name;
 mod missing_account;
 mod moves;
 mod new_entry;
 mod trial;
+mod zone_survey;
 
 use crate::accounts::{self, NewAccount};
 use crate::draft::ConfigDraft;
 use crate::entries::{ConfigEntries, ConfigEntry, list_names};
 use crate::entry_parts::{EntryEdit, EntryHead};
 use crate::file_edit::FileEdit;
-use crate::nat_warning::NatCheck;
+use crate::nat_warning::{self, NatCheck};
 use crate::options::{self, OptionRequest};
+use crate::own_addresses::OwnAddresses;
 use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
 use crate::summary::TaskSummary;
-use crate::unlisted_names::UnlistedNames;
+use crate::zone_choices::AddAudience;
 use crate::{EditError, write_test};
 use account_search::AccountSearch;
 use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;
-use dynflare_messages::hint::Hint;
 use dynflare_net::debug_log;
 use dynflare_net::suggest::quoted_list;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
-use futures_util::future::try_join;
 use itertools::Itertools as _;
 pub use missing_account::{AccountRefusal, MissingAccount, similar_name, suggest_provider};
 use new_entry::{NewEntry, SortedRequests, sort_requests};
 use std::collections::{BTreeMap, BTreeSet};
+use zone_survey::ZoneSurvey;
 
 /// What to add.
 #[derive(Clone, Default)]
@@ -66,8 +73,8 @@ pub struct AddOptions {
     pub accepts_untested: bool,
     /// Whether a new account must show now that it can write, because the task updates no records.
     pub tests_writing: bool,
-    /// Whether a note names the other records of the zones that have the same address.
-    pub notes_unlisted_names: bool,
+    /// Whether the entries may differ from what was typed.
+    pub audience: AddAudience,
     /// Whether the names leave the account that they have.
     pub moves_names: bool,
 }
@@ -103,58 +110,92 @@ pub enum AddError {
 /// Adds the records to the draft. A name that the account has already only gets the given options.
 pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<PreparedEdit, AddError> {
     let mut edit = PreparedEdit { kind: TaskKind::Add, ..PreparedEdit::new(draft) };
+    edit.audience = options.audience;
     let before = edit.draft.settings_without_secrets()?;
     let accounts = accounts::all(&edit.draft)?;
 
     let SortedRequests { new, existing, further_types } =
         sort_requests(&mut edit, options, &accounts, &before)?;
     debug_log::note_new_hostnames(new.iter().map(NewEntry::name));
-    let has_automatic_types = new.iter().any(|entry| entry.types.is_none());
-    let mut new_names = new.iter().map(|entry| entry.name().to_string()).collect_vec();
-    new_names.extend(further_types);
-    let nat_check = has_automatic_types.then(|| NatCheck::start(&before));
+    let automatic = new.iter().filter(|entry| entry.types.is_none());
+    let automatic: BTreeSet<_> = automatic.map(|entry| entry.name().clone()).collect();
+    let new_names = new.iter().map(|entry| entry.name().clone()).collect_vec();
+    let adds_names = !new.is_empty() && !options.moves_names;
+    let is_guided = adds_names && options.audience == AddAudience::Person;
+    let nat_check = (is_guided || !automatic.is_empty()).then(|| NatCheck::start(&before));
 
     Box::pin(moves::read_previous_answers(&mut edit, &new)).await?;
     AccountSearch { options, accounts: &accounts, before: &before, pending: new }
         .run(&mut edit)
         .await?;
-    summarize(&mut edit, &new_names, &existing, options, accounts.len());
+    let added = [names_with_entry(&edit, &new_names), further_types].concat();
+    summarize(&mut edit, &added, &existing, options, accounts.len());
     options::change(&mut edit, &existing, RemovalKind::DeleteRecords)?;
     note_other_accounts(&mut edit, &before);
 
-    if !has_automatic_types && !options.tests_writing && !options.notes_unlisted_names {
-        return Ok(edit);
-    }
-
-    let settings = edit.round_settings()?;
-    let events = edit.plan_round(&settings).await?;
-    edit.planned = Some(events.clone());
-
-    let state = edit.saved_state()?;
-    let adapters = edit.draft.adapters.clone();
-    let test = async {
-        if options.tests_writing {
-            test_new_account(&mut edit, &events, &settings).await
-        } else {
-            Ok(())
-        }
-    };
-    let search = async {
-        if !options.notes_unlisted_names {
-            return Ok(None);
-        }
-        Ok(UnlistedNames::find(&events, &settings, &state, &adapters).await)
-    };
-    let ((), unlisted) = Box::pin(try_join(test, search)).await?;
-    edit.note_all(unlisted.map(|names| Hint::from(names.message()).and(names.hint(&settings))));
-
-    if let Some(nat_check) = nat_check {
-        edit.note_all(Box::pin(nat_check.warning(&events)).await);
-    }
-    if has_automatic_types {
-        leave_out_unknown_ipv6(&mut edit, &events, &before)?;
+    // With chosen types, it is up to the caller's own plan whether unreadable secrets are an error.
+    if adds_names && (!automatic.is_empty() || edit.round_settings().is_ok()) {
+        Box::pin(fit_new_names(&mut edit, options, &automatic, nat_check, &before)).await?;
     }
     Ok(edit)
+}
+
+/// Plans the first update, and adapts the new entries to what it finds. The user has chosen no
+/// types for the `automatic` names.
+async fn fit_new_names(
+    edit: &mut PreparedEdit,
+    options: &AddOptions,
+    automatic: &BTreeSet<DomainName>,
+    nat_check: Option<NatCheck>,
+    before: &Settings,
+) -> Result<(), AddError> {
+    let settings = edit.round_settings()?;
+    let all_events = edit.plan_round(&settings).await?;
+    edit.planned = Some(all_events.clone());
+
+    match options.audience {
+        AddAudience::Person => {
+            Box::pin(existing_types::keep(edit, automatic, &all_events, before)).await?;
+        }
+        // Other tasks fail with an error about the alias.
+        AddAudience::Script if options.accepts_untested => {
+            edit.warnings.extend(followed_name::alias_warnings(&all_events));
+        }
+        AddAudience::Script => {}
+    }
+    let mut events = all_events.clone();
+    events.retain(|event| edit.named.contains_key(&event.account_rrset_key()));
+
+    if options.tests_writing {
+        Box::pin(test_new_account(edit, &events, &settings)).await?;
+    }
+
+    let nat = match nat_check {
+        Some(check) => check.finish(&all_events).await,
+        None => None,
+    };
+    let survey = ZoneSurvey {
+        events: &events,
+        addresses: OwnAddresses::of_round(&all_events),
+        is_address_shared: nat_warning::is_address_shared(nat.as_ref(), &all_events),
+        settings: &settings,
+        before,
+    };
+    Box::pin(survey.run(edit)).await?;
+
+    if !automatic.is_empty() {
+        if events.iter().any(|event| event.key.rtype == RecordType::A) {
+            edit.note_all(nat.as_ref().and_then(nat_warning::warning));
+        }
+        leave_out_unknown_ipv6(edit, &events, before)?;
+    }
+    Ok(())
+}
+
+/// The names without the aliases that were left out.
+fn names_with_entry(edit: &PreparedEdit, names: &[DomainName]) -> Vec<String> {
+    let added: BTreeSet<_> = edit.named.keys().map(|key| &key.key.name).collect();
+    names.iter().filter(|name| added.contains(name)).map(ToString::to_string).collect()
 }
 
 /// Fails if the new account cannot write. `events` are its planned updates.
@@ -171,8 +212,13 @@ async fn test_new_account(
         Err(error @ EditError::Denied(_)) => {
             let name = first.key.name.clone();
             let refusals = vec![AccountRefusal { account, error, lacks_zone: false }];
-            let missing =
-                MissingAccount { names: vec![name.clone()], name, provider: None, refusals };
+            let missing = MissingAccount {
+                names: vec![name.clone()],
+                name,
+                provider: None,
+                refusals,
+                needs_own_account: false,
+            };
             return Err(AddError::NoAccount(Box::new(missing)));
         }
         Err(_) => edit.note("write access was not tested, because the provider does not answer"),

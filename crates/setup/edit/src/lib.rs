@@ -35,6 +35,7 @@ mod name_change;
 mod nat_warning;
 pub mod notifications;
 pub mod options;
+mod own_addresses;
 pub mod plan;
 pub mod prepared;
 pub mod preview;
@@ -47,6 +48,8 @@ pub mod transaction;
 pub mod unconfigured;
 pub mod unlisted_names;
 mod write_test;
+pub mod zone_choices;
+mod zone_listing;
 
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
@@ -162,9 +165,13 @@ impl EditError {
     }
 
     fn ending_with(self, line: ProblemLine) -> Self {
+        self.change_last_problem(|problem| problem.lines.push(line))
+    }
+
+    fn change_last_problem(self, change: impl FnOnce(&mut Problem)) -> Self {
         let mut problems = self.problems();
         if let Some(last) = problems.last_mut() {
-            last.lines.push(line);
+            change(last);
         }
 
         match self {

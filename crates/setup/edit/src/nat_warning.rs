@@ -8,7 +8,7 @@ use dynflare_config::Settings;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;
 use dynflare_net::local_address::is_in_local_network;
-use dynflare_report::nat::Reachability;
+use dynflare_report::nat::{NatReport, Reachability};
 use dynflare_round_setup as round_setup;
 use std::net::IpAddr;
 use std::slice;
@@ -26,8 +26,8 @@ impl NatCheck {
         Self { question }
     }
 
-    /// The warning for the results of a round with the new names.
-    pub(super) async fn warning(mut self, events: &[RecordEvent]) -> Option<String> {
+    /// How IPv4 is connected, according to a round with the new names.
+    pub(super) async fn finish(mut self, events: &[RecordEvent]) -> Option<NatReport> {
         let event = events
             .iter()
             .find(|event| event.key.rtype == RecordType::A && event.entry.named_source.is_none())?;
@@ -40,16 +40,23 @@ impl NatCheck {
         }
 
         let router = self.question.join_next().await.and_then(Result::ok).flatten();
-        let nat = detect_nat(slice::from_ref(report.as_ref()), router).await.pop()?;
-
-        // The round itself reports a VPN.
-        if !nat.is_obstructed() || nat.reachability == Reachability::VpnOrProxy {
-            return None;
-        }
-        let advice = nat.advice()?;
-        Some(format!(
-            "visitors may not reach the hostname over IPv4: {}; {advice}",
-            nat.description()
-        ))
+        detect_nat(slice::from_ref(report.as_ref()), router).await.pop()
     }
+}
+
+/// The warning for a new name with an A record.
+pub(super) fn warning(nat: &NatReport) -> Option<String> {
+    // The round itself reports a VPN.
+    if !nat.is_obstructed() || nat.reachability == Reachability::VpnOrProxy {
+        return None;
+    }
+    let advice = nat.advice()?;
+    Some(format!("visitors may not reach the hostname over IPv4: {}; {advice}", nat.description()))
+}
+
+/// Whether CGNAT or a VPN gives other connections the same address. A second router does not.
+pub(super) fn is_address_shared(nat: Option<&NatReport>, events: &[RecordEvent]) -> bool {
+    let mut reports = events.iter().flat_map(|event| &event.detections);
+    reports.any(|report| report.detour.is_some())
+        || nat.is_some_and(|nat| nat.is_obstructed() && nat.reachability != Reachability::DoubleNat)
 }

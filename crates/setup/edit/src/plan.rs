@@ -19,7 +19,7 @@ use dynflare_engine::round::RoundMode;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::Hint;
 use dynflare_report::block::Block;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a change would do to DNS.
 #[derive(Default)]
@@ -58,6 +58,13 @@ impl DnsEffect {
     /// Whether `add` stops the updates of a record.
     pub fn gives_up_record(&self) -> bool {
         self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::GivesUpRecord))
+    }
+
+    /// Whether it changes further hostnames, or has further concerns, than an earlier plan.
+    pub fn goes_beyond(&self, earlier: &Self) -> bool {
+        let known: BTreeSet<_> = earlier.concerns.iter().map(|concern| &concern.message).collect();
+        self.previews.keys().any(|name| !earlier.previews.contains_key(name))
+            || self.concerns.iter().any(|concern| !known.contains(&concern.message))
     }
 
     /// Whether even a script must agree to it.

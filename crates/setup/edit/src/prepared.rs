@@ -13,6 +13,7 @@ use crate::forgetting::ForgettingTime;
 use crate::long_ttl::LongTtl;
 use crate::name_answer::NameAnswer;
 use crate::summary::TaskSummary;
+use crate::zone_choices::{AddAudience, ZoneChoices};
 use dynflare_config::Settings;
 use dynflare_config::record::removes_option;
 use dynflare_core::name::DomainName;
@@ -20,6 +21,7 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
 use dynflare_messages::hint::Hint;
+use dynflare_messages::problem::Problem;
 use dynflare_round_setup as round_setup;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -51,6 +53,12 @@ pub struct PreparedEdit {
     pub summary: TaskSummary,
     /// What the user should know afterwards.
     pub notes: Vec<Hint>,
+    /// What the user should know beforehand about the zones of new hostnames.
+    pub warnings: Vec<Problem>,
+    /// For whom new hostnames are added.
+    pub audience: AddAudience,
+    /// The questions that a person must still answer about their zones.
+    pub choices: ZoneChoices,
     /// The consequences to which the user must agree, apart from those in DNS.
     pub consequences: Vec<String>,
     /// The records that the user has named. They are updated unless they are paused.
@@ -85,7 +93,7 @@ pub(super) struct NamedRecord {
     pub(super) options: Vec<String>,
     /// Whether a check with the previous configuration would write the same values.
     pub(super) keeps_values: bool,
-    /// Whether the user has asked for `proxied=false` in this task.
+    /// Whether the user has decided against the proxy in this task.
     pub(super) turns_proxy_off: bool,
     /// Whether this task adds its entry to the configuration.
     pub(super) is_new_entry: bool,
@@ -97,6 +105,11 @@ impl NamedRecord {
     /// A record that the previous configuration updates, too.
     pub(super) fn existing() -> Self {
         Self { keeps_values: true, ..Self::default() }
+    }
+
+    /// Whether the user has given the option with this key.
+    pub(super) fn has_option(&self, key: &str) -> bool {
+        self.options.iter().any(|option| option == key)
     }
 
     /// Notes the options that the user has given.

@@ -16,6 +16,10 @@ impl TaskSummary {
         Self { start: format!("{verb} "), names: Some(names), end: String::new() }
     }
 
+    pub(super) fn replace_names(&mut self, names: String) {
+        self.names = Some(names);
+    }
+
     pub(super) fn append(&mut self, text: &str) {
         self.end.push_str(text);
     }

@@ -1,137 +1,175 @@
 //! Users often list only `example.org`, and expect `www.example.org` to follow. If that name has an
 //! A record of its own, it keeps the old address.
 //!
-//! This module finds the names of a zone that have this machine's address, but that Dynflare does
-//! not update.
+//! This module finds the names of a zone that have this machine's address, or a previous one, but
+//! that Dynflare does not update.
 
-use crate::lookup::{self, PARALLEL_REQUESTS, RecordPlace};
-use dynflare_config::{Origin, RecordSettings, Settings};
+pub(crate) mod notes;
+
+use crate::entry_parts::{EntryHead, EntryOptions};
+use crate::name_answer::ADDRESS_TYPES;
+use crate::own_addresses::OwnAddresses;
+use crate::zone_listing::{TIME_FOR_NOTES, ZoneListing, has_proxy, list_zones};
+use dynflare_config::record::{parse_typed, with_options};
+use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::address::Family;
 use dynflare_core::desired::Ownership;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordType};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
-use dynflare_messages::hint::Hint;
-use dynflare_messages::shell::quote;
-use dynflare_provider::{Adapter, RecordFilter};
-use dynflare_report::words::join_and;
+use dynflare_report::history_event::HistoryEvent;
 use dynflare_round_setup::open_adapters::OpenAdapters;
-use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+pub use notes::UnlistedNote;
+use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::time::Duration;
 
-/// How long the listings of all zones may take. They only lead to a note.
-const TIMEOUT: Duration = Duration::from_secs(3);
+/// The most hostnames that a question offers, or that one command or button adds.
+pub(crate) const MAX_OFFERED: usize = 50;
 
-const MAX_SHOWN: usize = 5;
+/// One such hostname.
+#[derive(Clone)]
+pub(crate) struct UnlistedName {
+    pub(crate) account: String,
+    zone: DomainName,
+    zone_id: Option<String>,
+    pub(crate) name: DomainName,
+    pub(crate) is_proxied: bool,
+    /// The current addresses that it has.
+    pub(crate) current: Vec<IpAddr>,
+    /// The previous addresses that it has.
+    pub(crate) previous: Vec<IpAddr>,
+}
 
-/// One or more such names, in order.
-pub struct UnlistedNames(Vec<String>);
-
-impl UnlistedNames {
-    /// Lists the zones of these planned records. A zone that cannot be read in time adds no names.
-    pub async fn find(
-        events: &[RecordEvent],
-        settings: &Settings,
-        state: &SavedState,
-        adapters: &OpenAdapters,
-    ) -> Option<Self> {
-        let address = public_address(events)?;
-        let zones = one_place_per_zone(events, settings, adapters);
-        let listings = stream::iter(zones).map(list_zone).buffer_unordered(PARALLEL_REQUESTS);
-        let listings: Vec<_> = listings.take_until(tokio::time::sleep(TIMEOUT)).collect().await;
-
-        let claimed = claimed_names(settings, state);
-        let is_unlisted = |record: &Record| {
-            let comment = record.attributes.comment.as_deref().unwrap_or_default();
-            record.key.rtype == RecordType::A
-                && record.content.parse() == Ok(address)
-                && !claimed.contains(&record.key.name)
-                && settings.owner.value.ownership_of(comment) == Ownership::None
-        };
-
-        let records = listings.into_iter().flatten().flatten().filter(is_unlisted);
-        let names =
-            records.map(|record| record.key.name.to_string()).sorted().dedup().collect_vec();
-        (!names.is_empty()).then_some(Self(names))
+impl UnlistedName {
+    /// The types with one of our addresses. With both types, a mail server could get an IPv6
+    /// address at which it does not answer.
+    pub(crate) fn types(&self) -> Vec<RecordType> {
+        let addresses = self.current.iter().chain(&self.previous);
+        addresses.map(|address| RecordType::from(Family::of(*address))).sorted().collect()
     }
 
-    /// What the user should know.
-    pub fn message(&self) -> String {
-        let mut names = self.shown().to_vec();
-        if self.0.len() > MAX_SHOWN {
-            names.push(format!("{} more", self.0.len() - MAX_SHOWN));
+    pub(crate) fn head(&self) -> EntryHead {
+        EntryHead::Complete {
+            account: self.account.clone(),
+            zone: Some(self.zone.clone()),
+            types: self.types(),
+            name: self.name.clone(),
         }
-
-        let verb = if names.len() == 1 { "has" } else { "have" };
-        format!(
-            "{} also {verb} your IP address, but will not be updated when it changes",
-            join_and(&names)
-        )
     }
 
-    /// How to let them follow.
-    pub fn hint(&self, settings: &Settings) -> Hint {
-        let pronoun = if self.0.len() == 1 { "it" } else { "them" };
-        let step = match &settings.records_origin {
-            Origin::Variable(variable) => format!("add {pronoun} to {variable}"),
-            Origin::Argument(_) if !settings.has_record_list => {
-                format!("add {pronoun} to the hostnames in your command")
-            }
-            // Without the type, a mail server could get an IPv6 address at which it does not answer.
-            Origin::Argument(_) | Origin::Default | Origin::File { .. } => {
-                let names = self.shown().iter().map(|name| quote(name)).join(" ");
-                format!(
-                    "run `dynflare add {names} --type A`{}",
-                    settings.same_options_clause(false)
-                )
-            }
-        };
-        format!("unless another client updates {pronoun}, {step}").into()
+    pub(crate) fn options(&self) -> EntryOptions {
+        self.zone_id.iter().map(|id| ("zone_id", id)).collect()
     }
 
-    fn shown(&self) -> &[String] {
-        &self.0[..self.0.len().min(MAX_SHOWN)]
+    /// The entry of `records` that updates it.
+    fn entry(&self) -> String {
+        with_options(&self.head().to_string(), &self.options().to_string())
     }
 }
 
-/// The IPv4 address that a new name would get.
-fn public_address(events: &[RecordEvent]) -> Option<IpAddr> {
-    let from_pool = events.iter().filter(|event| event.entry.named_source.is_none());
-    let reports = from_pool.flat_map(|event| &event.detections);
-    let usual = reports.filter(|report| report.uplink.is_none() && !report.is_held());
-    usual.filter_map(|report| report.address()).find(IpAddr::is_ipv4)
-}
-
-/// The zones in which the round has read a record.
-fn one_place_per_zone(
+/// The notes of `doctor` about the zones of these planned records. A zone that cannot be read in
+/// time adds no names.
+pub async fn diagnose(
     events: &[RecordEvent],
+    history: &[HistoryEvent],
     settings: &Settings,
+    state: &SavedState,
     adapters: &OpenAdapters,
-) -> Vec<RecordPlace> {
-    let read = events.iter().filter(|event| event.existing.is_some());
-    let zones: BTreeMap<_, _> =
-        read.filter_map(|event| Some((event.account_rrset_key(), event.zone.clone()?))).collect();
-
-    let mut places = BTreeMap::new();
-    for place in lookup::places(&settings.records, settings, adapters) {
-        if let Some(Adapter::Records(adapter)) = &place.adapter
-            && adapter.info().capabilities.zone_listing
-            && let Some(zone) = zones.get(&place.key)
-        {
-            places.entry(zone).or_insert(RecordPlace { zone: Some(zone.clone()), ..place });
-        }
+) -> Vec<UnlistedNote> {
+    let mut addresses = OwnAddresses::of_round(events);
+    if addresses.current.is_empty() {
+        return Vec::new();
     }
-    places.into_values().collect()
+    addresses.note_history(events, history);
+
+    let results = list_zones(events, settings, adapters, TIME_FOR_NOTES).await;
+    let listings = results.into_iter().flatten().collect_vec();
+    let names = find(&listings, &mut addresses, settings, state).await;
+    notes::describe(&names, settings)
 }
 
-async fn list_zone(place: RecordPlace) -> Option<Vec<Record>> {
-    let adapter @ Adapter::Records(records) = place.adapter.as_ref()? else { return None };
-    let known = (place.zone.as_ref(), place.zone_id.as_deref());
-    let zone = lookup::zone(adapter, known, &place.key.key.name).await.ok()??;
-    records.list_records(&zone, RecordFilter::All).await.ok()
+/// The unlisted hostnames of these zones. `addresses` get a family that only those hostnames have.
+pub(crate) async fn find(
+    listings: &[ZoneListing],
+    addresses: &mut OwnAddresses,
+    settings: &Settings,
+    state: &SavedState,
+) -> Vec<UnlistedName> {
+    let mut claimed = claimed_names(settings, state);
+
+    let mut unlisted = Vec::new();
+    for listing in listings {
+        for (name, records) in &listing.names {
+            // Two accounts can have the same zone, so a name is only examined once.
+            if !claimed.insert(name.clone()) {
+                continue;
+            }
+
+            let families: Vec<_> =
+                records.iter().filter_map(|one| one.key.rtype.family()).collect();
+            for family in families {
+                addresses.look_up(family, settings, state).await;
+            }
+            unlisted.extend(examine(name, listing, addresses, settings));
+        }
+    }
+
+    // A zone can contain names that the configuration would reject.
+    unlisted.retain(|name| parse_typed(&name.entry(), &settings.owner.value).is_ok());
+    unlisted
+}
+
+/// The hostname, if it has one of the addresses in a record without an owner.
+fn examine(
+    name: &DomainName,
+    listing: &ZoneListing,
+    addresses: &OwnAddresses,
+    settings: &Settings,
+) -> Option<UnlistedName> {
+    let records = &listing.names[name];
+    let mut current = Vec::new();
+    let mut previous = Vec::new();
+
+    for rtype in ADDRESS_TYPES {
+        let set = records.iter().filter(|record| record.key.rtype == rtype).collect_vec();
+        let values =
+            set.iter().filter_map(|record| unowned_address(record, settings)).collect_vec();
+
+        if let Some(address) = values.iter().find(|value| addresses.current.contains(value)) {
+            current.push(*address);
+        } else if let [address] = values[..]
+            // Among several records, an update could not tell which one to replace.
+            && set.len() == 1
+            && addresses.previous.contains(&address)
+            && addresses.has_family(Family::of(address))
+        {
+            previous.push(address);
+        }
+    }
+
+    if current.is_empty() && previous.is_empty() {
+        return None;
+    }
+    Some(UnlistedName {
+        account: listing.account.clone(),
+        zone: listing.zone.clone(),
+        zone_id: listing.zone_id.clone(),
+        name: name.clone(),
+        is_proxied: has_proxy(records),
+        current,
+        previous,
+    })
+}
+
+/// The address of a record, unless its comment has the mark of a Dynflare instance.
+fn unowned_address(record: &Record, settings: &Settings) -> Option<IpAddr> {
+    let comment = record.attributes.comment.as_deref().unwrap_or_default();
+    if settings.owner.value.ownership_of(comment) != Ownership::None {
+        return None;
+    }
+    record.content.parse().ok()
 }
 
 /// The names that the user has decided about. Those in the state belong to another job, or have

@@ -1,14 +1,16 @@
 //! The pages that add names: the names, and if no account can update them, a provider and its
 //! credentials.
 //!
-//! Each form repeats the earlier answers in hidden fields, so the server keeps nothing between
-//! them.
+//! Each form repeats the earlier answers in hidden fields. The server only keeps secrets between
+//! them ([`kept_account`]).
+
+mod kept_account;
 
 use crate::address_fields::{TYPES, source_field};
 use crate::form::FormData;
 use crate::layout::{FormField, FormPage, choice, label};
 use dynflare_config::{Environment, secret_from_prompt_answer};
-use dynflare_daemon::page::{hidden, prose};
+use dynflare_daemon::page::{GUIDED_FIELD, hidden, prose};
 use dynflare_edit::EditError;
 use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::add::{self, AccountRefusal, AddError, AddOptions, MissingAccount};
@@ -17,6 +19,7 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::entries::{append_options, parse_address_types, split_records};
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::providers::{self, asked_fields};
+use dynflare_edit::zone_choices::AddAudience;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
@@ -27,23 +30,28 @@ use dynflare_net::secret::Secret;
 use dynflare_provider::name_servers::COMMON;
 use dynflare_provider::registry::{self, FieldRequirement, FieldVisibility, ProviderInfo};
 use itertools::Itertools as _;
+pub use kept_account::KeptAccount;
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 
 /// The fields of the first page, besides the names.
-const OPTION_FIELDS: [&str; 3] = ["proxied", "source", "types"];
+const OPTION_FIELDS: [&str; 4] = [GUIDED_FIELD, "proxied", "source", "types"];
 
 /// Returns the change, or the page with the next question. `options` has the answers from the
-/// command line.
+/// command line. The caller passes the same `kept` with each request.
 pub async fn answer(
     draft: ConfigDraft,
     mut options: AddOptions,
     page: &FormPage,
+    kept: &mut Option<KeptAccount>,
 ) -> Result<PreparedEdit, ServerResponse> {
     let form = &page.form;
+    let reused = kept.take().and_then(|account| account.reuse(page));
+    options.audience =
+        if form.has(GUIDED_FIELD) { AddAudience::Person } else { AddAudience::Script };
     options.records = read_records(form);
     options.types = parse_address_types(form.text("types")).ok().or(options.types);
-    if !page.is_submitted || options.records.is_empty() {
+    if !page.is_submitted || options.records.is_empty() || form.has("more_options") {
         return Err(names_page(page, &[]));
     }
     if form.has("other") {
@@ -53,7 +61,10 @@ pub async fn answer(
     // Without a provider, the accounts are tried again, because the user may have corrected the
     // name.
     if let Some(text) = form.get("provider").filter(|text| !text.trim().is_empty()) {
-        let account = read_account(page, text)?;
+        let account = match reused {
+            Some(account) => account,
+            None => read_account(page, text)?,
+        };
         options.has_credentials = true;
         options.provider = Some(account.info);
         options.account = Some(account);
@@ -61,9 +72,10 @@ pub async fn answer(
 
     match add::prepare(draft.clone(), &options).await {
         Ok(edit) => Ok(edit),
-        Err(AddError::NoAccount(missing)) => {
-            Err(ask_for_account(&draft, &options, &missing, page).await)
-        }
+        Err(AddError::NoAccount(missing)) => match options.account {
+            Some(account) => Err(ask_for_correction(account, &missing, page, kept)),
+            None => Err(ask_for_account(&draft, &options, &missing, page).await),
+        },
         Err(AddError::Other(error)) => Err(names_page(page, &error.problems())),
     }
 }
@@ -95,6 +107,25 @@ fn read_account(page: &FormPage, provider: &str) -> Result<NewAccount, ServerRes
     Ok(NewAccount { info, values })
 }
 
+/// The page after a new account has turned out to be unable to update a name.
+fn ask_for_correction(
+    account: NewAccount,
+    missing: &MissingAccount,
+    page: &FormPage,
+    kept: &mut Option<KeptAccount>,
+) -> ServerResponse {
+    let info = account.info;
+    let mut notes = html! {};
+    if !missing.has_rejected_credentials() {
+        *kept = Some(KeptAccount::new(account, page));
+        notes = html! {
+            p { "If you only correct the hostname, you do not \
+                 need to enter the credentials again." }
+        };
+    }
+    credentials_page(page, info, &missing.error().problems(), &notes)
+}
+
 /// The page that asks for a provider or its credentials, because no account can update a name.
 async fn ask_for_account(
     draft: &ConfigDraft,
@@ -102,10 +133,6 @@ async fn ask_for_account(
     missing: &MissingAccount,
     page: &FormPage,
 ) -> ServerResponse {
-    if let Some(account) = &options.account {
-        return credentials_page(page, account.info, &missing.error().problems(), &html! {});
-    }
-
     // A further domain is a normal step, and not a problem.
     let names = missing.names.iter().join(" or ");
     let refusal = options.needs_new_account.then(|| {
@@ -191,6 +218,7 @@ fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
     let types = [&[("", "Automatic")], &TYPES[..]].concat();
     let fields = html! {
         (names_field(page, true))
+        (hidden(GUIDED_FIELD, "true"))
         (
             choice(
                 "checkbox", "proxied", "true", page.form.has("proxied"),
@@ -265,12 +293,14 @@ fn credentials_page(
     problems: &[Problem],
     notes: &Markup,
 ) -> ServerResponse {
+    // The setup always has a further page, but a daemon may publish the hostname at once.
+    let action = if page.frame.is_for_owner() { "Add the hostname" } else { "Check and continue" };
     let fields = html! {
         (earlier_answers(page, notes))
         (hidden("provider", info.id))
         (hidden("has_credentials", "true"))
         (credential_fields(page, "", info, true))
-        button.primary { "Check and continue" }
+        button.primary { (action) }
         p { button.link name="other" value="true" { "Choose another provider" } }
     };
     page.respond(&format!("Connect to {}", info.name), problems, &page.form(&fields))

@@ -34,9 +34,14 @@ impl DaemonChecks {
         Self { status, earlier }
     }
 
+    /// Whether no later check has ended yet.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.status.as_ref().is_some_and(|status| status.borrow().counters.rounds <= self.earlier)
+    }
+
     /// Returns whether a later check has ended in time. Without names to update, there is none.
-    pub(super) async fn wait_for_next(self) -> bool {
-        let Some(mut status) = self.status else { return false };
+    pub(super) async fn wait_for_next(&self) -> bool {
+        let Some(mut status) = self.status.clone() else { return false };
         let has_ended = |status: &Arc<DaemonStatus>| {
             status.counters.rounds > self.earlier
                 || status.records.iter().all(|record| record.state == RecordState::Paused)
@@ -47,10 +52,9 @@ impl DaemonChecks {
     /// The same after a change of the configuration. A check that has started just before still
     /// used the old one, so its failure may be outdated.
     pub(super) async fn wait_for_new_config(self) {
-        let status = self.status.clone();
         self.wait_for_next().await;
 
-        let Some(mut status) = status else { return };
+        let Some(mut status) = self.status else { return };
         let has_no_failure = |status: &Arc<DaemonStatus>| {
             !status.records.iter().any(|record| record.condition().is_failure())
         };

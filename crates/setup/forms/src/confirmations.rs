@@ -1,5 +1,6 @@
 //! Leads the user back to where a task has started, and shows its result there once.
 
+use crate::checks::DaemonChecks;
 use crate::form::FormData;
 use crate::{layout, sessions};
 use dynflare_daemon::page::StatusIcon;
@@ -27,6 +28,8 @@ struct TaskConfirmation {
     redirect: ServerResponse,
     content: Markup,
     was_shown: bool,
+    /// The check that it announces. It is then shown until that check has ended.
+    check: Option<DaemonChecks>,
 }
 
 impl PendingConfirmations {
@@ -40,11 +43,22 @@ impl PendingConfirmations {
         self.redirect_with(
             address,
             html! { p { (StatusIcon::Good.with_text(&readable_names(headline))) } (details) },
+            None,
         )
     }
 
-    /// The same for any other message.
-    pub(super) fn redirect_with(&self, address: &str, content: Markup) -> ServerResponse {
+    /// The same for an update check that is still running.
+    pub(super) fn redirect_during(&self, address: &str, check: DaemonChecks) -> ServerResponse {
+        let message = "The update check has started, and this page will show its result";
+        self.redirect_with(address, html! { p #checking { (message) } }, Some(check))
+    }
+
+    fn redirect_with(
+        &self,
+        address: &str,
+        content: Markup,
+        check: Option<DaemonChecks>,
+    ) -> ServerResponse {
         let id = sessions::random_text().expose().to_owned();
         let separator = if address.contains('?') { '&' } else { '?' };
         let response = layout::redirect(&format!("{address}{separator}{KEY}={id}"));
@@ -55,6 +69,7 @@ impl PendingConfirmations {
             redirect: response.clone(),
             content,
             was_shown: false,
+            check,
         });
         waiting.truncate(MAX_WAITING);
         response
@@ -63,9 +78,10 @@ impl PendingConfirmations {
     /// The confirmation that a query names.
     pub(super) fn take(&self, query: &FormData) -> Option<Markup> {
         let mut waiting = self.0.lock();
-        let found = waiting.iter_mut().find(|one| one.id == query.text(KEY) && !one.was_shown)?;
+        let found = waiting.iter_mut().find(|one| one.id == query.text(KEY))?;
+        let is_due = found.check.as_ref().map_or(!found.was_shown, DaemonChecks::is_waiting);
         found.was_shown = true;
-        Some(found.content.clone())
+        is_due.then(|| found.content.clone())
     }
 
     /// Shows the confirmation to which this response leads once more.

@@ -33,6 +33,11 @@ impl FormData {
         self.get(name).is_some()
     }
 
+    /// Whether one of the checkboxes with this name is checked, and has this value.
+    pub(super) fn has_value(&self, name: &str, wanted: &str) -> bool {
+        self.0.iter().any(|(key, value)| key == name && value == wanted)
+    }
+
     /// The last value with this name, or an empty text.
     pub fn text(&self, name: &str) -> &str {
         self.get(name).unwrap_or_default()

@@ -25,6 +25,7 @@ mod reach;
 mod second_click;
 pub mod sessions;
 mod tasks;
+pub mod zone_fields;
 
 use checks::DaemonChecks;
 use confirmations::PendingConfirmations;
@@ -190,8 +191,7 @@ impl BrowserTasks {
         if checks.wait_for_next().await {
             return layout::redirect(address);
         }
-        let message = "The update check has started, and this page will show its result";
-        self.confirmations.redirect_with(address, html! { p { (message) } })
+        self.confirmations.redirect_during(address, checks)
     }
 
     /// Runs a task in another thread. It reads files and can run the programs of secrets, and

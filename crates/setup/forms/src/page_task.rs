@@ -1,7 +1,11 @@
 //! A change that a form has asked for, before the user confirms it.
 
+use crate::form::FormData;
+use crate::zone_fields;
+use dynflare_edit::EditError;
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::zone_choices::AddAudience;
 use dynflare_report::words::capitalize;
 
 /// A change that a form has asked for.
@@ -20,7 +24,7 @@ pub(super) struct PageTask {
 impl PageTask {
     /// A task whose summary is its confirmation.
     pub(super) fn new(edit: PreparedEdit, return_address: &str) -> Self {
-        let confirmation = capitalize(&edit.summary.to_string().replace('`', ""));
+        let confirmation = summary_sentence(&edit);
         Self {
             edit,
             confirmation,
@@ -28,6 +32,13 @@ impl PageTask {
             question: None,
             is_asked_again: false,
         }
+    }
+
+    /// Applies the user's answers about the rest of the zone.
+    pub(super) fn apply_choices(&mut self, form: &FormData) -> Result<(), EditError> {
+        zone_fields::apply(&mut self.edit, form)?;
+        self.confirmation = summary_sentence(&self.edit);
+        Ok(())
     }
 
     /// The most important question that the user must answer before this change, if there is any.
@@ -45,12 +56,18 @@ impl PageTask {
             PageQuestion::new("Change where this hostname points?", "Replace the address")
         } else if planned.gives_up_record() {
             PageQuestion::new("Stop updating a record?", "Stop updating it")
+        } else if !self.edit.choices.proxies.is_empty() {
+            PageQuestion::new("Keep your IP address hidden?", "Save")
+        } else if !self.edit.choices.offered.is_empty() {
+            PageQuestion::new("Update your other hostnames too?", "Save")
         } else if !planned.concerns.is_empty() {
             PageQuestion::new("This hostname also has another IP address", "Save")
         } else if let Some(question) = &self.question {
             question.clone()
         } else if !self.edit.consequences.is_empty() {
             PageQuestion::new("Save the secret in a file?", "Save")
+        } else if self.edit.audience == AddAudience::Person && !self.edit.warnings.is_empty() {
+            PageQuestion::new("Add the hostname anyway?", "Save")
         } else if !self.edit.long_ttls.is_empty() {
             PageQuestion::new("Shorten the TTL?", "Save")
         } else {
@@ -58,6 +75,10 @@ impl PageTask {
         };
         Some(question)
     }
+}
+
+fn summary_sentence(edit: &PreparedEdit) -> String {
+    capitalize(&edit.summary.to_string().replace('`', ""))
 }
 
 /// The heading of a page that asks for consent, and the text of the button that gives it.

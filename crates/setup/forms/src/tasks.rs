@@ -6,7 +6,7 @@ use crate::confirmations::PendingConfirmations;
 use crate::layout::{self, FormPage, choice};
 use crate::page_task::{PageQuestion, PageTask};
 use crate::second_click::AnsweredForm;
-use crate::{PageLog, accounts, add, findings, name, notifications, reach, sessions};
+use crate::{PageLog, accounts, add, findings, name, notifications, reach, sessions, zone_fields};
 use dynflare_config::{ConfigArguments, Environment};
 use dynflare_daemon::page::{PageRoute, hidden, prose};
 use dynflare_daemon::trigger::{Trigger, TriggerSender};
@@ -52,6 +52,7 @@ pub(super) struct TaskPages {
     arguments: ConfigArguments,
     pending: Option<PendingTask>,
     last_form: Option<AnsweredForm>,
+    kept_account: Option<add::KeptAccount>,
     /// The sessions at the providers. Each request has its own runtime, so they end with it.
     adapters: OpenAdapters,
     confirmations: PendingConfirmations,
@@ -74,6 +75,7 @@ impl TaskPages {
             arguments: arguments.clone(),
             pending: None,
             last_form: None,
+            kept_account: None,
             adapters: OpenAdapters::default(),
             confirmations,
             log,
@@ -194,10 +196,13 @@ impl TaskPages {
 
         let mut options = AddOptions::default();
         loop {
-            let edit = match add::answer(draft.clone(), options.clone(), page).await {
-                Ok(edit) => edit,
-                Err(question) => return Ok(question),
-            };
+            let edit =
+                match add::answer(draft.clone(), options.clone(), page, &mut self.kept_account)
+                    .await
+                {
+                    Ok(edit) => edit,
+                    Err(question) => return Ok(question),
+                };
             match self.review(PageTask::new(edit, PageRoute::Home.address()), page).await {
                 Err(EditError::NameNotAllowed(_)) if !options.needs_new_account => {
                     options.needs_new_account = true;
@@ -236,6 +241,7 @@ impl TaskPages {
                 }
             }
             (ttl_choice(edit))
+            (zone_fields::render(edit, page))
             (hidden("id", &id))
             div.buttons {
                 button.primary { (button) } a.secondary href=(
@@ -282,8 +288,19 @@ impl TaskPages {
             task.edit.shorten_ttls()?;
         }
 
-        if shortens_ttls || !shown.concerns.is_empty() {
+        let has_choices = !task.edit.choices.is_empty();
+        if has_choices {
+            task.apply_choices(&page.form)?;
+        }
+
+        if shortens_ttls || has_choices || !shown.concerns.is_empty() {
             planned = task.edit.plan().await?;
+        }
+        if has_choices && planned.goes_beyond(&shown) {
+            // The user has already answered the question about the TTL.
+            task.edit.long_ttls.clear();
+            task.is_asked_again = false;
+            return self.review(task, page).await;
         }
         self.finish(&task, &planned, page).await
     }
@@ -325,7 +342,10 @@ impl TaskPages {
             @if !result.lines.is_empty() {
                 details { summary { "Changes in DNS" } (layout::changes(&result.lines)) }
             }
-            @for note in result.notes.into_iter().chain(emptied) { (page.frame.advice(&note)) }
+            (zone_fields::warnings(edit))
+            @for note in result.notes.into_iter().chain(emptied) {
+                (page.frame.optional_advice(&note))
+            }
         };
         let headline = if has_changes { &task.confirmation } else { NOT_CHANGED };
         Ok(self.confirmations.redirect(&task.return_address, headline, &details))

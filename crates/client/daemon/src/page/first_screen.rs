@@ -1,7 +1,7 @@
 //! The first page while there are no names. It asks for one.
 
 use crate::page::overview::render_addresses;
-use crate::page::{PageContent, PageRoute, paragraph};
+use crate::page::{GUIDED_FIELD, PageContent, PageRoute, hidden, paragraph};
 use maud::{Markup, html};
 
 /// The question, and the address once it is known.
@@ -36,9 +36,10 @@ fn render_fields() -> Markup {
                 autocapitalize="none"
                 spellcheck="false" aria-describedby="names-hint";
         }
+        (hidden(GUIDED_FIELD, "true"))
         div.buttons {
             button.primary { "Continue" }
-            a.secondary href=(PageRoute::Add.address()) { "More options" }
+            button.secondary name="more_options" value="true" formnovalidate { "More options" }
         }
     }
 }

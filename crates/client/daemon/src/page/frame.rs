@@ -20,6 +20,10 @@ pub(super) const SCRIPT: &str =
 /// The name of the form field with the token of the session.
 pub const TOKEN_FIELD: &str = "form_token";
 
+/// The hidden field in the forms that add hostnames. A script's request lacks it, and gets exactly
+/// the hostnames that it names, without questions about the rest of the zone.
+pub const GUIDED_FIELD: &str = "guided";
+
 /// The content security policy. It allows the own style and script by their hashes, the icon, and
 /// requests to the own server.
 pub static POLICY: LazyLock<String> = LazyLock::new(|| {

@@ -44,6 +44,8 @@
         update(document.querySelector("link[rel=icon]"), fresh.querySelector("link[rel=icon]"));
         const content = fresh.getElementById("content");
         if (content) update(document.getElementById("content"), content);
+        // The message about a running check ends with that check.
+        if (!fresh.getElementById("checking")) document.getElementById("checking")?.parentElement.remove();
       } catch {
         // The events below show whether the daemon responds.
       }

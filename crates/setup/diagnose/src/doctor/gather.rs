@@ -17,7 +17,7 @@ use crate::findings::{
 use dynflare_command::notification_targets;
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_daemon::discovery;
-use dynflare_edit::unlisted_names::UnlistedNames;
+use dynflare_edit::unlisted_names;
 use dynflare_engine::state_file::LoadedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
@@ -59,7 +59,7 @@ pub(super) async fn gather(
     findings.extend(results.findings);
     for warning in notification_targets::warnings(settings).into_values() {
         let finding = Finding::warning(Configuration, warning.sentence());
-        findings.push(finding.optional_hint(warning.hint));
+        findings.push(finding.optional_hint(warning.page_hint));
     }
 
     let servers = clocks.offsets();
@@ -121,19 +121,20 @@ async fn check_with_accounts(
     let coverage = NameCoverage { settings, state: &saved_state, has_silent_platform };
     findings.extend(judge_records(coverage, &events, cleaner));
 
+    let history = value_or_report(history, &mut findings);
     let (other_addresses, unlisted, resolution, forwarded) = tokio::join!(
         other_addresses::check(settings, saved_state.clone(), &events, &adapters, cleaner),
-        UnlistedNames::find(&events, settings, &saved_state, &adapters),
+        unlisted_names::diagnose(&events, &history.events, settings, &saved_state, &adapters),
         resolution::check_resolution(settings, &events, network),
         forwarded_https::check(settings, &events, &saved_state, network),
     );
     adapters.close().await;
     findings.extend(other_addresses);
-    if let Some(names) = unlisted {
-        let hint = names.hint(settings).with_detail(
+    for note in unlisted {
+        let hint = note.hint.with_detail(
             "to hide this note, write `dynflare:other` into the comment of each record",
         );
-        findings.push(Finding::prominent_note(Record, names.message()).hint(hint));
+        findings.push(Finding::prominent_note(Record, note.message).hint(hint));
     }
     findings.extend(resolution);
     findings.extend(forwarded);
@@ -141,7 +142,6 @@ async fn check_with_accounts(
     if let Some(warning) = warning {
         findings.push(files::judge_read_error(&warning.to_string(), cleaner));
     }
-    let history = value_or_report(history, &mut findings);
     findings.extend(other_clients::judge(&events, &history.events, now, cleaner));
 
     let is_offline = is_offline && !events.iter().any(providers::has_answered);

@@ -1,11 +1,12 @@
 //! `dynflare init --browser`: the setup with the pages that the daemon has for adding names.
 //!
-//! [`link`] decides who may use them, and [`last_page`] asks the remaining questions. The server
-//! only listens on this machine unless the user sets another address, and ends when the
-//! configuration is saved.
+//! [`link`] decides who may use them, [`name_pages`] shows them, and [`last_page`] asks the
+//! remaining questions. The server only listens on this machine unless the user sets another
+//! address, and ends when the configuration is saved.
 
 mod last_page;
 mod link;
+mod name_pages;
 
 use crate::init::Args;
 use dynflare_command::exit::Exit;
@@ -15,15 +16,13 @@ use dynflare_daemon::status_server::status_pages::form_limits;
 use dynflare_edit::EditError;
 use dynflare_edit::add::AddOptions;
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_forms::add;
-use dynflare_forms::form::FormData;
-use dynflare_forms::layout::{self, FormPage};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::own_machine::link_address;
 pub(super) use last_page::LastPage;
 use last_page::SetupResponse;
 use link::{LinkService, MAX_WRONG_KEYS, PageRequest, SetupEvent};
+use name_pages::NamePages;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
@@ -74,7 +73,7 @@ pub(super) async fn run(
             .map_err(failed)?;
     terminal.say(&invitation(server.address(), names.first().map(String::as_str), &link));
 
-    let result = answer_requests(&mut events, &draft, &options, &mut last_page).await;
+    let result = answer_requests(&mut events, NamePages::new(draft, options), &mut last_page).await;
 
     // Requests that are still waiting learn that the setup has ended.
     drop(events);
@@ -85,16 +84,16 @@ pub(super) async fn run(
 /// Answers the requests of the user until the setup ends.
 async fn answer_requests(
     events: &mut mpsc::Receiver<SetupEvent>,
-    draft: &ConfigDraft,
-    options: &AddOptions,
+    mut name_pages: NamePages,
     last_page: &mut LastPage<'_>,
 ) -> Result<Exit, EditError> {
     loop {
         let PageRequest { page, reply } = next_request(events).await?;
         let response = if page.frame.route == PageRoute::Save {
+            Box::pin(name_pages.repeat_for_script(&page, last_page)).await;
             last_page.answer(&page).await
         } else {
-            SetupResponse::Continue(answer_add_page(page, draft, options, last_page).await)
+            SetupResponse::Continue(Box::pin(name_pages.answer(page, last_page)).await)
         };
 
         // Sending fails if the browser has disconnected. It gets the page when it reloads.
@@ -108,28 +107,6 @@ async fn answer_requests(
                 return Ok(exit);
             }
         }
-    }
-}
-
-/// Asks the next question about the names and their account, or leads to the last page.
-async fn answer_add_page(
-    mut page: FormPage,
-    draft: &ConfigDraft,
-    options: &AddOptions,
-    last_page: &mut LastPage<'_>,
-) -> ServerResponse {
-    if !page.is_submitted {
-        // The names among the arguments answer the first page.
-        page.form = FormData::from(vec![("names".to_owned(), options.records.join(" "))]);
-        page.is_submitted = true;
-    }
-
-    match add::answer(draft.clone(), options.clone(), &page).await {
-        Ok(edit) => {
-            last_page.prepare(edit).await;
-            layout::redirect(PageRoute::Save.address())
-        }
-        Err(question) => question,
     }
 }
 

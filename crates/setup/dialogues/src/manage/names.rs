@@ -13,7 +13,9 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{providers, removal};
 use dynflare_messages::problem::ProblemLevel;
+use dynflare_messages::shell::quote;
 use dynflare_provider::registry::ProviderInfo;
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// Adds the names, and asks for a further account if that is necessary. `options` get the answers.
@@ -27,12 +29,14 @@ pub(crate) async fn add(
     options.has_credentials = credentials.is_given()
         || in_variables(terminal.environment) > in_variables(&draft.environment);
 
+    let mut postponed = Vec::new();
     loop {
         let result =
             terminal.wait("reading the records", add::prepare(draft.clone(), options)).await;
         let missing = match result {
             Ok(mut edit) => {
                 note_unused_arguments(&mut edit, options);
+                edit.note_all(postponed);
                 return Ok(edit);
             }
             Err(AddError::NoAccount(missing)) => missing,
@@ -41,6 +45,12 @@ pub(crate) async fn add(
 
         match &mut options.account {
             None => ask_for_account(&draft, options, &missing, credentials, terminal).await?,
+            Some(_)
+                if missing.needs_own_account && terminal.is_interactive && terminal.has_person =>
+            {
+                postponed
+                    .extend(correct_or_postpone(&mut options.records, &missing, terminal).await?);
+            }
             Some(account) => {
                 ask_for_correction(account, &mut options.records, &missing, terminal).await?;
             }
@@ -103,6 +113,30 @@ fn mention_unused_accounts(
         }
     }
     Ok(())
+}
+
+/// Asks about a name that the new account cannot update, although it can update the others. Returns
+/// a note if the user leaves the name out.
+async fn correct_or_postpone(
+    records: &mut Vec<String>,
+    missing: &MissingAccount,
+    terminal: &TerminalSession<'_>,
+) -> Result<Option<String>, EditError> {
+    let name = &missing.name;
+    terminal.say(&missing.error().text(ProblemLevel::Error));
+
+    let answer = prompt::line(&format!("Correct {name}, or press Enter to leave it out: ")).await?;
+    if !answer.is_empty() {
+        replace_name(records, name, &answer);
+        return Ok(None);
+    }
+
+    let left_out =
+        records.extract_if(.., |record| full_name(record) == name.as_str()).collect_vec();
+    let words = left_out.iter().map(|record| quote(record)).join(" ");
+    Ok(Some(format!(
+        "{name} was left out; to add it with other credentials, run `dynflare add {words}`"
+    )))
 }
 
 /// Asks for another name or other credentials, because the new account cannot update a name either.

@@ -1,7 +1,7 @@
 //! The order in which accounts are tried for new names. The user is only asked for credentials if
 //! no saved ones can work.
 
-use crate::add::followed_name::refuse_aliases;
+use crate::add::followed_name;
 use crate::add::trial::{AccountTrial, TrialKind};
 use crate::add::{AddError, AddOptions, MissingAccount, NewEntry, suggest_provider};
 use crate::file_edit::{FileEdit, sibling_provider};
@@ -34,14 +34,16 @@ impl<'s> AccountSearch<'s> {
             self.try_saved_accounts(edit).await?;
         }
 
+        let mut needs_own_account = false;
         if let Some(new) = &self.options.account
             && !self.pending.is_empty()
         {
             let account = accounts::add(edit, new, self.options.base_url.as_deref())?;
             self.try_account(edit, &account, new.info, TrialKind::New, |_| true).await?;
+            needs_own_account = edit.named.keys().any(|key| key.account == account);
         }
 
-        Box::pin(refuse_aliases(&self.pending, &edit.draft)).await?;
+        Box::pin(followed_name::check_pending(&mut self.pending, edit, self.options)).await?;
 
         let names = self.pending.iter().map(|entry| entry.name().clone()).collect();
         let Some(NewEntry { record, provider, refusals, .. }) = self.pending.into_iter().next()
@@ -53,6 +55,7 @@ impl<'s> AccountSearch<'s> {
             names,
             provider,
             refusals,
+            needs_own_account,
         })))
     }
 

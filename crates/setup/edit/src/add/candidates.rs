@@ -5,6 +5,7 @@ use crate::add::NewEntry;
 use crate::add::account_search::with_parents;
 use crate::add::trial::{AccountTrial, TrialKind};
 use crate::lookup;
+use dynflare_config::Settings;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_provider::registry::AdapterKind;
@@ -142,11 +143,16 @@ impl AccountTrial<'_> {
 
     /// All types, unless the user has left out IPv6 for all other names.
     fn default_types(&self) -> Vec<RecordType> {
-        let has_type = |rtype| self.before.all_records().any(|record| record.key().rtype == rtype);
         let mut types = self.all_types();
-        if types.len() > 1 && has_type(RecordType::A) && !has_type(RecordType::Aaaa) {
+        if types.len() > 1 && has_only_ipv4(self.before) {
             types.truncate(1);
         }
         types
     }
+}
+
+/// Whether the user has left out IPv6 for all names.
+pub(super) fn has_only_ipv4(settings: &Settings) -> bool {
+    let has_type = |rtype| settings.all_records().any(|record| record.key().rtype == rtype);
+    has_type(RecordType::A) && !has_type(RecordType::Aaaa)
 }

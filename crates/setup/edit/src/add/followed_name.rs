@@ -2,61 +2,175 @@
 //! already updates. The alias needs no record of its own.
 //!
 //! This module recognizes that, so that the user is not asked for the credentials of another
-//! provider.
+//! provider. If a person has typed both names, the alias is left out with a note.
 
-use crate::add::NewEntry;
-use crate::draft::ConfigDraft;
+use crate::add::candidates::EntryCandidate;
+use crate::add::trial::AccountTrial;
+use crate::add::{AddOptions, NewEntry};
 use crate::name_answer::look_up;
+use crate::prepared::PreparedEdit;
+use crate::zone_choices::AddAudience;
 use crate::{EditError, lookup};
+use dynflare_config::Settings;
+use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
+use dynflare_core::plan::PlanRefusal;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_engine::confirm::Confirmer;
-use dynflare_provider::alias_hint;
-use std::collections::BTreeSet;
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_messages::problem::Problem;
+use dynflare_provider::{Adapter, alias_hint};
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
 use std::time::Duration;
 use tokio::time::Instant;
 
 /// How long the name servers may take for all names.
 const DNS_TIME: Duration = Duration::from_secs(2);
 
-/// Fails if one of these entries without an account already follows a name of the draft.
-pub(super) async fn refuse_aliases(
-    entries: &[NewEntry],
-    draft: &ConfigDraft,
+/// The most aliases in a row that are followed.
+const MAX_CHAIN: usize = 8;
+
+/// The target of each alias.
+type Aliases = BTreeMap<DomainName, DomainName>;
+
+/// Handles the entries without an account that already follow a name of the draft. Such an entry is
+/// an error, unless it can be left out.
+pub(super) async fn check_pending(
+    entries: &mut Vec<NewEntry>,
+    edit: &mut PreparedEdit,
+    options: &AddOptions,
 ) -> Result<(), EditError> {
-    let entries: Vec<_> = entries.iter().filter(|entry| may_be_needless(entry)).collect();
-    if entries.is_empty() {
+    let names =
+        entries.iter().filter(|entry| may_be_needless(entry)).map(NewEntry::name).collect_vec();
+    if names.is_empty() {
         return Ok(());
     }
 
-    let Ok(settings) = draft.settings_without_secrets() else { return Ok(()) };
+    let Ok(settings) = edit.draft.settings_without_secrets() else { return Ok(()) };
     let with_address = settings.records.iter().filter(|record| record.key().rtype.is_address());
     let configured: BTreeSet<_> = with_address.map(|record| &record.key().name).collect();
     if configured.is_empty() {
         return Ok(());
     }
 
-    let confirmer = lookup::confirmer(&settings);
-    let deadline = Instant::now() + DNS_TIME;
-    for name in entries.into_iter().map(NewEntry::name) {
-        if let Some(target) = own_alias_target(&confirmer, name, deadline).await
-            && configured.contains(&target)
-        {
-            let cause = format!("the hostname is an alias (CNAME) of {target}");
-            let hint = alias_hint::for_configured(&target);
-            return Err(EditError::usage(&format!("cannot add {name}"), &cause, Some(&hint)));
+    let mut aliases = aliases_in_dns(names, &settings).await;
+    aliases.retain(|_, target| configured.contains(target));
+    if options.audience == AddAudience::Person {
+        let needless = note_needless(&aliases, edit, options);
+        entries.retain(|entry| !is_new_address(entry) || !needless.contains(entry.name()));
+        aliases.retain(|name, _| !needless.contains(name));
+    }
+
+    let Some((name, target)) = aliases.first_key_value() else { return Ok(()) };
+    let cause = format!("the hostname is an alias (CNAME) of {target}");
+    let hint = alias_hint::for_configured(target);
+    Err(EditError::usage(&format!("cannot add {name}"), &cause, Some(&hint)))
+}
+
+impl AccountTrial<'_> {
+    /// Removes the candidates that are aliases of another typed hostname in this account. Returns
+    /// whether there are any.
+    pub(super) async fn leave_out_aliases(
+        &self,
+        edit: &mut PreparedEdit,
+        candidates: &mut Vec<EntryCandidate>,
+        adapter: Option<&Adapter>,
+        settings: &Settings,
+    ) -> bool {
+        if self.options.records.len() < 2 {
+            return false;
+        }
+
+        let aliases = self.read_aliases(candidates, adapter, settings).await;
+        let needless = note_needless(&aliases, edit, self.options);
+        candidates
+            .retain(|one| !is_new_address(&one.entry) || !needless.contains(one.entry.name()));
+        !needless.is_empty()
+    }
+
+    async fn read_aliases(
+        &self,
+        candidates: &[EntryCandidate],
+        adapter: Option<&Adapter>,
+        settings: &Settings,
+    ) -> Aliases {
+        let new = candidates.iter().filter(|candidate| is_new_address(&candidate.entry));
+        if matches!(adapter, Some(Adapter::Push(_))) {
+            let public = new.filter(|candidate| candidate.entry.record.is_compared_with_dns);
+            return aliases_in_dns(public.map(|one| one.entry.name()).collect(), settings).await;
+        }
+        if !self.info.types.contains(&RecordType::Cname) {
+            return Aliases::new();
+        }
+
+        let places = new.map(|one| self.place(one, RecordType::Cname, adapter)).collect_vec();
+        let sets = lookup::records(&places).await.into_iter().flatten().flatten();
+        sets.flat_map(|set| set.records)
+            .filter_map(|alias| Some((alias.key.name, DomainName::parse(&alias.content).ok()?)))
+            .collect()
+    }
+}
+
+/// The warnings for a script that saves aliases. `events` are the planned updates.
+pub(super) fn alias_warnings(events: &[RecordEvent]) -> Vec<Problem> {
+    let mut warnings = BTreeMap::new();
+    for event in events.iter().filter(|event| event.is_address()) {
+        if let RecordOutcome::Refused(PlanRefusal::Cname(target)) = &event.outcome {
+            let name = &event.key.name;
+            let title = format!("{name} cannot be updated, because it is an alias (CNAME)");
+            let hint = alias_hint::for_target(&target.content);
+            warnings.insert(name, Problem::warning(title).with_optional_hint(hint));
         }
     }
-    Ok(())
+    warnings.into_values().collect()
+}
+
+/// Returns the aliases that lead to a typed hostname, and adds a note about each.
+fn note_needless(
+    aliases: &Aliases,
+    edit: &mut PreparedEdit,
+    options: &AddOptions,
+) -> BTreeSet<DomainName> {
+    let typed: BTreeSet<_> = options.records.iter().map(|record| full_name(record)).collect();
+
+    let mut needless = BTreeSet::new();
+    for (name, target) in aliases {
+        let mut chain = successors(Some(target), |link| aliases.get(*link)).take(MAX_CHAIN);
+        let end = chain.find(|link| !aliases.contains_key(*link));
+        if end.is_some_and(|end| typed.contains(end.as_str())) {
+            edit.note(format!(
+                "{name} was left out, because it is an alias (CNAME) of {target}, and gets the \
+                 same IP address"
+            ));
+            needless.insert(name.clone());
+        }
+    }
+    needless
+}
+
+async fn aliases_in_dns(names: Vec<&DomainName>, settings: &Settings) -> Aliases {
+    let confirmer = lookup::confirmer(settings);
+    let deadline = Instant::now() + DNS_TIME;
+
+    let mut aliases = Aliases::new();
+    for name in names {
+        if let Some(target) = own_alias_target(&confirmer, name, deadline).await {
+            aliases.insert(name.clone(), target);
+        }
+    }
+    aliases
+}
+
+fn is_new_address(entry: &NewEntry) -> bool {
+    entry.moved.is_empty() && entry.record.key().rtype.is_address()
 }
 
 /// A provider that the user has named is tried first, because some of them can update an alias.
 fn may_be_needless(entry: &NewEntry) -> bool {
     let awaits_provider = entry.provider.is_some() && entry.refusals.is_empty();
-    !awaits_provider
-        && entry.moved.is_empty()
-        && entry.record.key().rtype.is_address()
-        && entry.record.is_compared_with_dns
+    !awaits_provider && is_new_address(entry) && entry.record.is_compared_with_dns
 }
 
 /// The target of an alias, unless it may come from a wildcard. Such a name can get its own record.

@@ -3,8 +3,8 @@
 use crate::draft::ConfigDraft;
 use crate::{EditError, lookup};
 use dynflare_core::name::DomainName;
+use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_messages::shell::quote;
 use dynflare_net::suggest::{nearest, quoted_alternatives};
 use dynflare_provider::name_servers::suitable_adapter;
 use dynflare_provider::registry::ProviderInfo;
@@ -20,6 +20,9 @@ pub struct MissingAccount {
     pub provider: Option<&'static ProviderInfo>,
     /// The accounts that were tried, with their errors. The new one is the last.
     pub refusals: Vec<AccountRefusal>,
+    /// Whether the new account works for other names. A task only adds one account, so different
+    /// credentials would just fail for those names.
+    pub needs_own_account: bool,
 }
 
 /// Why an account cannot update a name.
@@ -67,15 +70,25 @@ impl MissingAccount {
 
     /// The error of the last account that was tried.
     pub fn error(&self) -> EditError {
-        let Self { name, refusals, .. } = self;
-        if let Some(refusal) = refusals.last() {
-            return refusal.error.clone();
-        }
-        let hint = format!(
-            "run `dynflare add {}` alone, which asks for credentials",
-            quote(name.as_str())
-        );
-        EditError::usage(&format!("cannot add {name}"), "no account can update it", Some(&hint))
+        let name = &self.name;
+        let error = match self.refusals.last() {
+            Some(refusal) if !self.needs_own_account => return refusal.error.clone(),
+            Some(refusal) => refusal.error.clone(),
+            None => {
+                EditError::usage(&format!("cannot add {name}"), "no account can update it", None)
+            }
+        };
+
+        let advice = Hint::from(format!(
+            "if {name} needs other credentials, leave it out now, and add it separately afterwards"
+        ));
+        error.change_last_problem(|problem| {
+            let of_provider = problem.explanation.hint.take().unwrap_or_default();
+            // No token of the tried provider can help with a name such as `home.duckdns.org`.
+            let has_fixed_provider = lookup::domain_owner(name).is_some();
+            problem.explanation.hint =
+                Some(if has_fixed_provider { advice } else { advice.and(of_provider) });
+        })
     }
 }
 

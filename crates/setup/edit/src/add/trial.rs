@@ -12,6 +12,7 @@ use crate::long_ttl::{LongTtl, zone_ttl_notes};
 use crate::lookup::{self, FoundRecords, LookupResult, RecordPlace};
 use crate::name_answer::NameAnswer;
 use crate::prepared::{NamedRecord, PreparedEdit};
+use crate::zone_choices::AddAudience;
 use dynflare_command::exit::Exit;
 use dynflare_config::{AUTOMATIC_TTL, RecordSelector, RecordSettings, Settings};
 use dynflare_core::fault::FaultClass;
@@ -79,7 +80,8 @@ impl AccountTrial<'_> {
                 return Ok(rest);
             }
         };
-        let mut results = self.read_records(&mut candidates, adapter.as_ref()).await.into_iter();
+        let results = self.read_and_adapt(edit, &mut candidates, adapter.as_ref(), &settings);
+        let mut results = Box::pin(results).await.into_iter();
 
         let mut untested = Vec::new();
         let mut ipv4_only = Vec::new();
@@ -113,6 +115,34 @@ impl AccountTrial<'_> {
         note_ipv4_only(edit, &ipv4_only);
         edit.note_all(zone_ttl_notes(with_zone_ttl, &settings).await);
         Ok(rest)
+    }
+
+    /// Reads the records of the candidates. For a person, needless aliases are removed from them,
+    /// and existing AAAA records are included.
+    async fn read_and_adapt(
+        &self,
+        edit: &mut PreparedEdit,
+        candidates: &mut Vec<EntryCandidate>,
+        adapter: Option<&Adapter>,
+        settings: &Settings,
+    ) -> Vec<LookupResult> {
+        let results = self.read_records(candidates, adapter).await;
+
+        // Some providers refuse to read the addresses of an alias.
+        let is_answer = |result: &LookupResult| match result {
+            Ok(_) => true,
+            Err(fault) => fault.class == FaultClass::Invalid,
+        };
+        if self.options.audience == AddAudience::Script || !results.iter().any(is_answer) {
+            return results;
+        }
+
+        let has_fewer_names = self.leave_out_aliases(edit, candidates, adapter, settings).await;
+        let has_more_types = self.include_existing_ipv6(candidates, adapter, settings).await;
+        if has_fewer_names || has_more_types {
+            return self.read_records(candidates, adapter).await;
+        }
+        results
     }
 
     /// Reads the records of the candidates. Credentials that may only change records cannot look up
@@ -149,20 +179,27 @@ impl AccountTrial<'_> {
     /// One place for each type of each candidate, in their order.
     fn places(&self, candidates: &[EntryCandidate], adapter: Option<&Adapter>) -> Vec<RecordPlace> {
         let mut places = Vec::new();
-        for EntryCandidate { entry, zone, types, .. } in candidates {
-            // The zone ID of a moved entry belongs to its previous account.
-            let zone_id = if entry.moved.is_empty() { entry.record.zone_id.as_ref() } else { None };
-            for rtype in types {
-                places.push(RecordPlace {
-                    key: self.key(entry, *rtype),
-                    zone: zone.clone(),
-                    zone_id: zone_id.cloned(),
-                    adapter: adapter.cloned(),
-                    is_compared_with_dns: entry.record.is_compared_with_dns,
-                });
-            }
+        for candidate in candidates {
+            places
+                .extend(candidate.types.iter().map(|rtype| self.place(candidate, *rtype, adapter)));
         }
         places
+    }
+
+    pub(super) fn place(
+        &self,
+        EntryCandidate { entry, zone, .. }: &EntryCandidate,
+        rtype: RecordType,
+        adapter: Option<&Adapter>,
+    ) -> RecordPlace {
+        RecordPlace {
+            key: self.key(entry, rtype),
+            zone: zone.clone(),
+            // The zone ID of a moved entry belongs to its previous account.
+            zone_id: if entry.moved.is_empty() { entry.record.zone_id.clone() } else { None },
+            adapter: adapter.cloned(),
+            is_compared_with_dns: entry.record.is_compared_with_dns,
+        }
     }
 
     fn note_untested(&self, edit: &mut PreparedEdit, untested: &[String]) {
@@ -194,11 +231,12 @@ impl AccountTrial<'_> {
             && edit.named.keys().any(|key| key.account == account);
 
         if is_first_name && update_url::credential_reach(self.info.id) == CredentialReach::Name {
-            edit.note(format!(
-                "the credentials of `{account}` only update the hostname that they were made for; \
-                 if that is another one, run `dynflare login {}`",
-                quote(account)
-            ));
+            let note = format!(
+                "the credentials of `{account}` only update the hostname that they were made for"
+            );
+            let command =
+                format!("if that is another one, run `dynflare login {}`", quote(account));
+            edit.note(Hint::from(note).and_command(command, HintAction::LogIn(account.to_owned())));
         }
     }
 
@@ -417,7 +455,7 @@ impl AccountTrial<'_> {
     }
 }
 
-fn note_ipv4_only(edit: &mut PreparedEdit, names: &[String]) {
+pub(super) fn note_ipv4_only(edit: &mut PreparedEdit, names: &[String]) {
     let Some(first) = names.first() else { return };
 
     let note =

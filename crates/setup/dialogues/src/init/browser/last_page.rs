@@ -11,7 +11,7 @@ use dynflare_edit::EditError;
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_forms::layout::{self, FormField, FormPage, choice};
-use dynflare_forms::{notification_fields, ttl_choice};
+use dynflare_forms::{notification_fields, ttl_choice, zone_fields};
 use dynflare_install::service::{self, ServiceInstallation};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::CommandReader;
@@ -82,6 +82,7 @@ impl LastPage<'_> {
         if form.has("shorten_ttl") {
             edit.shorten_ttls()?;
         }
+        zone_fields::apply(&mut edit, form)?;
         if !form.text("password").trim().is_empty() {
             manage::page::turn_on(&mut edit, form.text("password").trim())?;
         }
@@ -115,12 +116,14 @@ impl LastPage<'_> {
             @match planned {
                 Ok(planned) => {
                     (layout::preview(planned))
-                    @for note in &edit.notes { (layout::note(note)) }
+                    // Their commands only work after saving, so the next page shows those.
+                    @for note in &edit.notes { (layout::note(note.advice())) }
                     @for concern in &planned.concerns { (layout::concern(concern)) }
                 },
                 Err(error) => (page.problems(&error.problems())),
             }
             (ttl_choice(edit))
+            (zone_fields::render(edit, page))
             p.quiet {
                 "Nothing has been changed yet. " a href=(PageRoute::Add.address()) { "Start again" }
             }

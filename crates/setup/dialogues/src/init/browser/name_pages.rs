@@ -1,0 +1,68 @@
+//! The pages of the setup that ask for the hostnames and their account.
+
+use crate::init::browser::LastPage;
+use dynflare_daemon::page::{GUIDED_FIELD, PageRoute};
+use dynflare_edit::add::AddOptions;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_forms::add::{self, KeptAccount};
+use dynflare_forms::form::FormData;
+use dynflare_forms::layout::{self, FormPage};
+use dynflare_net::http_server::ServerResponse;
+
+/// The new configuration, and the answers among the arguments.
+pub(super) struct NamePages {
+    draft: ConfigDraft,
+    options: AddOptions,
+    kept_account: Option<KeptAccount>,
+    /// Whether the arguments have answered all these pages, so that no form was sent.
+    were_skipped: bool,
+}
+
+impl NamePages {
+    pub(super) fn new(draft: ConfigDraft, options: AddOptions) -> Self {
+        Self { draft, options, kept_account: None, were_skipped: false }
+    }
+
+    /// Asks the next question, or leads to the last page.
+    pub(super) async fn answer(
+        &mut self,
+        mut page: FormPage,
+        last_page: &mut LastPage<'_>,
+    ) -> ServerResponse {
+        let has_form = page.is_submitted;
+        if !has_form {
+            let guided = (GUIDED_FIELD.to_owned(), "true".to_owned());
+            page.form = FormData::from(vec![self.given_names(), guided]);
+            page.is_submitted = true;
+        }
+
+        let draft = self.draft.clone();
+        match add::answer(draft, self.options.clone(), &page, &mut self.kept_account).await {
+            Ok(edit) => {
+                self.were_skipped = !has_form;
+                last_page.prepare(edit).await;
+                layout::redirect(PageRoute::Save.address())
+            }
+            Err(question) => question,
+        }
+    }
+
+    /// If the pages were skipped, only the `last_form` shows that a script uses the setup. The
+    /// hostnames are then prepared again, exactly as they were given.
+    pub(super) async fn repeat_for_script(
+        &mut self,
+        last_form: &FormPage,
+        last_page: &mut LastPage<'_>,
+    ) {
+        if self.were_skipped && last_form.is_submitted && !last_form.form.has(GUIDED_FIELD) {
+            last_page.prepared = None;
+            let form = FormData::from(vec![self.given_names()]);
+            self.answer(FormPage { form, ..last_form.clone() }, last_page).await;
+        }
+    }
+
+    /// The field of the first page, with the names among the arguments.
+    fn given_names(&self) -> (String, String) {
+        ("names".to_owned(), self.options.records.join(" "))
+    }
+}

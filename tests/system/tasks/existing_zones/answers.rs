@@ -1,0 +1,163 @@
+//! Other answers than the defaults, failures, and the notes about hostnames that were left out.
+
+use super::owner::{ZoneOwner, default_answers};
+use crate::daemon::networks::DaemonNetwork;
+use crate::support::configured_user::assert_says;
+use crate::support::program::dynflare;
+use dynflare_testkit::cloudflare::{FakeRecord, RequestFilter, ScriptedFailure};
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use dynflare_testkit::lab::LabHost;
+use dynflare_testkit::requirements::installed;
+use itertools::Itertools;
+
+const OFFER: &str = "Update them too? [Y/n, or numbers]: ";
+
+async fn at_terminal(records: &str) -> Option<ZoneOwner> {
+    if installed(&["/usr/bin/python3"]) { Some(ZoneOwner::new(records).await) } else { None }
+}
+
+#[dynflare_testkit::test]
+async fn numbers_select_hostnames_which_get_none_of_the_typed_options() {
+    let Some(owner) = at_terminal("@=4 a=4,6 b=4 c=4 example.org=4").await else { return };
+    let steps = [(OFFER, "5"), (OFFER, "1, 3-4")];
+    owner.talk("add example.org proxied=true --type A", &steps, 0).await;
+
+    owner.change_addresses().await;
+    assert_eq!(owner.zone(), "@=44+ a=44,66 b=4 c=44 example.org=44");
+}
+
+#[dynflare_testkit::test]
+async fn a_later_hostname_keeps_its_ipv6_and_gets_no_second_offer() {
+    let Some(owner) = at_terminal("@=4 a=4,6 b=6 c=4").await else { return };
+    let shown = owner.talk("add example.org", &[("default: 1 3]: ", "n")], 0).await;
+    assert!(shown.contains("to add IPv6, run"), "{shown}");
+    owner.talk("add a.example.org b.example.org new.example.org", &[], 0).await;
+
+    owner.change_addresses().await;
+    assert_eq!(owner.zone(), "@=44 a=44,66 b=66 c=4 new=44");
+}
+
+#[dynflare_testkit::test]
+async fn only_a_yes_or_an_option_reveals_the_address_and_a_script_is_warned() {
+    let Some(owner) = at_terminal("@=4+").await else { return };
+    owner.talk("add example.org", &[], 0).await;
+    let preview = owner.run("add a.example.org --dry-run").await.exits(0);
+    assert_says(&preview, "warning: a.example.org will make your IP address public");
+
+    let line = "add a.example.org b.example.org c.example.org?proxied=false --type A";
+    owner.talk(line, &[("Bypass it for a.", "n"), ("Bypass it for b.", "y")], 0).await;
+    assert_eq!(owner.zone(), "@=4+ a=4+ b=4 c=4");
+}
+
+#[dynflare_testkit::test]
+async fn hostnames_with_the_replaced_address_only_change_after_a_tick_and_a_preview() {
+    let owner = ZoneOwner::new("@=VPS mail=VPS www=VPS").await;
+    let (_daemon, mut visitor, first) = owner.open_web_ui().await;
+
+    let offer = visitor.submit(&first, "/add", "guided=true&types=A&names=example.org").await;
+    offer.shows(&["mail.example.org (now points to 198.51.100.4)"]);
+    let ticked =
+        format!("{}&also=www.example.org&also=forged.example.org", default_answers(&offer));
+    let preview = visitor.submit(&offer, "/confirm", &ticked).await;
+    preview.shows(&["<dt>www.example.org</dt>"]);
+    assert_eq!(owner.zone(), "@=VPS mail=VPS www=VPS");
+
+    let result = visitor.submit(&preview, "/confirm", &default_answers(&preview)).await;
+    result.shows(&["Added example.org and www.example.org"]);
+    assert_eq!(owner.zone(), "@=4 mail=VPS www=4");
+}
+
+#[dynflare_testkit::test]
+async fn more_than_fifty_hostnames_only_get_a_note() {
+    let records = (0..52).map(|number| format!("host{number}=4")).join(" ");
+    let Some(owner) = at_terminal(&records).await else { return };
+
+    let shown = owner.talk("add host0.example.org", &[], 0).await;
+    assert!(shown.contains("and 46 more also have your IP address"), "{shown}");
+}
+
+#[dynflare_testkit::test]
+async fn a_failed_listing_is_reported_and_the_typed_hostname_is_added() {
+    let Some(owner) = at_terminal("@=4 www=4").await else { return };
+    let cloudflare = owner.lab.cloudflare.handler();
+    let api = TestHttpServer::http(handler(move |request| {
+        let url = request.uri().to_string();
+        let is_listing = url.contains("/dns_records?") && !url.contains("name.exact=");
+        let response = cloudflare(request);
+        async move { if is_listing { reply(500, "") } else { response.await } }
+    }))
+    .await;
+    owner.configure(api.base());
+
+    let shown = owner.talk("add example.org", &[], 0).await;
+    assert!(shown.contains("warning: cannot list the other hostnames of example.org"), "{shown}");
+    owner.change_addresses().await;
+    assert_eq!(owner.zone(), "@=44 www=4");
+}
+
+#[dynflare_testkit::test]
+async fn a_failed_write_saves_none_of_the_hostnames() {
+    let Some(owner) = at_terminal("@=4 www=4").await else { return };
+    let before = owner.config();
+    let refusal = ScriptedFailure::refusal(400, 1004, "DNS Validation Error");
+    owner.lab.cloudflare.fail_next(RequestFilter::Write, refusal);
+
+    let shown = owner.talk("add example.org new.example.org --type A", &[(OFFER, "")], 1).await;
+    assert!(shown.contains("the configuration was not changed"), "{shown}");
+    assert_eq!(owner.config(), before);
+    assert_eq!(owner.zone(), "@=4 www=4");
+}
+
+#[dynflare_testkit::test]
+async fn diagnosis_finds_forgotten_hostnames_after_a_change_and_has_a_button() {
+    let owner = ZoneOwner::new("@=4,6 *=4,6 mail=4 shop=VPS <b>$(id)=4").await;
+    owner.run("add example.org").await.exits(0);
+    owner.change_addresses().await;
+
+    let report = owner.run("doctor").await;
+    assert_says(&report, "*.example.org and mail.example.org still point to 203.0.113.7");
+    assert_says(&report, "add 'cloudflare:example.org:A+AAAA:*' cloudflare:example.org:A:mail");
+
+    let (_daemon, mut visitor, first) = owner.open_web_ui().await;
+    let findings = visitor.submit(&first, "/doctor", "").await;
+    findings.shows(&["If they should point to this machine, add them", "Add these hostnames"]);
+    let link = findings.body.split('"').find(|part| part.starts_with("add?")).expect("a link");
+    let form = visitor.get(&format!("/{link}")).await;
+    form.shows(&["value=\"cloudflare:example.org:A+AAAA:* cloudflare:example.org:A:mail\""]);
+}
+
+#[dynflare_testkit::test]
+async fn a_hostname_that_needs_other_credentials_is_left_for_later() {
+    let Some(owner) = at_terminal("").await else { return };
+    let line = owner.init_line("example.org home.duckdns.org");
+    assert_says(&owner.run(&line).await.exits(2), "add it separately afterwards");
+
+    let shown = owner.talk(&line, &[("press Enter to leave it out: ", "")], 0).await;
+    assert!(shown.contains("home.duckdns.org was left out; to add it"), "{shown}");
+    assert!(owner.config().contains("records = [\"example.org?ttl=60\"]"));
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn nothing_is_preselected_behind_carrier_grade_nat() {
+    let Some(home) = DaemonNetwork::new() else { return };
+    if !installed(&["/usr/bin/python3"]) {
+        return;
+    }
+
+    home.lab.set_wan("203.0.113.77".parse().expect("an address"));
+    for name in ["example.com", "mail.example.com"] {
+        home.fake.add_record("example.com", FakeRecord::new("A", name, "203.0.113.77").ttl(60));
+    }
+    let config = home.usual_config().replace("\"cloudflare:example.com:A:home\"", "");
+    let file = home.folder.file("dynflare.toml", &config);
+    let preview = || {
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/at_terminal.py");
+        let add =
+            dynflare(["add", "example.com", "--type", "A", "--dry-run", "--config"]).arg(&file);
+        home.lab.run(LabHost::HOME, add.behind(["/usr/bin/python3", script, "200"])).exits(0).stdout
+    };
+    assert!(preview().contains("cloudflare:example.com:A:mail"));
+
+    home.lab.ip(LabHost::HOME, "addr add 100.64.0.5/24 dev lan0");
+    assert!(!preview().contains("cloudflare:example.com:A:mail"));
+}

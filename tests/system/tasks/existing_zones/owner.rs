@@ -1,0 +1,227 @@
+//! The owner of the zone `example.org`, and the ways in which they add their first hostnames.
+
+use crate::support::browser_setup::BrowserSetup;
+use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
+use crate::support::visitor::{Response, Visitor};
+use crate::support::web_ui::{PASSWORD, log_in, start_web_ui};
+use crate::tasks::init::talk_through;
+use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::harness::{TestOutput, TestProcess};
+use itertools::Itertools;
+use std::fs;
+
+const ZONE: &str = "example.org";
+
+/// The short forms of the values. `4` and `6` are the machine's first addresses, and `44` and `66`
+/// its next ones.
+const VALUES: [(&str, &str, &str); 8] = [
+    ("4", "A", "203.0.113.7"),
+    ("6", "AAAA", "2001:db8:1::7"),
+    ("44", "A", "203.0.113.8"),
+    ("66", "AAAA", "2001:db8:2::7"),
+    ("VPS", "A", "198.51.100.4"),
+    ("LAN", "A", "192.168.1.2"),
+    ("APEX", "CNAME", ZONE),
+    ("TUNNEL", "CNAME", "abc.cfargotunnel.com"),
+];
+
+/// Starts the program only after the terminal has received its answers.
+const AFTER_INPUT: [&str; 3] = [
+    "/usr/bin/python3",
+    "-c",
+    "import os, select, sys; select.select([0], [], []); os.execv(sys.argv[1], sys.argv[1:])",
+];
+
+const INIT_QUESTIONS: [(&str, &str); 2] = [("Enter to skip): ", ""); 2];
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum AddingMethod {
+    Init,
+    Add,
+    BrowserSetup,
+    WebUi,
+    InitWithoutTerminal,
+    InitWithPipedAnswers,
+    AddWithYes,
+    PostsToSetup,
+    PostsToWebUi,
+}
+
+pub(super) struct ZoneOwner {
+    pub(super) lab: Lab,
+}
+
+impl ZoneOwner {
+    /// `records` are written as in `@=4+,6+ mail=4`, where `+` stands for the proxy.
+    pub(super) async fn new(records: &str) -> Self {
+        let lab = Lab::new().await;
+        lab.cloudflare.add_zone(FakeZone::new(ZONE));
+        for (label, values) in records.split(' ').filter_map(|name| name.split_once('=')) {
+            for value in values.split(',') {
+                lab.cloudflare.add_record(ZONE, record(label, value));
+            }
+        }
+
+        lab.folder.file("addresses", "203.0.113.7\n2001:db8:1::7\n");
+        lab.folder.file("token", TOKEN);
+        let owner = Self { lab };
+        owner.configure(owner.lab.api());
+        owner
+    }
+
+    /// Writes a configuration without hostnames, for the API with this URL.
+    pub(super) fn configure(&self, api: &str) {
+        let text = format!(
+            "version = 1\nrecords = []\nconfirm = false\n\
+             pool = ['file:{}']\nquorum = 1\npanel = 1\n\
+             allow = ['203.0.113.0/24', '2001:db8::/32']\n\
+             [providers.cloudflare]\nbase_url = '{api}/client/v4'\ntoken = 'file:token'\n",
+            self.path("addresses")
+        );
+        self.lab.folder.file("dynflare.toml", &text);
+    }
+
+    fn path(&self, name: &str) -> String {
+        self.lab.folder.path().join(name).display().to_string()
+    }
+
+    pub(super) fn config(&self) -> String {
+        fs::read_to_string(self.path("dynflare.toml")).expect("the configuration")
+    }
+
+    fn words(&self, line: &str) -> Vec<String> {
+        let line = format!(
+            "{line} --config {} --state-dir {}",
+            self.path("dynflare.toml"),
+            self.path("state")
+        );
+        line.split_whitespace().map(str::to_owned).collect()
+    }
+
+    /// The command that replaces the configuration.
+    pub(super) fn init_line(&self, names: &str) -> String {
+        format!(
+            "init {names} --force --generate none --provider cloudflare --token-file {} \
+             --base-url {}/client/v4 --source file:{} --quorum 1 --panel 1 \
+             --allow 203.0.113.0/24 --allow 2001:db8::/32",
+            self.path("token"),
+            self.lab.api(),
+            self.path("addresses")
+        )
+    }
+
+    pub(super) async fn run(&self, line: &str) -> TestOutput {
+        dynflare(self.words(line)).env("DYNFLARE_CONFIRM", "false").run().await
+    }
+
+    /// What the terminal shows if a command gets these answers, and ends with this exit code.
+    pub(super) async fn talk(&self, line: &str, steps: &[(&str, &str)], exit: i64) -> String {
+        let mut steps = steps.to_vec();
+        if line.starts_with("init") {
+            steps.extend(INIT_QUESTIONS);
+        }
+
+        let (shown, code, _) =
+            talk_through(&[], "dumb", &self.words(line), &steps).await.expect("Python");
+        assert_eq!(code, exit, "{shown}");
+        shown.split_whitespace().join(" ")
+    }
+
+    /// The daemon, a visitor who is logged in, and the first page.
+    pub(super) async fn open_web_ui(&self) -> (TestProcess, Visitor, Response) {
+        let (daemon, mut visitor) =
+            start_web_ui(self.words("run"), &[("DYNFLARE_PAGE_PASSWORD", PASSWORD)]).await;
+        let page = log_in(&mut visitor).await;
+        (daemon, visitor, page)
+    }
+
+    /// Adds hostnames, and accepts every default. A terminal must ask exactly these `questions`.
+    pub(super) async fn add(&self, method: AddingMethod, labels: &str, questions: &[(&str, &str)]) {
+        let names = labels.split(' ').map(full_name).join(",");
+        let init = self.init_line(&names);
+
+        match method {
+            AddingMethod::Init => drop(self.talk(&init, questions, 0).await),
+            AddingMethod::Add => drop(self.talk(&format!("add {names}"), questions, 0).await),
+            AddingMethod::BrowserSetup => self.save_setup(&init, default_answers).await,
+            AddingMethod::WebUi => self.add_in_web_ui(&names, default_answers).await,
+            AddingMethod::InitWithoutTerminal => drop(self.run(&init).await.exits(0)),
+            AddingMethod::InitWithPipedAnswers => {
+                let talk =
+                    talk_through(&AFTER_INPUT, "dumb", &self.words(&init), &[("", "\r")]).await;
+                assert!(matches!(talk, Some((_, 0, _))), "{talk:?}");
+            }
+            AddingMethod::AddWithYes => {
+                drop(self.talk(&format!("add {names} --yes"), &[], 0).await)
+            }
+            AddingMethod::PostsToSetup => self.save_setup(&init, only_id).await,
+            AddingMethod::PostsToWebUi => self.add_in_web_ui(&names, only_id).await,
+        }
+    }
+
+    async fn save_setup(&self, init: &str, answers: fn(&Response) -> String) {
+        let mut setup =
+            BrowserSetup::from_command(dynflare(self.words(init)).arg("--browser")).await;
+        let form = setup.open().await;
+        setup.visitor.submit(&form, "/save", &answers(&form)).await.shows(&["Dynflare is set up"]);
+    }
+
+    async fn add_in_web_ui(&self, names: &str, answers: fn(&Response) -> String) {
+        let (mut daemon, mut visitor, first) = self.open_web_ui().await;
+        let mut page =
+            visitor.submit(&first, "/add", &format!("{}&names={names}", answers(&first))).await;
+        if page.body.contains("action=\"confirm\"") {
+            page = visitor.submit(&page, "/confirm", &answers(&page)).await;
+        }
+        page.shows(&["Added "]);
+        daemon.kill();
+    }
+
+    pub(super) async fn change_addresses(&self) {
+        self.lab.folder.file("addresses", "203.0.113.8\n2001:db8:2::7\n");
+        self.run("update").await.exits(0);
+    }
+
+    /// All records in the notation of [`Self::new`], sorted.
+    pub(super) fn zone(&self) -> String {
+        let mut records = Vec::new();
+        for record in self.lab.cloudflare.records(ZONE) {
+            let label = record.name.strip_suffix(".example.org").unwrap_or("@").to_owned();
+            let (short, ..) =
+                VALUES.iter().find(|(.., value)| *value == record.content).expect("a known value");
+            records.push((label, format!("{short}{}", if record.proxied { "+" } else { "" })));
+        }
+
+        let names = records.into_iter().sorted().into_group_map().into_iter().sorted();
+        names.map(|(label, values)| format!("{label}={}", values.join(","))).join(" ")
+    }
+}
+
+fn full_name(label: &str) -> String {
+    if label == "@" { ZONE.to_owned() } else { format!("{label}.{ZONE}") }
+}
+
+fn record(label: &str, value: &str) -> FakeRecord {
+    let short = value.trim_end_matches('+');
+    let (_, rtype, content) = VALUES.iter().find(|(known, ..)| *known == short).expect(value);
+    let record = FakeRecord::new(rtype, &full_name(label), content);
+    if value.ends_with('+') { record.proxied() } else { record.ttl(60) }
+}
+
+/// What a browser sends if the user changes nothing: the hidden fields and the checked boxes.
+pub(super) fn default_answers(page: &Response) -> String {
+    let attribute = |tag: &str, name: &str| {
+        Some(tag.split_once(&format!(" {name}=\""))?.1.split('"').next()?.to_owned())
+    };
+
+    let tags = page.body.split("<input").skip(1).filter_map(|rest| rest.split('>').next());
+    tags.filter(|tag| tag.contains("type=\"hidden\"") || tag.ends_with(" checked"))
+        .filter_map(|tag| Some(format!("{}={}", attribute(tag, "name")?, attribute(tag, "value")?)))
+        .join("&")
+}
+
+/// What a script sends, which only knows how to confirm a question.
+fn only_id(page: &Response) -> String {
+    default_answers(page).split('&').filter(|field| field.starts_with("id=")).collect()
+}
