@@ -1,0 +1,94 @@
+//! Selects the notes of a single run. Cron mails all output, so an unattended run prints fewer.
+
+use crate::cli::update::{RoundCommand, SingleRun, app_notes, note};
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_command::terminal::colour;
+use dynflare_config::{ConfigNotice, Settings};
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::round::RoundOutcome;
+use dynflare_report::address_notes::{self, AddressNote, LookedUpRecords};
+use dynflare_report::forwarded_https;
+use dynflare_report::human::DetailLevel;
+use itertools::Itertools;
+use std::io::{self, IsTerminal};
+
+/// Prints the notices that must precede the changes, and returns the others. An unattended update
+/// omits those that an earlier run has shown.
+pub(super) fn announce_notices(
+    notices: &[ConfigNotice],
+    command: RoundCommand,
+    saved_state: &mut SavedState,
+    output: &Output,
+) -> Vec<String> {
+    let sentences =
+        notices.iter().map(|notice| output.cleaner.mask_secrets(&notice.sentence())).collect_vec();
+    let mut due = saved_state.notices.note_config_hints(&sentences, dynflare_engine::now());
+
+    let mut notes = Vec::new();
+    for (notice, sentence) in notices.iter().zip(&sentences) {
+        let is_due = due.remove(sentence.as_str());
+        if !is_due && !is_interactive(command, output) {
+            continue;
+        }
+
+        let text = notice.render(colour(&io::stderr()));
+        if notice.precedes_changes && output.detail > DetailLevel::Quiet {
+            output.error(&text);
+        } else {
+            notes.push(text);
+        }
+    }
+    notes
+}
+
+/// The notes about apps and about forwarded HTTPS records.
+pub(super) fn about_round(run: &SingleRun, round: &RoundOutcome) -> Vec<String> {
+    let mut state = run.state.lock();
+    let is_interactive = is_interactive(run.command, run.output);
+
+    let mut notes =
+        app_notes::select(&run.app_problems, round, &run.settings, &mut state, is_interactive);
+    notes.extend(find_https_notes(run.command, round, &run.settings, &state));
+    notes
+}
+
+/// The notes about other addresses. An update from cron prints none.
+pub(super) fn find_address_notes(
+    command: RoundCommand,
+    round: &RoundOutcome,
+    settings: &Settings,
+    state: &mut SavedState,
+    output: &Output,
+) -> Vec<AddressNote> {
+    let is_shown = command != RoundCommand::Update
+        || output.detail >= DetailLevel::All
+        || output.format == OutputFormat::Json;
+    if !is_shown {
+        return Vec::new();
+    }
+
+    address_notes::saving::note_events(state, &round.records, settings, &output.cleaner);
+    let state_dir = settings.state_dir.value.as_deref();
+    address_notes::saving::note_earlier_removals(state, settings, state_dir);
+    address_notes::find(state, Some(settings), &LookedUpRecords::new())
+}
+
+/// The notes about forwarded HTTPS records. An update only prints those about its new records.
+fn find_https_notes(
+    command: RoundCommand,
+    round: &RoundOutcome,
+    settings: &Settings,
+    state: &SavedState,
+) -> Vec<String> {
+    let mut domains = forwarded_https::find(settings, &round.records, state);
+    domains.retain(|domain| domain.is_new || command != RoundCommand::Update);
+    forwarded_https::notes(&domains).into_iter().map(note).collect()
+}
+
+/// Whether a user has asked for the output, in contrast to a mail from cron.
+fn is_interactive(command: RoundCommand, output: &Output) -> bool {
+    command != RoundCommand::Update
+        || output.detail >= DetailLevel::Verbose
+        || io::stderr().is_terminal()
+}

@@ -1,0 +1,94 @@
+//! Saves the outcome of an update, and finds out whether a running daemon must learn of it.
+
+use crate::cli::update::{CommandOutcome, SingleRun, app_notes, note, replicas};
+use dynflare_command::output::Output;
+use dynflare_config::Settings;
+use dynflare_core::dns_finding::DnsFinding;
+use dynflare_core::saved_state::SavedState;
+use dynflare_daemon::discovery;
+use dynflare_daemon::{self as daemon, SingleRunOutcome};
+use dynflare_engine::state::StateHandle;
+use dynflare_report::address_notes;
+use dynflare_report::event::{OutcomeSeverity, RecordEvent};
+use dynflare_report::history::History;
+use dynflare_round_setup::RoundSetup;
+
+/// Evaluates an update, and writes the history and the state. Adds a note for each file that cannot
+/// be written.
+pub(super) fn save(
+    outcome: &mut CommandOutcome,
+    settings: &Settings,
+    setup: &RoundSetup,
+    state: &StateHandle,
+    output: &Output,
+) -> SingleRunOutcome {
+    let records = &outcome.round.records;
+    let now = dynflare_engine::now();
+
+    let mut saved_state = state.lock();
+    let is_done = |record: usize| records.get(record).is_some_and(is_up_to_date);
+    discovery::forget_deleted_names(settings, &mut saved_state, is_done);
+    let mut evaluation = daemon::evaluate_single_run(
+        settings,
+        setup,
+        records,
+        &mut saved_state,
+        now,
+        &output.cleaner,
+    );
+    let detections = &outcome.round.detections;
+    let stranded =
+        address_notes::stranded::take_warnings(settings, &mut saved_state, detections, now);
+    outcome.notes.extend(app_notes::warning_texts(&stranded));
+    evaluation.remembered_events.extend(stranded);
+
+    // The state contains which changes are in the history, so the history is written first.
+    let state_dir = settings.state_dir.value.as_deref();
+    let events = [evaluation.events.as_slice(), &evaluation.remembered_events].concat();
+    let history_warning = state_dir.and_then(|folder| History::open(folder).extend(&events));
+    drop(saved_state);
+    let state_warning = state.finish_run(now);
+
+    if let Some(warning) = state_warning {
+        outcome.notes.push(note(warning));
+    }
+    if let Some(warning) = history_warning {
+        outcome.notes.push(note(warning));
+    }
+
+    let is_new_failure = |record: &RecordEvent| {
+        record.provider.is_write_only()
+            && record.outcome.fault().is_some()
+            && !record.retry.was_held
+    };
+    if !state.is_usable() && records.iter().any(is_new_failure) {
+        outcome.notes.push(note(
+            "without a state file, each run sends a failed update again, and providers ban \
+             clients for that; make `state_dir` writable",
+        ));
+    }
+    evaluation
+}
+
+/// Whether a daemon with the same state directory should check at once.
+pub(super) fn has_news_for_daemon(run: &SingleRun, records: &[RecordEvent]) -> bool {
+    replicas::have_missed_change(&run.settings, records)
+        || records.iter().any(|record| changes_verdict(record, &run.state.lock()))
+}
+
+/// Whether an outcome starts a wait, ends a saved problem, or is the first to show a difference in
+/// DNS. A daemon would otherwise report something else until its next check.
+fn changes_verdict(record: &RecordEvent, saved: &SavedState) -> bool {
+    if record.retry.wait.is_some() && !record.retry.was_held {
+        return true;
+    }
+
+    let key = record.account_rrset_key();
+    let was_wrong = saved.dns_finding(&key).and_then(DnsFinding::difference).is_some();
+    let was_failing = saved.troubles.of(&key).is_some();
+    is_up_to_date(record) && (was_failing || was_wrong != record.dns.error().is_some())
+}
+
+fn is_up_to_date(record: &RecordEvent) -> bool {
+    matches!(record.outcome.severity(), OutcomeSeverity::UpToDate | OutcomeSeverity::Updated)
+}
