@@ -13,7 +13,7 @@ use crate::round::readable::apps::{AdmittedRecords, ZoneApps};
 use crate::round::readable::attempt::{PendingRecord, UpdateAttempt};
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
-use crate::round::readable::restrictions::{self, RestrictionFacts};
+use crate::round::readable::restrictions::{RecordsInDoubt, RestrictionFacts};
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
 use crate::round::readable::{
     non_addresses, proxied_names, proxied_wildcards, read_back, saved_results,
@@ -31,7 +31,7 @@ use tokio::sync::SemaphorePermit;
 
 /// A zone whose records have been read.
 pub(super) struct ListedZone<'a> {
-    zone: ReadableZone<'a>,
+    pub(super) zone: ReadableZone<'a>,
     pub(super) listing: ExistingRecords,
     /// Limits the number of zones that an account updates at once.
     _permit: Option<SemaphorePermit<'a>>,
@@ -62,26 +62,19 @@ impl<'a> ListedZone<'a> {
         Self { zone, listing, _permit: permit }
     }
 
-    /// Updates the records. Those whose restriction is in doubt come last.
+    /// Updates the records.
     pub(super) async fn update(mut self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
-        let is_in_doubt =
-            |record: &&RoundRecord| restrictions::is_in_doubt(&self.zone, &self.listing, **record);
-        let (in_doubt, others): (Vec<RoundRecord>, Vec<RoundRecord>) =
-            records.iter().partition(is_in_doubt);
+        let (records, in_doubt) = RecordsInDoubt::set_aside(&self, records);
 
-        let mut events = self.update_as_detected(&others).await;
-        if !in_doubt.is_empty() {
-            self.zone.restriction_facts =
-                restrictions::find_facts(&self.zone, &in_doubt, &events).await;
-            events.extend(self.update_as_detected(&in_doubt).await);
-        }
+        let mut events = self.update_as_detected(&records).await;
+        events.extend(in_doubt.update(&mut self, &events).await);
 
         self.zone.note_size();
         events
     }
 
     /// Updates each record as soon as its addresses are known.
-    async fn update_as_detected(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
+    pub(super) async fn update_as_detected(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
         let listed_values =
             |record: &ManagedRecord| Some(self.listing.values(&record.template)?.values);
 

@@ -4,12 +4,16 @@
 //! At OPNsense, the listing does not settle that for some new records, such as a wildcard. These
 //! are *in doubt* until a further request has shown the served names. They come last, so the other
 //! records follow the address even if that request hangs, and their deletions can make room.
+//!
+//! For example, a new `*.example.org` would stop Unbound if that also serves `nas.example.org`,
+//! which can come from a DHCP lease and is then missing from the listing.
 
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::desired::target::RecordTarget;
 use crate::round::desired::waiting_records::WaitingRecords;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
 use crate::round::readable::existing_records::ExistingRecords;
+use crate::round::readable::reconcile::ListedZone;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::decision::UpdateDecision;
@@ -32,8 +36,37 @@ pub(super) struct RestrictionFacts {
     outage: Option<Fault>,
 }
 
+/// The records of a zone that are updated after the others. Only OPNsense has any.
+pub(super) struct RecordsInDoubt<'a>(Vec<RoundRecord<'a>>);
+
+impl<'a> RecordsInDoubt<'a> {
+    /// Separates the ordinary records from those in doubt.
+    pub(super) fn set_aside(
+        listed: &ListedZone<'a>,
+        records: &[RoundRecord<'a>],
+    ) -> (Vec<RoundRecord<'a>>, Self) {
+        let (in_doubt, ordinary) =
+            records.iter().partition(|record| is_in_doubt(&listed.zone, &listed.listing, **record));
+        (ordinary, Self(in_doubt))
+    }
+
+    /// Settles the doubt, and updates these records. `others` are the ordinary records' results.
+    pub(super) async fn update(
+        self,
+        listed: &mut ListedZone<'a>,
+        others: &RecordEvents<'a>,
+    ) -> RecordEvents<'a> {
+        if self.0.is_empty() {
+            return RecordEvents::new();
+        }
+
+        listed.zone.restriction_facts = find_facts(&listed.zone, &self.0, others).await;
+        listed.update_as_detected(&self.0).await
+    }
+}
+
 /// Whether a record needs [`find_facts`] before it is decided.
-pub(super) fn is_in_doubt(
+fn is_in_doubt(
     zone: &ReadableZone<'_>,
     listing: &ExistingRecords,
     record: RoundRecord<'_>,
@@ -46,7 +79,7 @@ pub(super) fn is_in_doubt(
 
 /// Waits for everything that the decisions about the records in doubt need. `others` are the
 /// results of the zone's remaining records.
-pub(super) async fn find_facts(
+async fn find_facts(
     zone: &ReadableZone<'_>,
     in_doubt: &[RoundRecord<'_>],
     others: &RecordEvents<'_>,
