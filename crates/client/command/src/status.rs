@@ -1,6 +1,8 @@
 //! `dynflare status`: the status of the daemon, or of the last run if none is running.
 
 mod config_problem;
+mod last_run;
+mod saved_status;
 
 use crate::daemon_config::DaemonConfig;
 use crate::exit::Exit;
@@ -8,34 +10,33 @@ use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::reader_files;
 use crate::state_dirs::StateDirs;
-use dynflare_config::{
-    self as config, Environment, RecordSelector, RecordSettings, SecretsToRead, Settings,
-};
-use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
+use dynflare_config::{self as config, Environment, RecordSelector, RecordSettings, Settings};
+use dynflare_engine::state_file;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::quote;
 use dynflare_net::suggest::nearest;
-use dynflare_notify::losses::MessageLosses;
-use dynflare_report::address_notes::{self, AddressNote, AddressNoteKind, LookedUpRecords};
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::status::last_run::{ConfiguredRecords, LastRunRecords};
-use dynflare_report::status::{DaemonProblem, DaemonStatus, text};
+use dynflare_report::status::{DaemonStatus, text};
 use dynflare_report::style::Style;
 use dynflare_report::words::join_and;
-use itertools::Itertools;
+use last_run::LastRun;
+use saved_status::SavedStatus;
 use serde_json::json;
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// What to do if the service is installed but does not run.
 pub const STOPPED_SERVICE_HINT: &str = "`sudo dynflare service logs` shows the reason, and `sudo \
                                         dynflare service install` starts it again";
 
-const WITHOUT_DAEMON: &str = "without a daemon, records are only updated when you or a cron job \
-                              run Dynflare";
+const HIDDEN_DAEMON: &str = "the service is running, but only root can read its status";
+
+const NO_DIRECTORY: &str =
+    "no state directory is set: set `state_dir` or the environment variable HOME";
 
 /// The options of `dynflare status`.
 #[derive(clap::Args, Debug, Default, PartialEq, Eq)]
@@ -150,6 +151,30 @@ pub fn of_last_run(folder: &Path, settings: &Settings) -> DaemonStatus {
     LastRun::read(folder, Some(settings)).status()
 }
 
+/// The result of looking for a daemon.
+enum DaemonSearch<'a> {
+    Answered {
+        status: Box<DaemonStatus>,
+        folder: &'a Path,
+    },
+    /// The service is running, but this user may not ask it.
+    Hidden,
+    /// No daemon answers. There is a reason for each state directory.
+    NotFound {
+        reasons: Vec<String>,
+    },
+}
+
+/// The inputs of `dynflare status`.
+#[derive(Clone, Copy)]
+struct StatusCommand<'a> {
+    arguments: &'a Args,
+    folders: &'a StateDirs,
+    config_arguments: &'a config::ConfigArguments,
+    environment: &'a Environment,
+    output: &'a Output,
+}
+
 /// Prints the status of the first daemon that answers. The configuration is only loaded without a
 /// daemon.
 pub async fn run(
@@ -160,193 +185,110 @@ pub async fn run(
     environment: &Environment,
     output: &Output,
 ) -> Exit {
-    let reasons = match find_daemon(folders).await {
-        Ok(_) if arguments.alive => return report_alive(Ok(()), output),
-        Ok((status, folder)) => {
-            let daemon_config = daemon_config.await;
-            // The hints are about the daemon's file. Without an own file, nothing was compared.
-            if matches!(daemon_config, DaemonConfig::OtherFile(_) | DaemonConfig::NoDaemon)
-                && !arguments.check
-                && let Some(file) = DaemonConfig::file_of(folder).await
-            {
-                reader_files::use_config(&file, environment);
-            }
+    let command = StatusCommand { arguments, folders, config_arguments, environment, output };
 
-            if let Err(exit) = arguments.check_names(&identities(&status), output) {
-                return exit;
-            }
-            return show(arguments, arguments.select(status), &daemon_config, folder, output);
+    match search(folders).await {
+        DaemonSearch::Answered { .. } if arguments.alive => report_alive(Ok(()), output),
+        DaemonSearch::Answered { status, folder } => {
+            command.show_daemon(*status, folder, daemon_config.await).await
         }
-        Err(reasons) => reasons,
-    };
-    let no_directory =
-        || "no state directory is set: set `state_dir` or the environment variable HOME".to_owned();
-    let has_hidden_daemon = folders.hide_running_service();
-    let reason = if has_hidden_daemon {
-        "the service is running, but only root can read its status".to_owned()
-    } else {
-        reasons.first().cloned().unwrap_or_else(no_directory)
-    };
-    let show_hint = || folders.show_service_hint("status", output);
-    if arguments.alive {
-        let exit = report_alive(Err(&reason), output);
-        show_hint();
-        return exit;
+        DaemonSearch::Hidden => command.show_hidden_daemon(),
+        DaemonSearch::NotFound { reasons } => command.show_without_daemon(&reasons),
     }
-    if arguments.check {
-        match output.format {
-            OutputFormat::Text => {
-                let state = if has_hidden_daemon { "unknown:" } else { "not healthy:" };
-                output.line(&format!("{} {reason}", Style::Bad.paint(state)));
-                folders.show_service_hint("status --check", output);
-            }
-            OutputFormat::Json => {
-                output
-                    .json(&json!({ "healthy": false, "why": reason, "exit": Exit::Failed.code() }));
-            }
-        }
-        return Exit::Failed;
+}
+
+async fn search(folders: &StateDirs) -> DaemonSearch<'_> {
+    match find_daemon(folders).await {
+        Ok((status, folder)) => DaemonSearch::Answered { status: Box::new(status), folder },
+        Err(_) if folders.hide_running_service() => DaemonSearch::Hidden,
+        Err(reasons) => DaemonSearch::NotFound { reasons },
     }
+}
 
-    let (configured, errors) =
-        match config::load(environment, config_arguments, SecretsToRead::None) {
-            Ok((settings, _)) => (Some(settings), Vec::new()),
-            Err(errors) => (None, errors),
-        };
-    let last_runs = folders.all.iter().zip(reasons);
-    let last_runs =
-        last_runs.map(|(folder, reason)| (LastRun::read(folder, configured.as_ref()), reason));
-    // If there is none, the configured directory counts, which is the first one.
-    let latest = last_runs.rev().max_by_key(|(last_run, _)| last_run.at);
-    let (mut last_run, reason) = match latest {
-        Some((last_run, _)) if has_hidden_daemon => (last_run, reason),
-        Some(latest) => latest,
-        None => (LastRun::default(), reason),
-    };
+impl StatusCommand<'_> {
+    async fn show_daemon(self, status: DaemonStatus, folder: &Path, config: DaemonConfig) -> Exit {
+        let Self { arguments, environment, output, .. } = self;
 
-    let missing_secret = |file: &Path| {
-        config_problem::find_missing_secret(file, environment, config_arguments, last_run.at)
-    };
-    let problem = match (config::config_path(environment, config_arguments), &last_run.job_file) {
-        _ if has_hidden_daemon => None,
-        // The runs do not read this file.
-        (Some(file), Some(of_job))
-            if of_job.exists() && file.canonicalize().ok() != of_job.canonicalize().ok() =>
+        // The commands in the hints must name the daemon's file, if the user has another or none.
+        if matches!(config, DaemonConfig::OtherFile(_) | DaemonConfig::NoDaemon)
+            && !arguments.check
+            && let Some(file) = DaemonConfig::file_of(folder).await
         {
-            None
+            reader_files::use_config(&file, environment);
         }
-        (Some(file), _) => {
-            config_problem::find(&file, &errors, last_run.at).or_else(|| missing_secret(&file))
+
+        if let Err(exit) = arguments.check_names(&identities(&status), output) {
+            return exit;
         }
-        (None, Some(file)) => {
-            reader_files::use_config(file, environment);
-            missing_secret(file)
+        show(arguments, arguments.select(status), &config, folder, output)
+    }
+
+    /// Refers the user to root. The user's own last run only appears with `--verbose` and in JSON.
+    fn show_hidden_daemon(self) -> Exit {
+        if self.arguments.alive || self.arguments.check {
+            return self.fail_probe("unknown:", HIDDEN_DAEMON);
         }
-        (None, None) => None,
-    };
-    let is_invalid = problem.as_ref().is_some_and(|problem| problem.is_failure);
-    last_run.problems.splice(..0, problem);
 
-    let check_names = || {
-        if arguments.names.is_empty() {
-            return Ok(());
+        let saved = SavedStatus::read(self);
+        if self.output.format == OutputFormat::Json {
+            // This user does not know the daemon's hostnames, so any name is accepted.
+            return saved.print_json(json!({ "running": true, "why": HIDDEN_DAEMON }));
         }
-        // A configured name need not have had a run.
-        let mut known = identities(&last_run.status());
-        let records = configured.iter().flat_map(Settings::known_records);
-        known.extend(records.map(RecordSettings::identity));
-        arguments.check_names(&known.into_iter().unique().collect_vec(), output)
-    };
-    match output.format {
-        OutputFormat::Text => {
-            let now = dynflare_engine::now();
-            // The last run may have succeeded before the service has stopped.
-            if folders.have_installed_service() {
-                output.problem(&Problem::error(silent_service()).with_hint(STOPPED_SERVICE_HINT));
-            }
-            // The service may be in order although a run of this user has failed.
-            show_hint();
-            if has_hidden_daemon && output.detail < DetailLevel::Verbose {
-                return Exit::Success;
-            }
-            if let Err(exit) = check_names() {
-                return exit;
-            }
 
-            let mut status = arguments.select(last_run.status());
-            leave_removed_records_to_notes(&mut status, &last_run.records);
-            if is_invalid {
-                // Only the configuration could tell whether such a name is a corrected mistake.
-                status.records.retain(|record| record.has_values() || record.changed.is_some());
-            }
-
-            let needs_no_daemon = last_run.has_ended
-                && !status.records.is_empty()
-                && !folders.have_installed_service()
-                && output.detail < DetailLevel::Verbose;
-            let last_line = if needs_no_daemon { WITHOUT_DAEMON } else { &reason };
-            output.blocks(&text::last_run_blocks(&status, now, output.detail, last_line));
-
-            let has_advice = is_invalid
-                || folders.service_hint("status").is_some()
-                || !folders.mistakes.is_empty();
-            if last_run.at.is_none() && !has_advice {
-                output.hint(first_step(configured.as_ref()));
-            }
+        self.describe_service();
+        if self.output.detail < DetailLevel::Verbose {
+            return Exit::Success;
         }
-        OutputFormat::Json => {
-            // This user does not know the names of a hidden daemon.
-            if !has_hidden_daemon && let Err(exit) = check_names() {
-                return exit;
-            }
+        if let Err(exit) = saved.check_names() {
+            return exit;
+        }
+        saved.print_text(HIDDEN_DAEMON)
+    }
 
-            let mut value = json!({
-                "running": has_hidden_daemon, "why": reason,
-                "last_run": last_run.at, "records": last_run.records.to_json(arguments.filter()),
-                "problems": last_run.problems,
-                "exit": Exit::Success.code(),
-            });
+    /// Shows what the last run has saved.
+    fn show_without_daemon(self, reasons: &[String]) -> Exit {
+        if self.arguments.alive || self.arguments.check {
+            let reason = reasons.first().map_or(NO_DIRECTORY, String::as_str);
+            return self.fail_probe("not healthy:", reason);
+        }
 
-            let is_included = arguments.filter();
-            let mut notes = last_run.other_addresses.clone();
-            notes.retain(|note| is_included(&note.record));
-            if !notes.is_empty() {
-                value["other_addresses"] = json!(notes);
-            }
-            output.json(&value);
+        let saved = SavedStatus::read(self).with_config_problem();
+        let reason = reasons.get(saved.folder_index).map_or(NO_DIRECTORY, String::as_str);
+        if self.output.format == OutputFormat::Text {
+            self.describe_service();
+        }
+        if let Err(exit) = saved.check_names() {
+            return exit;
+        }
+
+        match self.output.format {
+            OutputFormat::Text => saved.print_text(reason),
+            OutputFormat::Json => saved.print_json(json!({ "running": false, "why": reason })),
         }
     }
-    if let Some(warning) = &last_run.warning {
-        output.error(&format!("note: {warning}"));
-    }
-    // An error in the configuration may be the reason why the wrong state directory was used.
-    if !is_invalid {
-        for error in &folders.mistakes {
-            output.error(&format!("note: {}", error.sentence()));
-        }
-    }
-    Exit::Success
-}
 
-/// Takes the records out of the list that have the row of a note instead, or nothing to show.
-fn leave_removed_records_to_notes(status: &mut DaemonStatus, known: &LastRunRecords) {
-    let notes = status.other_addresses.iter().filter(|note| note.kind == AddressNoteKind::Removed);
-    let removed: BTreeSet<&RecordIdentity> = notes.map(|note| &note.record).collect();
-    status.records.retain(|record| !removed.contains(&record.record));
-    status.records.retain(|record| !known.was_skipped_and_removed(&record.record));
-}
+    /// Answers `--alive` or `--check` if no daemon can be asked.
+    fn fail_probe(self, health: &str, reason: &str) -> Exit {
+        let Self { arguments, folders, output, .. } = self;
 
-/// What to do if Dynflare has never run. `settings` is `None` if the configuration is invalid.
-fn first_step(settings: Option<&Settings>) -> &'static str {
-    let has_file = settings.is_some_and(|settings| settings.config_file().is_some());
-    match settings.and_then(|settings| records_of(settings).all) {
-        Some(records) if !records.is_empty() => {
-            "run `dynflare update` to update the records once, or `dynflare run` to keep them up \
-             to date"
+        if arguments.alive {
+            report_alive(Err(reason), output);
+            folders.show_service_hint("status", output);
+        } else if output.format == OutputFormat::Json {
+            output.json(&json!({ "healthy": false, "why": reason, "exit": Exit::Failed.code() }));
+        } else {
+            output.line(&format!("{} {reason}", Style::Bad.paint(health)));
+            folders.show_service_hint("status --check", output);
         }
-        // `init` would offer to replace a file.
-        Some(_) if !has_file => "run `dynflare init` to create a configuration",
-        _ => "run `dynflare check` to find the errors in the configuration",
+        Exit::Failed
+    }
+
+    /// Mentions an installed service, because the last run does not show whether that works.
+    fn describe_service(self) {
+        if self.folders.have_installed_service() {
+            self.output.problem(&Problem::error(silent_service()).with_hint(STOPPED_SERVICE_HINT));
+        }
+        self.folders.show_service_hint("status", self.output);
     }
 }
 
@@ -451,75 +393,4 @@ pub async fn query_status(_: &Path) -> Result<DaemonStatus, String> {
         "this system has no control socket; set `listen` and open the web UI instead".to_owned(),
     ))
     .await
-}
-
-/// A daemon removes its socket when it is stopped.
-#[cfg(unix)]
-fn may_have_daemon(folder: &Path) -> bool {
-    folder.join(dynflare_daemon::status_server::control::NAME).exists()
-}
-
-/// Without a control socket, a daemon cannot be seen.
-#[cfg(not(unix))]
-fn may_have_daemon(_: &Path) -> bool {
-    true
-}
-
-/// The state that the last run saved.
-#[derive(Default)]
-struct LastRun {
-    /// The time of the last run, if it is known.
-    at: Option<u64>,
-    records: LastRunRecords,
-    problems: Vec<DaemonProblem>,
-    other_addresses: Vec<AddressNote>,
-    /// The configuration file, if the saved records are all from one.
-    job_file: Option<PathBuf>,
-    /// Whether its process has ended properly, and neither hangs nor has crashed.
-    has_ended: bool,
-    /// Why the saved state cannot be read.
-    warning: Option<StateFileWarning>,
-}
-
-impl LastRun {
-    fn read(folder: &Path, settings: Option<&Settings>) -> Self {
-        let LoadedState { mut saved_state, warning, .. } = state_file::load_read_only(folder);
-        // `dynflare history` reports why a history cannot be read.
-        let history = history::read(folder).unwrap_or_default();
-        let now = dynflare_engine::now();
-        let at = state_file::last_run(folder, &saved_state, now);
-        let problems = MessageLosses::read(Some(folder)).warnings(now);
-        let settings = settings.filter(|_| at.is_some());
-        let configured = settings.map(records_of);
-
-        // An empty list proves nothing: the records may be arguments in a crontab. But the record
-        // of an ended app must not look up to date.
-        let settings = settings.filter(|settings| {
-            settings.all_records().next().is_some()
-                || !settings.stranded_records(&saved_state).is_empty()
-        });
-        if let Some(settings) = settings {
-            address_notes::saving::note_earlier_removals(&mut saved_state, settings, Some(folder));
-        }
-
-        let jobs = saved_state.entries().filter_map(|(key, _)| saved_state.job(key));
-        let job_file = jobs.map(|job| job.file.as_deref()).all_equal_value().ok().flatten();
-        Self {
-            at,
-            job_file: job_file.map(PathBuf::from),
-            has_ended: !may_have_daemon(folder),
-            records: LastRunRecords::new(&saved_state, history.events, configured.as_ref()),
-            problems,
-            other_addresses: address_notes::find(&saved_state, settings, &LookedUpRecords::new()),
-            warning,
-        }
-    }
-
-    fn status(&self) -> DaemonStatus {
-        DaemonStatus {
-            problems: self.problems.clone(),
-            other_addresses: self.other_addresses.clone(),
-            ..self.records.status(self.at)
-        }
-    }
 }

@@ -1,0 +1,83 @@
+//! Reads what the last run has saved in a state directory.
+
+use crate::status::records_of;
+use dynflare_config::Settings;
+use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
+use dynflare_notify::losses::MessageLosses;
+use dynflare_report::address_notes::{self, AddressNote, LookedUpRecords};
+use dynflare_report::history;
+use dynflare_report::status::last_run::LastRunRecords;
+use dynflare_report::status::{DaemonProblem, DaemonStatus};
+use itertools::Itertools;
+use std::path::{Path, PathBuf};
+
+/// The state that the last run saved.
+#[derive(Default)]
+pub(super) struct LastRun {
+    /// The time of the last run, if it is known.
+    pub(super) at: Option<u64>,
+    pub(super) records: LastRunRecords,
+    pub(super) problems: Vec<DaemonProblem>,
+    pub(super) other_addresses: Vec<AddressNote>,
+    /// The configuration file, if the saved records are all from one.
+    pub(super) job_file: Option<PathBuf>,
+    /// Whether its process has ended properly, and neither hangs nor has crashed.
+    pub(super) has_ended: bool,
+    /// Why the saved state cannot be read.
+    pub(super) warning: Option<StateFileWarning>,
+}
+
+impl LastRun {
+    pub(super) fn read(folder: &Path, settings: Option<&Settings>) -> Self {
+        let LoadedState { mut saved_state, warning, .. } = state_file::load_read_only(folder);
+        // `dynflare history` reports why a history cannot be read.
+        let history = history::read(folder).unwrap_or_default();
+        let now = dynflare_engine::now();
+        let at = state_file::last_run(folder, &saved_state, now);
+        let problems = MessageLosses::read(Some(folder)).warnings(now);
+        let settings = settings.filter(|_| at.is_some());
+        let configured = settings.map(records_of);
+
+        // An empty list proves nothing: the records may be arguments in a crontab. But the record
+        // of an ended app must not look up to date.
+        let settings = settings.filter(|settings| {
+            settings.all_records().next().is_some()
+                || !settings.stranded_records(&saved_state).is_empty()
+        });
+        if let Some(settings) = settings {
+            address_notes::saving::note_earlier_removals(&mut saved_state, settings, Some(folder));
+        }
+
+        let jobs = saved_state.entries().filter_map(|(key, _)| saved_state.job(key));
+        let job_file = jobs.map(|job| job.file.as_deref()).all_equal_value().ok().flatten();
+        Self {
+            at,
+            job_file: job_file.map(PathBuf::from),
+            has_ended: !may_have_daemon(folder),
+            records: LastRunRecords::new(&saved_state, history.events, configured.as_ref()),
+            problems,
+            other_addresses: address_notes::find(&saved_state, settings, &LookedUpRecords::new()),
+            warning,
+        }
+    }
+
+    pub(super) fn status(&self) -> DaemonStatus {
+        DaemonStatus {
+            problems: self.problems.clone(),
+            other_addresses: self.other_addresses.clone(),
+            ..self.records.status(self.at)
+        }
+    }
+}
+
+/// A daemon removes its socket when it is stopped.
+#[cfg(unix)]
+fn may_have_daemon(folder: &Path) -> bool {
+    folder.join(dynflare_daemon::status_server::control::NAME).exists()
+}
+
+/// Without a control socket, a daemon cannot be seen.
+#[cfg(not(unix))]
+fn may_have_daemon(_: &Path) -> bool {
+    true
+}
