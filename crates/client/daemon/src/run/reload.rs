@@ -4,12 +4,30 @@ use crate::actions::{ConfigLoadError, ConfigLoadResult};
 use crate::run::{BackgroundOutcome, Daemon, sentinel};
 use crate::translate;
 use dynflare_config::Settings;
-use dynflare_core::scheduler::DaemonEvent;
+use dynflare_core::scheduler::{CurrentTime, DaemonEvent, SchedulerAction};
 use dynflare_report::status::ConfigStatus;
 use dynflare_round_setup::RoundSetup;
 use std::sync::Arc;
 
 impl Daemon {
+    /// Requests a reload that no watcher has announced. Not every change of a file causes an event,
+    /// and the secrets of a rejected configuration are not watched at all.
+    pub(super) fn reload_if_outdated(&mut self, now: CurrentTime) -> Vec<SchedulerAction> {
+        if !self.guard.is_outdated() && self.recorder.daemon.config_mistake.is_none() {
+            return Vec::new();
+        }
+
+        self.reload.is_config_changed = true;
+        self.recorder.scheduler.handle_event(now, DaemonEvent::ConfigChanged)
+    }
+
+    /// Lets the next round retry the stopped updates, if the user has requested a reload.
+    pub(super) fn lift_suspensions_if_requested(&mut self) {
+        if std::mem::take(&mut self.reload.lifts_suspensions) {
+            self.state.lock().lift_suspensions_in(&self.settings.release_scope());
+        }
+    }
+
     /// Starts to load the configuration.
     pub(super) fn load(&mut self) {
         if !std::mem::take(&mut self.reload.is_config_changed) {

@@ -8,6 +8,7 @@ use dynflare_core::lease::LeaseRole;
 use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
 use dynflare_engine::round::RoundMode;
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
+use dynflare_report::history_event::HistoryEvent;
 use std::sync::Arc;
 
 impl Daemon {
@@ -86,6 +87,23 @@ impl Daemon {
         if self.settings.discovery.is_some() {
             self.recorder.scheduler.note_services_changed(now);
         }
+    }
+
+    /// Sends alarms and recoveries. A replica on standby only ends its own alarms.
+    pub(super) fn publish_incidents(&mut self, events: &[HistoryEvent]) {
+        self.has_own_alarm |= self.role() == LeaseRole::Unknown;
+        if self.has_own_alarm || !self.is_standby() {
+            self.dependencies.host.borrow_mut().publish_events(events, &self.cleaner);
+        }
+        self.has_own_alarm &= self.state.lock().troubles.all().next().is_some();
+    }
+
+    /// Adds the lease to the status, and logs a problem with it.
+    pub(super) fn update_lease_status(&mut self) {
+        if let Some(warning) = self.lease.as_ref().and_then(LeaseStateWriter::take_warning) {
+            self.log_notice(warning);
+        }
+        self.recorder.daemon.lease = self.replica().map(Replica::status);
     }
 
     /// Starts to store the current state for other replicas.

@@ -8,6 +8,13 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 impl Daemon {
+    /// Reports the start of a round, unless another replica does that.
+    pub(super) fn report_round_start(&self) {
+        if !self.was_standby {
+            self.dependencies.host.borrow_mut().notify_round(&RoundEvent::Began);
+        }
+    }
+
     /// Shows new results of records to the host, whose messages about incidents depend on them.
     pub(super) fn share_results(&self) {
         if !self.settings.notify.is_empty() {

@@ -14,6 +14,15 @@ use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use futures_util::future::OptionFuture;
 
 impl Daemon {
+    /// Saves the state, and closes the sessions at the providers.
+    pub(super) async fn finish(&mut self) {
+        let has_open_writes = self.report_unfinished();
+        self.save_with_lease();
+        self.write_state_file();
+        self.leave(has_open_writes).await;
+        self.setup.close().await;
+    }
+
     /// Cancels the running round. The provider may still apply its changes.
     pub(super) fn drop_round(&mut self) {
         let Some(running) = self.running.take() else { return };
