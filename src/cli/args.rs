@@ -342,35 +342,15 @@ pub fn parse_for(
     let command_names = command_names(&definition);
 
     let (line, names, given) =
-        parse_words(definition, words.clone()).map_err(|error| match error.kind() {
-            // Only the help needs the definition that takes longer to create.
-            ErrorKind::DisplayHelp => EarlyExit(
-                parse_words(help::guided(clap_command()), words.clone()).err().unwrap_or(error),
-            ),
-            _ => EarlyExit(guesses::explain(error, &words, clap_command())),
-        })?;
+        parse_words(definition, words.clone()).map_err(|error| explain(error, &words))?;
     if let Some(message) =
         given.names.iter().find_map(|name| file_names::error(name, given.command))
     {
-        return Err(EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)));
+        return Err(usage_error(ErrorKind::InvalidValue, &message));
     }
 
     let global = line.global;
-    let command = match (line.command, global.print) {
-        (Some(command), false) => command,
-        (None, false) => CliCommand::Update(crate::cli::update::Args::default()),
-        (None | Some(CliCommand::Records), true) => CliCommand::Records,
-        (Some(_), true) => {
-            let message = "--print shows the records and cannot be used with another command";
-            return Err(EarlyExit(clap_command().error(ErrorKind::ArgumentConflict, message)));
-        }
-    };
-
-    if global.dry_run && always_applies_changes(&command) {
-        let message = "this command has no dry run; leave out `--dry-run` to apply its changes, \
-                       or use `dynflare plan` to see what an update would change";
-        return Err(EarlyExit(clap_command().error(ErrorKind::ArgumentConflict, message)));
-    }
+    let command = choose_command(line.command, &global)?;
 
     let steps = if global.dry_run { StepMode::Show } else { StepMode::Apply };
     let output = if global.json { OutputFormat::Json } else { OutputFormat::Text };
@@ -388,7 +368,7 @@ pub fn parse_for(
 
     #[cfg(feature = "setup")]
     let (command, names) = with_service_target(command, names, &mut ignored_words)
-        .map_err(|message| EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)))?;
+        .map_err(|message| usage_error(ErrorKind::InvalidValue, &message))?;
     let shows_requests = global.debug;
     let mut arguments = arguments(global, &command, names);
     arguments.replaced_lists = given.replaced_lists();
@@ -404,6 +384,41 @@ pub fn parse_for(
         shows_ignored_words,
     };
     Ok(ParsedArguments { command, name: given.command, invocation })
+}
+
+/// The help, or an error with a guess at what the user has meant.
+fn explain(error: clap::Error, words: &[OsString]) -> EarlyExit {
+    if error.kind() != ErrorKind::DisplayHelp {
+        return EarlyExit(guesses::explain(error, words, clap_command()));
+    }
+
+    // Only the help needs the definition that takes longer to create.
+    let guided_help = parse_words(help::guided(clap_command()), words.to_vec()).err();
+    EarlyExit(guided_help.unwrap_or(error))
+}
+
+/// The command to run, which is `update` by default. Fails if a general option contradicts it.
+fn choose_command(given: Option<CliCommand>, global: &Global) -> Result<CliCommand, EarlyExit> {
+    let command = match (given, global.print) {
+        (Some(command), false) => command,
+        (None, false) => CliCommand::Update(crate::cli::update::Args::default()),
+        (None | Some(CliCommand::Records), true) => CliCommand::Records,
+        (Some(_), true) => {
+            let message = "--print shows the records and cannot be used with another command";
+            return Err(usage_error(ErrorKind::ArgumentConflict, message));
+        }
+    };
+
+    if global.dry_run && always_applies_changes(&command) {
+        let message = "this command has no dry run; leave out `--dry-run` to apply its changes, \
+                       or use `dynflare plan` to see what an update would change";
+        return Err(usage_error(ErrorKind::ArgumentConflict, message));
+    }
+    Ok(command)
+}
+
+fn usage_error(kind: ErrorKind, message: &str) -> EarlyExit {
+    EarlyExit(clap_command().error(kind, message))
 }
 
 /// Whether a command changes records or files, and cannot show that instead.

@@ -55,34 +55,20 @@ pub(super) async fn run(
     output: &Output,
 ) -> Exit {
     let limits = DaemonLimits::new(arguments, sandbox);
-    let mut settings = settings.clone();
-    if let Some(note) = limits.close_page(&mut settings) {
-        output.error(&format!("note: {note}"));
-    }
-    let settings = &settings;
-    if settings.has_lost_config() {
-        output.problem(&DaemonProblem::lost_config().to_problem(&output.cleaner));
-    }
-
+    let settings = &initial_settings(settings, &limits, output);
     let replica = match start_replica(environment, settings).await {
         Ok(replica) => replica,
         Err(reason) => return output.fail(&Problem::error(reason), Exit::Usage),
     };
-    let LoadedState { file, saved_state, warning } = round_setup::load_saved_state(settings);
+    let loaded_state = round_setup::load_saved_state(settings);
 
     let (sender, triggers) = mpsc::channel(TRIGGER_QUEUE);
     let services =
         RunServices::start(settings, EventLogger::new(output, environment), sender.clone());
     let watcher_states = services.watchers.states();
     let recent_events = Arc::clone(&services.recent_events);
-    if let Some(warning) = warning {
-        services.log_notice(warning.to_string(), &output.cleaner);
-    }
-
-    let service = ServiceManager::from_environment(environment);
-    if let Some(warning) = service.warning() {
-        services.log_notice(warning.to_owned(), &output.cleaner);
-    }
+    let state = share_state(loaded_state, &services, output);
+    let service = connect_to_service_manager(environment, &services, output);
 
     let log = notice_sink(output, environment);
     #[cfg(feature = "setup")]
@@ -111,7 +97,7 @@ pub(super) async fn run(
         confirmation_settings: confirm::ConfirmationSettings::default(),
         service,
         replica,
-        state: StateHandle::new(saved_state, file),
+        state,
         wall_clock: dynflare_engine::now,
         seed: dynflare_engine::seed(),
     };
@@ -154,6 +140,39 @@ pub(super) async fn run(
         services.into_inner().stop().await;
     }
     Exit::Success
+}
+
+/// The settings within the limits of this process.
+fn initial_settings(settings: &Settings, limits: &DaemonLimits, output: &Output) -> Settings {
+    let mut settings = settings.clone();
+    if let Some(note) = limits.close_page(&mut settings) {
+        output.error(&format!("note: {note}"));
+    }
+    if settings.has_lost_config() {
+        output.problem(&DaemonProblem::lost_config().to_problem(&output.cleaner));
+    }
+    settings
+}
+
+/// The state for all rounds. Logs why its file cannot be used.
+fn share_state(loaded: LoadedState, services: &RunServices, output: &Output) -> StateHandle {
+    let LoadedState { file, saved_state, warning } = loaded;
+    if let Some(warning) = warning {
+        services.log_notice(warning.to_string(), &output.cleaner);
+    }
+    StateHandle::new(saved_state, file)
+}
+
+fn connect_to_service_manager(
+    environment: &Environment,
+    services: &RunServices,
+    output: &Output,
+) -> ServiceManager {
+    let manager = ServiceManager::from_environment(environment);
+    if let Some(warning) = manager.warning() {
+        services.log_notice(warning.to_owned(), &output.cleaner);
+    }
+    manager
 }
 
 /// Logs the notices of tasks outside the daemon's loop.
