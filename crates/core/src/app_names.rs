@@ -190,10 +190,10 @@ fn decide_below_wildcard(facts: &AppNameFacts, wildcard: &CoveringWildcard) -> A
 }
 
 /// Row 5. If the user has turned off the proxy of `git` for SSH, a restart of that app must not
-/// turn it on again.
+/// turn it on again. The user gets a warning, because the wildcard's proxy may be newer.
 fn create_like_wildcard(facts: &AppNameFacts, wildcard: &CoveringWildcard) -> AppDecision {
     if facts.was_direct_before_deletion() {
-        return AppDecision::Create(WildcardProxy::None);
+        return create(facts, wildcard, WildcardProxy::Lost);
     }
     create(facts, wildcard, WildcardProxy::Inherited)
 }

@@ -48,7 +48,8 @@ async fn an_app_returns_with_the_proxy_that_the_user_has_chosen() {
 
         lab.set_sites(["git.apps", "shop", "private.apps"]);
         lab.set_containers(["off proxied=false", "on.apps proxied=true", "moved source=vpn"]);
-        lab.run("update", 0).await;
+        let output = lab.run("update", 0).await;
+        assert_eq!(output.contains("unlike *.apps.example.org"), seconds == HOUR, "{output}");
         for (host, expected) in [
             ("git.apps", git),
             ("shop", &proxied),

@@ -54,7 +54,7 @@ pub enum AppTreatment {
 /// What a new hostname does with the proxy of the wildcard that has answered for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WildcardProxy {
-    /// There is no such proxy, the user has chosen for this hostname, or the address is local.
+    /// There is no such proxy, the user has set `proxied`, or the address is local.
     None,
     /// The hostname gets the proxy of this wildcard.
     Inherited(DomainName),
