@@ -371,7 +371,10 @@ impl Facts<'_> {
         let values = join_some(&set.values);
         let message =
             describe_other_family(name.as_str(), rtype.as_str(), &values, after.is_proxied());
-        let hint = Some(format!("if you do not need that record, delete it at {provider}"));
+        let hint = Some(format!(
+            "if you do not need that record, delete it at {provider}; to update it as well, add \
+             the hostname with the type A+AAAA"
+        ));
 
         let hides_address = set.is_proxied && !after.sets.get(&updated.key.key.rtype)?.is_proxied;
         let can_delete = !other.is_write_only() && !hides_address;

@@ -41,6 +41,7 @@ pub struct OfferedName {
 #[derive(Clone)]
 pub struct ProxyChoice {
     pub(crate) account: String,
+    pub(crate) zone: DomainName,
     /// The hostname.
     pub name: DomainName,
     /// Whether it gets `proxied=true`.
@@ -61,6 +62,21 @@ impl ZoneChoices {
             "These hostnames have your IP address, or the one that you are replacing. Leave out \
              any that belong to another device."
         }
+    }
+}
+
+impl ProxyChoice {
+    /// A warning if browsers would get a TLS error through the proxy.
+    pub fn certificate_warning(&self) -> Option<String> {
+        let Self { name, zone, .. } = self;
+        if !name.relative_to(zone)?.contains('.') {
+            return None;
+        }
+
+        Some(format!(
+            "With the proxy, HTTPS for {name} needs a paid certificate, because the free one only \
+             covers one level below {zone}."
+        ))
     }
 }
 

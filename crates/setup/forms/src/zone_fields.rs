@@ -67,6 +67,7 @@ fn proxy_fields(choices: &ZoneChoices) -> Markup {
                 @let name = proxy.name.as_str();
                 @let label = format!("Use the proxy for {}", to_unicode(name));
                 (choice("checkbox", PROXY_FIELD, name, proxy.uses_proxy, &label))
+                @if let Some(warning) = proxy.certificate_warning() { p.quiet { (warning) } }
             }
         }
     }

@@ -50,6 +50,20 @@ async fn only_a_yes_or_an_option_reveals_the_address_and_a_script_is_warned() {
 }
 
 #[dynflare_testkit::test]
+async fn a_hostname_for_the_lan_gets_no_proxy_and_a_deep_one_a_warning() {
+    let Some(owner) = at_terminal("@=4+,6+").await else { return };
+    owner.talk("add example.org", &[], 0).await;
+
+    let shown = owner.talk("add a.b.example.org --type A", &[("Bypass it for a.b.", "")], 0).await;
+    assert!(shown.contains("needs a paid certificate"), "{shown}");
+
+    let line = "add cloudflare:auto:A:lan.example.org?source=192.168.1.2 \
+                cloudflare:auto:AAAA:lan.example.org";
+    owner.talk(line, &[], 0).await;
+    assert!(owner.zone().ends_with("lan=6,LAN"), "{}", owner.zone());
+}
+
+#[dynflare_testkit::test]
 async fn hostnames_with_the_replaced_address_only_change_after_a_tick_and_a_preview() {
     let owner = ZoneOwner::new("@=VPS mail=VPS www=VPS").await;
     let (_daemon, mut visitor, first) = owner.open_web_ui().await;

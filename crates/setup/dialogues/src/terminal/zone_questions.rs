@@ -79,9 +79,12 @@ impl TerminalSession<'_> {
         }
 
         // Only a yes reveals the address, so an `n` that was meant for another question is safe.
-        for ProxyChoice { name, uses_proxy, .. } in choices {
-            let question = format!("Bypass it for {name}, and make the address public?");
-            *uses_proxy = !prompt::confirm(&question).await?;
+        for choice in choices {
+            if let Some(warning) = choice.certificate_warning() {
+                self.say(&warning);
+            }
+            let question = format!("Bypass it for {}, and make the address public?", choice.name);
+            choice.uses_proxy = !prompt::confirm(&question).await?;
         }
         Ok(())
     }

@@ -45,7 +45,7 @@ impl PreparedEdit {
         let entries = ConfigEntries::new(&settings);
 
         let mut edits = BTreeMap::new();
-        for ProxyChoice { account, name, uses_proxy } in choices {
+        for ProxyChoice { account, name, uses_proxy, .. } in choices {
             for entry in entries.find(&RecordSelector::for_addresses(Some(account), name.as_str()))
             {
                 let key = entry.record.account_rrset_key();

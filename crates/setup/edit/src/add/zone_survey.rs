@@ -109,7 +109,8 @@ impl ZoneSurvey<'_> {
 
         for name in names {
             let account = listing.account.clone();
-            edit.choices.proxies.push(ProxyChoice { account, name, uses_proxy: true });
+            let zone = listing.zone.clone();
+            edit.choices.proxies.push(ProxyChoice { account, zone, name, uses_proxy: true });
         }
     }
 
@@ -118,8 +119,13 @@ impl ZoneSurvey<'_> {
         let proxied = listing.addresses(true);
         let direct = listing.addresses(false);
 
+        // A LAN interface can also have a public IPv6 address, but the proxy applies to both types.
+        let events = || self.events.iter().filter(|event| listing.contains(event));
+        let local = events().filter(|event| has_only_local_addresses(event.desired_values()));
+        let local_names: BTreeSet<_> = local.map(|event| &event.key.name).collect();
+
         let mut names = Vec::new();
-        for event in self.events.iter().filter(|event| listing.contains(event)) {
+        for event in events().filter(|event| !local_names.contains(&event.key.name)) {
             let name = &event.key.name;
             if listing.names.contains_key(name) || !creates_direct_record(event, edit) {
                 continue;
