@@ -417,6 +417,27 @@ fn choose_command(given: Option<CliCommand>, global: &Global) -> Result<CliComma
     Ok(command)
 }
 
+/// Reads `dynflare home.example.org` as `dynflare update home.example.org`. Returns the `error` of
+/// the first attempt if that had another cause than the missing command.
+fn parse_as_update(
+    command: &mut clap::Command,
+    mut words: Vec<OsString>,
+    error: clap::Error,
+) -> Result<ArgMatches, clap::Error> {
+    let hostname = match error.get(ContextKind::InvalidSubcommand) {
+        Some(ContextValue::String(word)) if is_record(word) => word,
+        _ => return Err(error),
+    };
+
+    words.insert(1, "update".into());
+    let matches = command.try_get_matches_from_mut(&words)?;
+    if names(&matches).first() != Some(hostname) {
+        // The hostname follows a command that has commands of its own.
+        return Err(error);
+    }
+    Ok(matches)
+}
+
 fn usage_error(kind: ErrorKind, message: &str) -> EarlyExit {
     EarlyExit(clap_command().error(kind, message))
 }
@@ -504,27 +525,14 @@ fn command_names(definition: &clap::Command) -> Vec<String> {
 /// Parses the words. Also returns the names of records among them.
 fn parse_words(
     mut command: clap::Command,
-    mut words: Vec<OsString>,
+    words: Vec<OsString>,
 ) -> Result<(CommandLine, Vec<String>, GivenWords), clap::Error> {
     let up_to_command = Global::augment_args(clap::Command::new("dynflare"));
     let before = up_to_command.allow_external_subcommands(true).try_get_matches_from(&words).ok();
 
     let (mut matches, is_command_omitted) = match command.try_get_matches_from_mut(&words) {
         Ok(matches) => (matches, false),
-        Err(error) => {
-            let word = match error.get(ContextKind::InvalidSubcommand) {
-                Some(ContextValue::String(word)) if is_record(word) => word,
-                _ => return Err(error),
-            };
-            // Without a command, the names are those of `update`.
-            words.insert(1, "update".into());
-            let matches = command.try_get_matches_from_mut(&words)?;
-            if names(&matches).first() != Some(word) {
-                // The word follows a command that has commands of its own.
-                return Err(error);
-            }
-            (matches, true)
-        }
+        Err(error) => (parse_as_update(&mut command, words, error)?, true),
     };
 
     let names = names(&matches);

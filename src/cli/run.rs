@@ -101,7 +101,7 @@ pub(super) async fn run(
         wall_clock: dynflare_engine::now,
         seed: dynflare_engine::seed(),
     };
-    let (daemon, status) = daemon::run(settings.clone(), dependencies);
+    let (daemon_loop, status) = daemon::run(settings.clone(), dependencies);
 
     let data = StatusPageData {
         status: status.clone(),
@@ -127,7 +127,7 @@ pub(super) async fn run(
 
     services.borrow_mut().report_corrected_config(settings, &output.cleaner);
     tokio::select! {
-        () = Box::pin(daemon) => {}
+        () = Box::pin(daemon_loop) => {}
         () = run_services::follow_deliveries(&services) => {}
     }
 

@@ -175,8 +175,7 @@ struct StatusCommand<'a> {
     output: &'a Output,
 }
 
-/// Prints the status of the first daemon that answers. The configuration is only loaded without a
-/// daemon.
+/// Prints the status of the first daemon that answers, or else that of the last run.
 pub async fn run(
     arguments: &Args,
     folders: &StateDirs,

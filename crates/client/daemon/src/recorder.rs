@@ -48,6 +48,16 @@ pub(super) struct RecordNews {
     pub(super) outdated: Option<HistoryEvent>,
 }
 
+impl RecordNews {
+    pub(super) fn into_history_events(self) -> Vec<HistoryEvent> {
+        let mut events = self.changes;
+        events.extend(self.warnings);
+        events.extend(self.dns);
+        events.extend(self.outdated);
+        events
+    }
+}
+
 /// What the rounds of this process have shown.
 #[derive(Debug)]
 pub(super) struct Recorder {

@@ -99,23 +99,35 @@ impl Round {
         RoundOutcome { records: records.into_values().collect(), ..outcome }
     }
 
-    /// The context of the round, and the detections that are not running yet. A regular check looks
-    /// at DNS first.
+    /// The context of the round, and the detections that are not running yet.
     async fn prepare(self) -> (RoundContext, DetectionTasks) {
+        if self.regular_check.is_some() {
+            return self.start_regular_check().await;
+        }
+
+        let (detections, tasks) = self.prepare_detections(AddressConfirmations::new());
+        (RoundContext::new(self, detections), tasks)
+    }
+
+    /// The same for the daemon's regular check, which looks at DNS while its detections run.
+    async fn start_regular_check(self) -> (RoundContext, DetectionTasks) {
         let confirmations = self.confirmations();
         let has_confirmations = !confirmations.is_empty();
-        let (detections, mut tasks) = self.prepare_detections(confirmations);
+        let (detections, tasks) = self.prepare_detections(confirmations);
         let mut context = RoundContext::new(self, detections);
 
+        spawn_all(tasks);
         if let Some(check) = &context.round.regular_check {
-            spawn_all(std::mem::take(&mut tasks));
             context.first_look = dns::regular_check::look_first(&context, check).await;
         }
+
+        // If a record may need an update, one source's confirmation is no longer enough.
+        let mut votes = DetectionTasks::new();
         if has_confirmations && !context.first_look.doubted.is_empty() {
-            (context.detections, tasks) =
+            (context.detections, votes) =
                 context.round.prepare_detections(AddressConfirmations::new());
         }
-        (context, tasks)
+        (context, votes)
     }
 
     /// Prepares the detections. Those with a confirmation ask a single source first. The caller

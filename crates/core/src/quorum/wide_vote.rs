@@ -109,10 +109,11 @@ impl WideVote {
         events.extend(self.expire(now));
         self.run_panel(now, events);
 
-        if let Some(panel) = self.panel_verdict.clone() {
-            self.widen(now, &panel);
+        if let Some(panel_verdict) = self.panel_verdict.clone() {
+            self.widen(now, &panel_verdict);
         } else {
-            // Before the first answer, failures may mean that this machine is offline.
+            // Only a vote from `at_once` asks further operators this early. It replaces none before
+            // the first answer, because their failures may mean that this machine is offline.
             if event == QuorumEvent::Start || !self.ballots.is_empty() {
                 self.ask_further(now);
             }
@@ -177,52 +178,67 @@ impl WideVote {
     }
 
     /// Continues after the panel has decided.
-    fn widen(&mut self, now: Duration, panel: &Verdict) {
-        let is_open = self.panel.parts.iter().any(|part| self.needs_more_answers(panel, *part));
+    fn widen(&mut self, now: Duration, panel_verdict: &Verdict) {
+        let is_open =
+            self.panel.parts.iter().any(|part| self.needs_more_answers(panel_verdict, *part));
         if !is_open || now >= self.panel.rules.times().deadline {
-            return self.decide(panel);
+            return self.decide(panel_verdict);
         }
 
-        let wait = self.step_wait(panel);
-        if self.step == Step::PanelOnly {
-            self.step = Step::Majority { since: now };
-        }
-        if let Step::Majority { since } = self.step
-            && (self.has_dissent() || now >= since.saturating_add(wait))
-        {
-            self.step = Step::All { since: now };
-        }
-
-        match self.step {
-            Step::Majority { since } | Step::All { since } if now < since.saturating_add(wait) => {
-                self.ask_further(now);
-                self.wake_by(since.saturating_add(wait));
-            }
-            _ => self.decide(panel),
+        let wait = self.step_wait(panel_verdict);
+        let step_end = self.advance_step(now, wait).saturating_add(wait);
+        if now < step_end {
+            self.ask_further(now);
+            self.wake_by(step_end);
+        } else {
+            self.decide(panel_verdict);
         }
     }
 
-    fn needs_more_answers(&self, panel: &Verdict, part: AddressPart) -> bool {
-        // A panel only has too few answers after it has tried the other operators.
-        let has_too_few =
-            matches!(panel.outcome_for_part(part), QuorumOutcome::TooFew | QuorumOutcome::Unknown);
-        let is_known = match (self.known, panel.agreed_prefix(part)) {
+    /// Moves on to the step that is due, and returns when that step has started.
+    fn advance_step(&mut self, now: Duration, wait: Duration) -> Duration {
+        let majority_since = match self.step {
+            Step::All { since } => return since,
+            Step::Majority { since } => since,
+            Step::PanelOnly | Step::Decided => now,
+        };
+
+        if self.has_dissent() || now >= majority_since.saturating_add(wait) {
+            self.step = Step::All { since: now };
+            return now;
+        }
+        self.step = Step::Majority { since: majority_since };
+        majority_since
+    }
+
+    fn needs_more_answers(&self, panel_verdict: &Verdict, part: AddressPart) -> bool {
+        // With too few answers, all operators have been tried already.
+        if matches!(
+            panel_verdict.outcome_for_part(part),
+            QuorumOutcome::TooFew | QuorumOutcome::Unknown
+        ) {
+            return false;
+        }
+
+        // A known prefix is settled, unless a new host address has widened the vote. The prefix is
+        // then counted again, and the fastest answers alone must not decide it.
+        let is_known = match (self.known, panel_verdict.agreed_prefix(part)) {
             (Some(known), Some(agreed)) => known.is_within(agreed),
             _ => false,
         };
+        if is_known && self.step == Step::PanelOnly {
+            return false;
+        }
 
-        // Once another part has widened the vote, this one is counted again as well. The fastest
-        // answers alone must not decide it then.
-        let is_exempt = has_too_few || (is_known && self.step == Step::PanelOnly);
-        !is_exempt && !self.is_certain(panel, part)
+        !self.is_certain(panel_verdict, part)
     }
 
     /// Whether all operators have answered or failed, or the result has the votes of more than half
     /// of those that have not failed.
-    fn is_certain(&self, panel: &Verdict, part: AddressPart) -> bool {
+    fn is_certain(&self, panel_verdict: &Verdict, part: AddressPart) -> bool {
         let voters =
             self.operators(|question| question.is_active() || question == Question::Unasked);
-        let result = self.outcome(panel, part).agreed();
+        let result = self.outcome(panel_verdict, part).agreed();
         let supporters =
             self.ballots.iter().filter(|ballot| Some(ballot.opinion.masked_to(part)) == result);
 
@@ -236,9 +252,9 @@ impl WideVote {
     }
 
     /// How long each step waits. On a slow connection, the answers to the panel were slow, too.
-    fn step_wait(&self, panel: &Verdict) -> Duration {
+    fn step_wait(&self, panel_verdict: &Verdict) -> Duration {
         let mut wait = MIN_WAIT;
-        for ballot in &panel.ballots {
+        for ballot in &panel_verdict.ballots {
             if let Question::Answered { took, .. } = self.questions[ballot.source] {
                 wait = wait.max(took.saturating_mul(2));
             }
@@ -282,9 +298,9 @@ impl WideVote {
     }
 
     /// The result for a part of the address, with the answers so far.
-    fn outcome(&self, panel: &Verdict, part: AddressPart) -> QuorumOutcome {
+    fn outcome(&self, panel_verdict: &Verdict, part: AddressPart) -> QuorumOutcome {
         let majority = self.panel.pool.independent_majority(&self.ballots, part, &self.panel.rules);
-        if let Some(opinion) = majority.or(panel.outcome_for_part(part).agreed()) {
+        if let Some(opinion) = majority.or(panel_verdict.outcome_for_part(part).agreed()) {
             return QuorumOutcome::Agreed(opinion);
         }
 
@@ -295,25 +311,25 @@ impl WideVote {
         }
     }
 
-    fn decide(&mut self, panel: &Verdict) {
+    fn decide(&mut self, panel_verdict: &Verdict) {
         // The wait of a step is shorter than the time limit of a source. So a pending source only
         // counts as late, and thereby as failed, if the panel has waited for it until the deadline.
         for candidate in self.candidates(Question::is_pending) {
             self.actions.push(QuorumAction::Drop(candidate));
-            if panel.late.contains(&candidate) {
+            if panel_verdict.late.contains(&candidate) {
                 self.questions[candidate] = Question::Late;
             }
         }
 
         let network = |&(length, _): &(u8, QuorumOutcome)| {
-            (length, self.outcome(panel, AddressPart::Network(length)))
+            (length, self.outcome(panel_verdict, AddressPart::Network(length)))
         };
         let verdict = Verdict {
-            outcome: self.outcome(panel, AddressPart::Whole),
-            networks: panel.networks.iter().map(network).collect(),
+            outcome: self.outcome(panel_verdict, AddressPart::Whole),
+            networks: panel_verdict.networks.iter().map(network).collect(),
             ballots: self.ballots.clone(),
-            quorum: panel.quorum,
-            panel: panel.panel,
+            quorum: panel_verdict.quorum,
+            panel: panel_verdict.panel,
             failed: self.candidates(|question| question == Question::Failed),
             late: self.candidates(|question| question == Question::Late),
             dropped: self.candidates(Question::is_pending),

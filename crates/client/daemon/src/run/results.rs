@@ -11,13 +11,14 @@ use dynflare_round_setup::note_requester;
 use std::collections::BTreeMap;
 
 impl Daemon {
-    /// Stores the outcomes of records, whether they are late or not, and reports changes. If the
-    /// address detection of a record `was_interrupted`, a missing agreement does not count as a
-    /// failure.
+    /// Stores the outcomes of records, and reports changes. Returns the outcome for each index.
+    ///
+    /// If another round for a record follows at once, which `is_retry_imminent` tells, a missing
+    /// address is not reported as its failure.
     pub(super) fn store_results(
         &mut self,
         events: Vec<RecordEvent>,
-        was_interrupted: impl Fn(&Scheduler, usize) -> bool,
+        is_retry_imminent: impl Fn(&Scheduler, usize) -> bool,
     ) -> BTreeMap<usize, AttemptOutcome> {
         let now = self.clock.now().wall;
         let mut endings = BTreeMap::new();
@@ -27,29 +28,40 @@ impl Daemon {
             let Some(&record) = self.recorder.positions.get(&event.account_rrset_key()) else {
                 continue;
             };
-            // Like an interrupted detection, this is no failure. A round with the new configuration
-            // follows.
+
+            // The configuration was replaced before the write. There is nothing to report, because
+            // a round with the new one follows.
             if event.write.is_superseded {
                 endings.insert(record, AttemptOutcome::NotAgreed);
                 continue;
             }
 
-            self.check_writer(&mut event);
-            note_requester(&mut event, &self.settings.records[record]);
-            self.recorder.note_wait(record, &mut event, now);
-            let outcome = self.recorder.records[record].note_attempt(&event);
+            let outcome = self.store_attempt(record, &mut event, now);
             endings.insert(record, outcome);
-            if outcome == AttemptOutcome::NotAgreed
-                && was_interrupted(&self.recorder.scheduler, record)
-            {
-                continue;
+
+            let is_excused = outcome == AttemptOutcome::NotAgreed
+                && is_retry_imminent(&self.recorder.scheduler, record);
+            if !is_excused {
+                news.extend(self.store_result(record, event, outcome, now));
             }
-            news.extend(self.store_result(record, event, outcome, now));
         }
 
         // Together, so that the history is only written once.
         self.publish_events(&news);
         endings
+    }
+
+    /// Adds what only the daemon knows to the event, and returns the outcome for the scheduler.
+    fn store_attempt(
+        &mut self,
+        record: usize,
+        event: &mut RecordEvent,
+        now: u64,
+    ) -> AttemptOutcome {
+        self.check_writer(event);
+        note_requester(event, &self.settings.records[record]);
+        self.recorder.note_wait(record, event, now);
+        self.recorder.records[record].note_attempt(event)
     }
 
     /// Stores one outcome, and queues its lines for the log. Returns its events for the history.
@@ -72,35 +84,16 @@ impl Daemon {
             &self.cleaner,
         );
         let had_result = self.recorder.records[record].status.state != RecordState::New;
-        let RecordNews { is_new, changes, mut warnings, dns, outdated } =
+        let news =
             self.recorder.note_result(record, &event, &mut self.state.lock(), now, &self.cleaner);
-        warnings.extend(dns);
-        if !changes.is_empty() {
+        if !news.changes.is_empty() {
             self.start_confirmation(record, &event);
         }
 
-        // The outcome does not show a new address that the provider already had. Before the
-        // first result, the log has no previous one to correct.
-        if event.outcome.is_unchanged() && had_result {
-            let log_event = |change| (record, LogEvent::Incident(Box::new(change)));
-            self.unreported.extend(changes.iter().cloned().map(log_event));
+        for line in log_lines(event, outcome, &news, had_result) {
+            self.unreported.push((record, line));
         }
-
-        let mut news = changes;
-        news.extend(warnings.iter().cloned());
-        news.extend(outdated);
-
-        // The replica that makes a pending change logs it.
-        if outcome != AttemptOutcome::LeftToWriter {
-            let log_event = if is_new { LogEvent::Record } else { LogEvent::RepeatedProblem };
-            self.unreported.push((record, log_event(Box::new(event))));
-        }
-        // Otherwise, the error already says the same.
-        if outcome.is_up_to_date() {
-            let log_event = |warning| (record, LogEvent::Incident(Box::new(warning)));
-            self.unreported.extend(warnings.into_iter().map(log_event));
-        }
-        news
+        news.into_history_events()
     }
 
     /// Starts to wait until the name servers return a changed record, if it is in public DNS.
@@ -118,13 +111,13 @@ impl Daemon {
     /// Stores the outcomes of slow providers.
     pub(super) fn store_late_results(&mut self, events: Vec<RecordEvent>) -> DaemonEvent {
         self.round_report_due = true;
-        // If a later round has skipped a record, "not agreed" is outdated, and another round
-        // follows.
+
+        // If a round has skipped a record while its provider was busy, another round follows now.
         let endings = self.store_results(events, Scheduler::has_been_skipped);
         for (record, outcome) in &endings {
-            let is_old = *outcome == AttemptOutcome::NotAgreed
+            let is_excused = *outcome == AttemptOutcome::NotAgreed
                 && self.recorder.scheduler.has_been_skipped(*record);
-            if !outcome.is_up_to_date() && !is_old {
+            if !outcome.is_up_to_date() && !is_excused {
                 self.recorder.note_round_failure();
             }
         }
@@ -145,4 +138,32 @@ impl Daemon {
         self.log_events(&log_events);
         self.report_forwarded_https(&log_events);
     }
+}
+
+/// What the log says about the outcome of a record. `had_result` is false in its first round.
+fn log_lines(
+    event: RecordEvent,
+    outcome: AttemptOutcome,
+    news: &RecordNews,
+    had_result: bool,
+) -> Vec<LogEvent> {
+    let as_line = |event: &HistoryEvent| LogEvent::Incident(Box::new(event.clone()));
+    let mut lines = Vec::new();
+
+    // If the provider already had a new address, the log would otherwise end with the old one.
+    if event.outcome.is_unchanged() && had_result {
+        lines.extend(news.changes.iter().map(as_line));
+    }
+
+    // A change that is left to another replica appears in that replica's log.
+    if outcome != AttemptOutcome::LeftToWriter {
+        let line = if news.is_new { LogEvent::Record } else { LogEvent::RepeatedProblem };
+        lines.push(line(Box::new(event)));
+    }
+
+    // After a failure, the error already contains these warnings.
+    if outcome.is_up_to_date() {
+        lines.extend(news.warnings.iter().chain(&news.dns).map(as_line));
+    }
+    lines
 }

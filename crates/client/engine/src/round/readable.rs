@@ -57,15 +57,18 @@ pub(super) async fn update<'a>(
     adapter: ReadableAdapter<'a>,
     records: &[RoundRecord<'a>],
 ) -> RecordEvents<'a> {
-    let (waiting, others): (Vec<RoundRecord>, Vec<RoundRecord>) =
+    let (held_after_failure, others): (Vec<RoundRecord>, Vec<RoundRecord>) =
         records.iter().partition(|record| is_waiting(**record));
 
+    // The daemon can know the values from its last round, while a single run reads them.
+    let can_skip_listing = others.iter().all(|record| record.round().is_settled(record));
+
     let mut events;
-    if others.iter().all(|record| record.round().is_settled(record)) {
+    if can_skip_listing {
         events = update_if_changed(adapter, records).await;
     } else {
         events = read_and_update(adapter, &others).await;
-        events.extend(update_if_changed(adapter, &waiting).await);
+        events.extend(update_if_changed(adapter, &held_after_failure).await);
     }
     add_evidence_to_failures(&mut events).await;
 

@@ -58,11 +58,42 @@ pub struct Uplink {
     pub hold_down: Duration,
 }
 
+/// The detections of a round.
 impl DetectionSetup {
-    /// The parameters for a detection.
-    pub fn detection_context(&self) -> DetectionContext<'_> {
-        let Self { sources, rules, filters, network, .. } = self;
-        DetectionContext { sources, rules, filters, network }
+    /// Prepares the detections of these records, each with the parts of the address that any record
+    /// needs. The caller must spawn the returned tasks.
+    pub(crate) fn prepare<'r>(
+        &self,
+        records: impl Iterator<Item = &'r ManagedRecord>,
+        history: DetectionHistory,
+        interrupt: &Interrupt,
+    ) -> (RunningDetections, DetectionTasks) {
+        let history = Arc::new(history);
+        let mut tasks = DetectionTasks::new();
+        let mut running = BTreeMap::new();
+        for (key, (source, parts)) in needed_detections(records) {
+            let (sender, receiver) = watch::channel(None);
+            running.insert(key.clone(), receiver);
+            let named = source.map(|source| self.for_single_source(source));
+            // The configuration check rejects records with unknown uplinks.
+            let Some(setup) = named.as_ref().unwrap_or(self).for_key(&key, &history) else {
+                continue;
+            };
+
+            let history = Arc::clone(&history);
+            let interrupt = interrupt.clone();
+            tasks.push(Box::pin(async move {
+                let report = tokio::select! {
+                    report = setup.detect_one(&key, &parts, &history) => report,
+                    () = interrupt.wait() => None,
+                };
+                if let Some(report) = report {
+                    // All zones that needed the result may have failed.
+                    let _unheard = sender.send(Some(Arc::new(report)));
+                }
+            }));
+        }
+        (RunningDetections { running }, tasks)
     }
 
     /// The settings for one detection. `None` if its uplink does not exist.
@@ -81,12 +112,125 @@ impl DetectionSetup {
         Some(setup)
     }
 
+    /// Runs one of the detections of a round.
+    async fn detect_one(
+        &self,
+        key: &DetectionKey,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        if key.named_source.is_some() {
+            let detection = self.ask_named_source(key.path.family, parts);
+            return self.run_and_review(detection, key, parts, history).await;
+        }
+        if let Some(report) = self.confirm(key, parts, history).await {
+            return Some(report);
+        }
+        self.ask_pool(key, parts, history).await
+    }
+
+    /// Asks one source whether the address of the last vote is still the current one. `None` unless
+    /// it agrees in time.
+    async fn confirm(
+        &self,
+        key: &DetectionKey,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        if history.has_two_lines(key) {
+            return None;
+        }
+        let (address, id) = history.confirmations.get(&key.path)?;
+        let setup = self.for_single_source(self.sources.iter().find(|source| source.id == *id)?);
+
+        let answer = async {
+            let detection = timeout(CONFIRMATION_LIMIT, setup.ask_panel(key.path.family, parts))
+                .await
+                .ok()??;
+            (detection.verdict.outcome.agreed() == Some(Opinion::Address(*address)))
+                .then_some(detection)
+        };
+        let report = setup.run_and_review(answer, key, parts, history).await?;
+        Some(DetectionReport { is_confirmation: true, ..report })
+    }
+
+    /// Lets the pool vote, and keeps the published address if that still works.
+    async fn ask_pool(
+        &self,
+        key: &DetectionKey,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        let context = self.detection_context();
+        let widening = self.scope.widening(&key.path, &history.wide_votes);
+        let published = history.addresses(key);
+
+        // The next round compares its vote with this result. The review may replace it in the
+        // report, for example a temporary IPv6 address by the stable one.
+        let mut result_before_review = None;
+        let vote = async {
+            let voted = context.vote(key.path.family, parts, self.seed, widening).await.ok()?;
+            let detection =
+                context.prefer_published(voted, &published, history.has_two_lines(key)).await;
+
+            result_before_review = longest_agreed_prefix(&detection, parts);
+            Some(detection)
+        };
+        let mut report = self.run_and_review(vote, key, parts, history).await?;
+
+        if self.scope != VoteScope::Panel {
+            report.wide_vote_result = result_before_review;
+        }
+        Some(report)
+    }
+
+    /// Runs a detection, and compares its result with this machine's interfaces and routes.
+    async fn run_and_review(
+        &self,
+        detection: impl Future<Output = Option<Detection>>,
+        key: &DetectionKey,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        let (before, detection) = tokio::join!(self.review.read_network(), detection);
+        let mut report =
+            DetectionReport::new(detection?, Arc::clone(&self.sources), key.path.uplink.clone());
+        report.named_source.clone_from(&key.named_source);
+        report.binding = self.network.socket_binding();
+        report.local_route = self.review.find_local_route(&report);
+
+        let after = self.review.read_network().await;
+        self.review.replace_temporary_address(&mut report, parts, &after, &self.filters, history);
+        self.review.note_other_addresses(&mut report, &after, &self.filters);
+        let snapshots = NetworkSnapshots { before: &before, after: &after };
+        report.detour = self.review.find_detour(&report, snapshots, history);
+
+        // Behind a router that balances two lines, services see two addresses. That is remembered
+        // as long as the published address stays, because a vote may use only one line by chance.
+        report.has_two_lines = history.keeps_address(&report)
+            && (history.has_two_lines(key) || report.has_second_address());
+        Some(report)
+    }
+
     /// Asks a panel until its vote is decided. `None` if too few support the family, which the
     /// configuration check only accepts if no record requires it.
-    pub(super) async fn vote(&self, family: Family, parts: &[AddressPart]) -> Option<Detection> {
+    pub(super) async fn ask_panel(
+        &self,
+        family: Family,
+        parts: &[AddressPart],
+    ) -> Option<Detection> {
         self.detection_context().detect_parts(family, parts, self.seed).await.ok()
     }
 
+    /// The parameters for a detection.
+    pub fn detection_context(&self) -> DetectionContext<'_> {
+        let Self { sources, rules, filters, network, .. } = self;
+        DetectionContext { sources, rules, filters, network }
+    }
+}
+
+/// Detections for commands and pages that run no round.
+impl DetectionSetup {
     /// Asks every source that serves the family, over an uplink or the default route.
     pub async fn ask_all(
         &self,
@@ -135,152 +279,32 @@ impl DetectionSetup {
         let _running: JoinSet<()> = tasks.into_iter().collect();
         running.wait_for_all().await.into_iter().map(Arc::unwrap_or_clone).collect()
     }
+}
 
-    /// Runs one of the detections of a round.
-    async fn detect_one(
-        &self,
-        key: &DetectionKey,
-        parts: &[AddressPart],
-        history: &DetectionHistory,
-    ) -> Option<DetectionReport> {
-        if key.named_source.is_some() {
-            let detection = self.ask_named_source(key.path.family, parts);
-            return self.run_and_review(detection, key, parts, history).await;
-        }
-        if let Some(report) = self.confirm(key, parts, history).await {
-            return Some(report);
-        }
-        self.ask_pool(key, parts, history).await
-    }
+/// For each detection, its named source, if any, and the needed parts of the address.
+type NeededDetections<'r> = BTreeMap<DetectionKey, (Option<&'r Source>, Vec<AddressPart>)>;
 
-    /// Lets the pool vote, and keeps the published address if that still works.
-    async fn ask_pool(
-        &self,
-        key: &DetectionKey,
-        parts: &[AddressPart],
-        history: &DetectionHistory,
-    ) -> Option<DetectionReport> {
-        let context = self.detection_context();
-        let widening = self.scope.widening(&key.path, &history.wide_votes);
-        let published = history.addresses(key);
-
-        // The review may replace the address that the services have seen.
-        let mut seen = None;
-        let vote = async {
-            let voted = context.vote(key.path.family, parts, self.seed, widening).await.ok()?;
-            let detection =
-                context.prefer_published(voted, &published, history.has_two_lines(key)).await;
-
-            let agreed = parts.iter().filter_map(|part| detection.verdict.agreed_prefix(*part));
-            seen = agreed.max_by_key(Prefix::length);
-            Some(detection)
-        };
-        let mut report = self.run_and_review(vote, key, parts, history).await?;
-
-        if self.scope != VoteScope::Panel {
-            report.wide_vote_result = seen;
-        }
-        Some(report)
-    }
-
-    /// Asks one source whether the address of the last vote is still the current one. `None` unless
-    /// it agrees in time.
-    async fn confirm(
-        &self,
-        key: &DetectionKey,
-        parts: &[AddressPart],
-        history: &DetectionHistory,
-    ) -> Option<DetectionReport> {
-        if history.has_two_lines(key) {
-            return None;
-        }
-        let (address, id) = history.confirmations.get(&key.path)?;
-        let setup = self.for_single_source(self.sources.iter().find(|source| source.id == *id)?);
-
-        let answer = async {
-            let detection =
-                timeout(CONFIRMATION_LIMIT, setup.vote(key.path.family, parts)).await.ok()??;
-            (detection.verdict.outcome.agreed() == Some(Opinion::Address(*address)))
-                .then_some(detection)
-        };
-        let report = setup.run_and_review(answer, key, parts, history).await?;
-        Some(DetectionReport { is_confirmation: true, ..report })
-    }
-
-    /// Runs a detection and reviews its result.
-    async fn run_and_review(
-        &self,
-        detection: impl Future<Output = Option<Detection>>,
-        key: &DetectionKey,
-        parts: &[AddressPart],
-        history: &DetectionHistory,
-    ) -> Option<DetectionReport> {
-        let (before, detection) = tokio::join!(self.review.read_network(), detection);
-        let mut report =
-            DetectionReport::new(detection?, Arc::clone(&self.sources), key.path.uplink.clone());
-        report.named_source.clone_from(&key.named_source);
-        report.binding = self.network.socket_binding();
-        report.local_route = self.review.find_local_route(&report);
-
-        let after = self.review.read_network().await;
-        self.review.replace_temporary_address(&mut report, parts, &after, &self.filters, history);
-        self.review.note_other_addresses(&mut report, &after, &self.filters);
-        let snapshots = NetworkSnapshots { before: &before, after: &after };
-        report.detour = self.review.find_detour(&report, snapshots, history);
-        report.has_two_lines = history.keeps_address(&report)
-            && (history.has_two_lines(key) || report.has_second_address());
-        Some(report)
-    }
-
-    /// Prepares the detections of these records, each with the parts of the address that any record
-    /// needs. The caller must spawn the returned tasks.
-    pub(crate) fn prepare<'r>(
-        &self,
-        records: impl Iterator<Item = &'r ManagedRecord>,
-        history: DetectionHistory,
-        interrupt: &Interrupt,
-    ) -> (RunningDetections, DetectionTasks) {
-        let mut needs: BTreeMap<DetectionKey, (Option<&Source>, Vec<AddressPart>)> =
-            BTreeMap::new();
-        for managed in records {
-            for key in managed.detection_keys() {
-                let family = key.path.family;
-                let (_, parts) = needs.entry(key).or_insert((managed.named_source(), Vec::new()));
-                for (other, part) in managed.template.needs() {
-                    if other == family && !parts.contains(&part) {
-                        parts.push(part);
-                    }
+/// Records that get their address in the same way share one detection.
+fn needed_detections<'r>(records: impl Iterator<Item = &'r ManagedRecord>) -> NeededDetections<'r> {
+    let mut needs: NeededDetections = BTreeMap::new();
+    for managed in records {
+        for key in managed.detection_keys() {
+            let family = key.path.family;
+            let (_, parts) = needs.entry(key).or_insert((managed.named_source(), Vec::new()));
+            for (other, part) in managed.template.needs() {
+                if other == family && !parts.contains(&part) {
+                    parts.push(part);
                 }
             }
         }
-
-        let history = Arc::new(history);
-        let mut tasks = DetectionTasks::new();
-        let mut running = BTreeMap::new();
-        for (key, (source, parts)) in needs {
-            let (sender, receiver) = watch::channel(None);
-            running.insert(key.clone(), receiver);
-            let named = source.map(|source| self.for_single_source(source));
-            // The configuration check rejects records with unknown uplinks.
-            let Some(setup) = named.as_ref().unwrap_or(self).for_key(&key, &history) else {
-                continue;
-            };
-
-            let history = Arc::clone(&history);
-            let interrupt = interrupt.clone();
-            tasks.push(Box::pin(async move {
-                let report = tokio::select! {
-                    report = setup.detect_one(&key, &parts, &history) => report,
-                    () = interrupt.wait() => None,
-                };
-                if let Some(report) = report {
-                    // All zones that needed the result may have failed.
-                    let _unheard = sender.send(Some(Arc::new(report)));
-                }
-            }));
-        }
-        (RunningDetections { running }, tasks)
     }
+    needs
+}
+
+/// The most exact result of a vote: the whole address, or else a network.
+fn longest_agreed_prefix(detection: &Detection, parts: &[AddressPart]) -> Option<Prefix> {
+    let agreed = parts.iter().filter_map(|part| detection.verdict.agreed_prefix(*part));
+    agreed.max_by_key(Prefix::length)
 }
 
 /// Detections that have not been started.

@@ -40,7 +40,7 @@ impl DetectionSetup {
         // An interface can have private addresses next to a public one, which is then the better
         // choice.
         if source.kind() == "interface" {
-            let public = self.vote(family, parts).await?;
+            let public = self.ask_panel(family, parts).await?;
             match (public.verdict.outcome.agreed(), family) {
                 // Without a result, a public IPv6 address exists but cannot be used now, as during
                 // a change of the prefix.
@@ -51,6 +51,6 @@ impl DetectionSetup {
 
         let mut setup = self.clone();
         setup.filters.allow.extend(accepted_blocks(source));
-        setup.vote(family, parts).await
+        setup.ask_panel(family, parts).await
     }
 }

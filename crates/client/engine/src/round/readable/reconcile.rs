@@ -7,7 +7,7 @@
 use crate::event::WriteFacts;
 use crate::event::{OtherAddresses, RecordEvent};
 use crate::round::desired::target::RecordTarget;
-use crate::round::desired::waiting_records::WaitingRecords;
+use crate::round::desired::waiting_records::{ReadyRecords, WaitingRecords};
 use crate::round::managed_record::ManagedRecord;
 use crate::round::readable::apps::{AdmittedRecords, ZoneApps};
 use crate::round::readable::attempt::{PendingRecord, UpdateAttempt};
@@ -88,16 +88,26 @@ impl<'a> ListedZone<'a> {
             events.extend(self.update_ready(admitted).await);
         }
 
-        let (admitted, unwritten) = apps.admit_postponed(postponed).await;
-        events.extend(self.update_ready(admitted).await);
-
-        let mut unwritten = unwritten.into_events(&events);
-        self.add_listed_facts(&mut unwritten);
-        events.extend(unwritten);
+        self.update_postponed_apps(apps, postponed, &mut events).await;
 
         proxied_names::note_proxied_names(&self.listing, &mut events);
         proxied_wildcards::note_proxied_wildcards(&self.zone, &self.listing, &mut events).await;
         events
+    }
+
+    /// Updates the apps whose decision needed both families, and reports those without an update.
+    async fn update_postponed_apps(
+        &self,
+        apps: ZoneApps<'a, '_>,
+        postponed: ReadyRecords<'a>,
+        events: &mut RecordEvents<'a>,
+    ) {
+        let (admitted, unwritten) = apps.admit_postponed(postponed).await;
+        events.extend(self.update_ready(admitted).await);
+
+        let mut unwritten = unwritten.into_events(events);
+        self.add_listed_facts(&mut unwritten);
+        events.extend(unwritten);
     }
 
     /// Updates records whose detections have ended.
