@@ -3,6 +3,7 @@
 
 use dynflare_config::Settings;
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 use dynflare_net::secret::Secret;
@@ -86,6 +87,11 @@ impl Notifications {
         self.reported.clear();
         self.targets = settings.notify.keys().cloned().collect();
         self.losses.note_targets(|name| self.targets.contains(name));
+    }
+
+    /// Notes which addresses are published before a check starts.
+    pub(super) fn note_published(&mut self, state: &SavedState) {
+        self.notifier.note_published(state);
     }
 
     /// Notes the results of a check. This must precede the events about its incidents.

@@ -7,6 +7,7 @@ use crate::cli::daemon_listeners::StatusPageListeners;
 use crate::cli::notifications::Notifications;
 use dynflare_command::event_logger::EventLogger;
 use dynflare_config::Settings;
+use dynflare_core::saved_state::SavedState;
 use dynflare_daemon::page::RecentEvents;
 use dynflare_daemon::trigger::{Trigger, TriggerSender, TriggerWatchers, WatchTargets};
 use dynflare_daemon::{DaemonHost, RoundEvent};
@@ -91,6 +92,10 @@ impl DaemonHost for RunServices {
             self.recent_events.add(event);
         }
         self.notifications.notify(events);
+    }
+
+    fn note_published(&mut self, state: &SavedState) {
+        self.notifications.note_published(state);
     }
 
     fn note_results(&mut self, status: &DaemonStatus) {

@@ -93,7 +93,7 @@ pub(super) async fn run(
     let (run, mut notes) = load(settings, command, arguments, notices, output).await;
 
     let round = prepare_round(&run, arguments);
-    let mut notifications = notifying::start(command, &run.settings, &run.setup, &mut notes).await;
+    let mut notifications = notifying::start(&run, &mut notes).await;
     let round = run_round(round, &run.settings, output).await;
     let mut outcome = summarize(&run, round, notes);
 

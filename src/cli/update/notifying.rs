@@ -1,7 +1,7 @@
 //! Sends the notifications and pings of a single run.
 
 use crate::cli::notifications::Notifications;
-use crate::cli::update::{RoundCommand, note};
+use crate::cli::update::{RoundCommand, SingleRun, note};
 use dynflare_command::output::Output;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::{progress, status};
@@ -11,23 +11,19 @@ use dynflare_engine::state::StateHandle;
 use dynflare_net::Network;
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
 use dynflare_report::words::join_some;
-use dynflare_round_setup::RoundSetup;
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 use std::sync::Arc;
 
 /// Starts the notifier and reports the start of the round. `None` if the command only shows the
 /// changes.
-pub(super) async fn start(
-    command: RoundCommand,
-    settings: &Settings,
-    setup: &RoundSetup,
-    notes: &mut Vec<String>,
-) -> Option<Notifications> {
-    if command != RoundCommand::Update {
+pub(super) async fn start(run: &SingleRun<'_>, notes: &mut Vec<String>) -> Option<Notifications> {
+    let SingleRun { settings, setup, state, .. } = run;
+    if run.command != RoundCommand::Update {
         return None;
     }
     let mut notifications = Notifications::new(settings, setup.network());
+    notifications.note_published(&state.lock());
 
     // A success would end the monitor's alarm. A cron line may be the only job that pings.
     if notifications.sends_pings() && io::stderr().is_terminal() {

@@ -5,6 +5,7 @@ use crate::lease::Replica;
 use crate::service::ServiceManager;
 use crate::trigger::{Trigger, WatcherStates};
 use dynflare_config::Settings;
+use dynflare_core::saved_state::SavedState;
 use dynflare_engine::confirm;
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::clean::Cleaner;
@@ -36,6 +37,9 @@ pub trait DaemonHost {
 
     /// Forwards events to the history and the notifications. Returns when they are in the history.
     fn publish_events(&mut self, events: &[HistoryEvent], cleaner: &Cleaner);
+
+    /// Shows the state before a round, so that messages can tell whether an address is new.
+    fn note_published(&mut self, _state: &SavedState) {}
 
     /// Receives the status with new results of records, before their incidents are published.
     fn note_results(&mut self, _status: &DaemonStatus) {}

@@ -7,7 +7,9 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::{DaemonStatus, EndedFailure, RecordCondition, RecordStatus};
 use dynflare_report::words::group;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::sync::Arc;
 
 /// The circumstances of events.
 #[derive(Clone, Debug, Default)]
@@ -15,6 +17,11 @@ pub(crate) struct CheckContext {
     pub(crate) is_offline: bool,
     /// Whether the check continues, because a provider has not answered yet.
     pub(crate) awaits_provider: bool,
+    /// The addresses that Dynflare had published before the check. They are not called new, for
+    /// example when it restores a record that someone has overwritten.
+    pub(crate) known_addresses: Arc<BTreeSet<IpAddr>>,
+    /// The hostnames that have failed in this check, or still wait after an earlier failure.
+    pub(crate) failing_hostnames: Arc<BTreeSet<String>>,
     pub(crate) records: BTreeMap<RecordIdentity, RecordContext>,
 }
 
@@ -51,14 +58,27 @@ impl CheckContext {
         }
 
         let awaits_provider = status.records.iter().any(|record| record.unanswered.is_some());
-        Self { is_offline: is_offline(status), awaits_provider, records }
+        let answered = status.records.iter().filter(|record| record.unanswered.is_none());
+        let failing = answered.filter(|record| record.condition().is_failure());
+        Self {
+            is_offline: is_offline(status),
+            awaits_provider,
+            known_addresses: Arc::default(),
+            failing_hostnames: Arc::new(failing.map(|record| record.record.name.clone()).collect()),
+            records,
+        }
     }
 
     /// The part that concerns these events.
     pub(crate) fn for_events(&self, events: &[HistoryEvent]) -> Self {
         let entry =
             |event: &HistoryEvent| Some((event.record.clone()?, self.record(event)?.clone()));
-        Self { records: events.iter().filter_map(entry).collect(), ..*self }
+        Self {
+            records: events.iter().filter_map(entry).collect(),
+            known_addresses: Arc::clone(&self.known_addresses),
+            failing_hostnames: Arc::clone(&self.failing_hostnames),
+            ..*self
+        }
     }
 
     pub(crate) fn record(&self, event: &HistoryEvent) -> Option<&RecordContext> {

@@ -40,6 +40,7 @@ use channel::{NotificationChannel, NotificationJob, Ping};
 use context::CheckContext;
 use delivery_task::DeliveryTask;
 use dynflare_core::fault::Fault;
+use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 use dynflare_net::worker::essential;
@@ -185,10 +186,18 @@ impl Notifier {
             return;
         }
 
-        self.last_check = CheckContext::of(status);
+        let known_addresses = Arc::clone(&self.last_check.known_addresses);
+        self.last_check = CheckContext { known_addresses, ..CheckContext::of(status) };
         for target in self.targets_for_people() {
             target.queue.note_check(self.last_check.awaits_provider);
         }
+    }
+
+    /// Notes which addresses are published before a check starts.
+    pub fn note_published(&mut self, state: &SavedState) {
+        let values = state.entries().flat_map(|(_, entry)| &entry.published);
+        let addresses = values.filter_map(|value| value.parse().ok());
+        self.last_check.known_addresses = Arc::new(addresses.collect());
     }
 
     fn targets_for_people(&self) -> impl Iterator<Item = &Entry> {

@@ -88,6 +88,7 @@ impl NotificationMessage {
         let mut context = self.context.clone();
         if let (Some(context), Some(newer)) = (&mut context, &newer.context) {
             context.records.extend(newer.records.clone());
+            context.failing_hostnames.clone_from(&newer.failing_hostnames);
         }
         Some(self.rewritten([&self.events[..], &newer.events].concat(), context.as_ref()))
     }

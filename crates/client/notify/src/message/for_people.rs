@@ -8,6 +8,7 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::words::{capitalize, group, join_some, pluralize};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 #[cfg(test)]
@@ -69,9 +70,11 @@ fn describe_changes(changes: &News<'_>) -> (String, String) {
 
 fn describe_recoveries(recoveries: &News<'_>, changes: &News<'_>) -> (String, String) {
     let duration = wording::outage(&recoveries.events);
+    let still_failing = recoveries.other_failing_hostnames();
     let title = match recoveries.only_family() {
         Some(family) => format!("{family} updates work again after {duration}"),
-        None => format!("Updates work again after {duration}"),
+        None if still_failing.is_empty() => format!("Updates work again after {duration}"),
+        None => format!("Some updates work again after {duration}"),
     };
 
     let (addresses, other_lines) = find_new_addresses(changes);
@@ -90,6 +93,9 @@ fn describe_recoveries(recoveries: &News<'_>, changes: &News<'_>) -> (String, St
     let mut lines = vec![sentences.join(" ")];
     lines.extend(addresses);
     lines.extend(other_lines);
+    if !still_failing.is_empty() {
+        lines.push(format!("Still failing: {}.", join_some(&still_failing)));
+    }
     (title, lines.join("\n"))
 }
 
@@ -102,7 +108,9 @@ fn find_new_addresses<'a>(changes: &News<'a>) -> (Vec<NewAddress<'a>>, Option<St
     for family in [Family::V4, Family::V6] {
         let (changes, others) =
             remaining.split(|event| event.new_address().map(Family::of) == Some(family));
-        if let Some(address) = common(changes.events.iter().map(|event| event.new_address())) {
+        if let Some(address) = common(changes.events.iter().map(|event| event.new_address()))
+            && !changes.context.known_addresses.contains(&address)
+        {
             addresses.push(NewAddress { address, changes });
             remaining = others;
         }
@@ -176,6 +184,12 @@ impl News<'_> {
     fn hostnames(&self) -> Vec<&str> {
         let groups = group(self.records().map(|record| (record.name.as_str(), record)));
         groups.into_iter().map(|(hostname, _)| hostname).collect()
+    }
+
+    fn other_failing_hostnames(&self) -> Vec<&str> {
+        let own = BTreeSet::from_iter(self.hostnames());
+        let failing = self.context.failing_hostnames.iter().map(String::as_str);
+        failing.filter(|hostname| !own.contains(hostname)).collect()
     }
 
     /// `home.example.org`, or `3 hostnames`.
@@ -262,6 +276,6 @@ fn common<T: PartialEq>(mut items: impl Iterator<Item = Option<T>>) -> Option<T>
 /// Turns a clause into a sentence. A period after a URL could become part of the link.
 fn sentence(clause: &str) -> String {
     let last_word = clause.rsplit(' ').next().unwrap_or_default();
-    let needs_period = !last_word.starts_with("https://") && !last_word.ends_with(['.', '?']);
+    let needs_period = !last_word.contains("://") && !last_word.ends_with(['.', '?']);
     capitalize(clause) + if needs_period { "." } else { "" }
 }

@@ -68,7 +68,7 @@ invalid configuration, and about the problems that `status` shows for a record o
 program that has run has received its message. Single runs only do this if the state can be \
 saved.
 * For people, a recovery cancels the report of its failure if that has not arrived yet. A \
-recovery that did not arrive is repeated hourly for a day, unless a new failure replaces it.
+recovery that did not reach them is repeated hourly for a day, unless a new failure replaces it.
 * If an alarm cannot reach people while the machine is offline, it is only repeated directly \
 after a failed check: after three minutes, and then hourly. When the connection is back, it is \
 sent if a check still fails a minute later; from cron, in the first run that fails.

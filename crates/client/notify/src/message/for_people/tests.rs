@@ -137,6 +137,26 @@ fn the_ip_version_is_named_if_only_one_of_both_is_concerned() {
     assert_eq!(
         message(&recovered()[..1], &records),
         "IPv4 updates work again after 2 minutes\n\
-         example.org A at cloudflare is up to date. The error was: it is down."
+         example.org A at cloudflare is up to date. The error was: it is down.\n\
+         Still failing: home.example.org and nas.example.org."
     );
+}
+
+#[test]
+fn a_partial_recovery_says_so_in_its_title() {
+    let failing_hostnames = BTreeSet::from(["home.duckdns.org".to_owned()]).into();
+    let context = CheckContext { failing_hostnames, ..CheckContext::default() };
+
+    let (title, text) = title_and_text(&recovered(), None, &context);
+    assert_eq!(title, "Some updates work again after 2 minutes");
+    assert_eq!(text, "3 hostnames are up to date.\nStill failing: home.duckdns.org.");
+}
+
+#[test]
+fn a_restored_record_does_not_announce_a_new_address() {
+    let known_addresses = BTreeSet::from([IpAddr::from([203, 0, 113, 7])]).into();
+    let context = CheckContext { known_addresses, ..CheckContext::default() };
+
+    let restored = changed("A", "198.51.100.9", "203.0.113.7");
+    assert_eq!(title_and_text(&restored[..1], None, &context).0, "example.org changed");
 }
