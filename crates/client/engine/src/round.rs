@@ -102,7 +102,7 @@ impl Round {
     /// The context of the round, and the detections that are not running yet.
     async fn prepare(self) -> (RoundContext, DetectionTasks) {
         if self.regular_check.is_some() {
-            return self.start_regular_check().await;
+            return Box::pin(self.start_regular_check()).await;
         }
 
         let (detections, tasks) = self.prepare_detections(AddressConfirmations::new());

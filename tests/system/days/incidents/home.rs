@@ -124,11 +124,13 @@ impl<'a> IncidentHome<'a> {
             IncidentStep::Wait(minutes) => self.run_from_cron(minutes * MINUTE),
             IncidentStep::Skip(minutes) => self.processes.now += minutes * MINUTE,
             IncidentStep::Block(services) => {
-                services.iter().for_each(|service| self.block(*service))
+                for service in services {
+                    self.block(*service);
+                }
             }
             IncidentStep::Unblock => self.lab.unblock(LabHost::HOME),
             IncidentStep::NewAddress => {
-                self.processes.servers.set_address(MACHINE, NEW_ADDRESS.into())
+                self.processes.servers.set_address(MACHINE, NEW_ADDRESS.into());
             }
             IncidentStep::Fault(kind, minutes) => {
                 let start = self.processes.now;

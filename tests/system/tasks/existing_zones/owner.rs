@@ -153,7 +153,7 @@ impl ZoneOwner {
                 assert!(matches!(talk, Some((_, 0, _))), "{talk:?}");
             }
             AddingMethod::AddWithYes => {
-                drop(self.talk(&format!("add {names} --yes"), &[], 0).await)
+                drop(self.talk(&format!("add {names} --yes"), &[], 0).await);
             }
             AddingMethod::PostsToSetup => self.save_setup(&init, only_id).await,
             AddingMethod::PostsToWebUi => self.add_in_web_ui(&names, only_id).await,
