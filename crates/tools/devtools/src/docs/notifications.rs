@@ -290,7 +290,7 @@ fn examples() -> Vec<HistoryEvent> {
             times: 3,
             since: EXAMPLE_TIME,
             cause: "Cloudflare is temporarily unavailable (HTTP 502)".into(),
-            hint: Some("wait; Dynflare tries again in 30 s".into()),
+            hint: Some("wait; Dynflare tries again in 30 seconds".into()),
         }),
         news(HistoryEventDetails::Recovered {
             since: EXAMPLE_TIME,
