@@ -6,6 +6,7 @@ use dynflare_testkit::cloudflare::FakePermissions;
 use dynflare_testkit::harness::wait_for_blocking;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabBind, LabHost};
+use regex_lite::Regex;
 use std::sync::{Arc, Mutex};
 
 const MIGRATION_GUIDE: &str = include_str!("../../../../docs/guide/migrate.md");
@@ -163,7 +164,9 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
     let imported = host.paste(&command, "");
     assert!(!imported.contains("service install"), "{imported}");
     assert!(host.paste(&copy(&imported, "dynflare check"), "").contains("is valid"));
-    assert!(host.paste(&copy(&imported, "dynflare plan"), "").contains("1 hostname will change"));
+    let plan = host.paste(&copy(&imported, "dynflare plan"), "");
+    let colours = Regex::new("\x1b\\[[0-9;]*m").expect("a pattern");
+    assert!(colours.replace_all(&plan, "").contains("1 hostname will change"), "{plan}");
     assert!(!host.has_record("home"));
 
     host.paste(&copy(&imported, "--detach"), "");
