@@ -285,7 +285,14 @@ impl Facts<'_> {
             after.values().contains(value)
                 || DomainName::parse(value).is_ok_and(|target| is_configured(&target))
         };
-        is_configured(wildcard) || before.values().iter().any(is_own)
+        let matches_in_zone = |rtype| {
+            let named = self.edit.named.get(&change.place.with_type(rtype).key);
+            named.is_some_and(|named| named.has_matching_wildcard)
+        };
+
+        is_configured(wildcard)
+            || before.values().iter().any(is_own)
+            || ADDRESS_TYPES.into_iter().any(matches_in_zone)
     }
 
     fn loses_foreign_value(

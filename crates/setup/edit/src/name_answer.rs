@@ -23,6 +23,9 @@ use std::fmt;
 use std::time::Duration;
 use tokio::time::Instant;
 
+/// The most aliases in a row that are followed.
+pub(crate) const MAX_ALIAS_CHAIN: usize = 8;
+
 /// The types that lead visitors to a machine.
 pub(super) const ANSWERING_TYPES: [RecordType; 3] =
     [RecordType::A, RecordType::Aaaa, RecordType::Cname];

@@ -1,18 +1,19 @@
 //! Reads all hostnames of a zone. Only Cloudflare's adapter offers that.
 
 use crate::lookup::{self, PARALLEL_REQUESTS};
-use crate::name_answer::ANSWERING_TYPES;
+use crate::name_answer::{ANSWERING_TYPES, MAX_ALIAS_CHAIN};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::decision::covering_keys;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::Record;
+use dynflare_core::record::{Record, RecordType};
 use dynflare_engine::event::RecordEvent;
 use dynflare_provider::{Adapter, RecordFilter};
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
 use std::net::IpAddr;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
@@ -52,9 +53,26 @@ impl ZoneListing {
 
     /// Whether a proxied wildcard answers for this hostname, which has no records of its own.
     pub(crate) fn has_proxied_wildcard_for(&self, name: &DomainName) -> bool {
+        self.wildcard_for(name).is_some_and(has_proxy)
+    }
+
+    /// The addresses that a wildcard gives this hostname, directly or through aliases in the zone.
+    pub(crate) fn wildcard_addresses(&self, name: &DomainName) -> BTreeSet<IpAddr> {
+        let chain = successors(self.wildcard_for(name), |records| self.alias_target(records));
+        let records = chain.take(MAX_ALIAS_CHAIN).flatten();
+        records.filter_map(|record| record.content.parse().ok()).collect()
+    }
+
+    fn wildcard_for(&self, name: &DomainName) -> Option<&[Record]> {
         let covering = covering_keys(name, &self.zone);
-        let closest = covering.iter().find_map(|key| self.names.get_key_value(&key.name));
-        closest.is_some_and(|(name, records)| name.is_wildcard() && has_proxy(records))
+        let (closest, records) =
+            covering.iter().find_map(|key| self.names.get_key_value(&key.name))?;
+        closest.is_wildcard().then_some(records)
+    }
+
+    fn alias_target(&self, records: &[Record]) -> Option<&[Record]> {
+        let alias = records.iter().find(|record| record.key.rtype == RecordType::Cname)?;
+        self.names.get(&DomainName::parse(&alias.content).ok()?).map(Vec::as_slice)
     }
 }
 

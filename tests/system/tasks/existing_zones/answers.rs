@@ -50,6 +50,16 @@ async fn only_a_yes_or_an_option_reveals_the_address_and_a_script_is_warned() {
 }
 
 #[dynflare_testkit::test]
+async fn a_wildcard_alias_that_leads_elsewhere_needs_a_confirmation() {
+    for zone in ["*=APEX @=VPS", "*=APEX @=APEX"] {
+        let Some(owner) = at_terminal(zone).await else { return };
+        let steps = [("This changes where the hostname points", "y")];
+        let shown = owner.talk("add nas.example.org", &steps, 0).await;
+        assert!(shown.contains("will no longer point to"), "{shown}");
+    }
+}
+
+#[dynflare_testkit::test]
 async fn a_hostname_for_the_lan_gets_no_proxy_and_a_deep_one_a_warning() {
     let Some(owner) = at_terminal("@=4+,6+").await else { return };
     owner.talk("add example.org", &[], 0).await;

@@ -7,7 +7,7 @@
 use crate::add::candidates::EntryCandidate;
 use crate::add::trial::AccountTrial;
 use crate::add::{AddOptions, NewEntry};
-use crate::name_answer::look_up;
+use crate::name_answer::{MAX_ALIAS_CHAIN, look_up};
 use crate::prepared::PreparedEdit;
 use crate::zone_choices::AddAudience;
 use crate::{EditError, lookup};
@@ -28,9 +28,6 @@ use tokio::time::Instant;
 
 /// How long the name servers may take for all names.
 const DNS_TIME: Duration = Duration::from_secs(2);
-
-/// The most aliases in a row that are followed.
-const MAX_CHAIN: usize = 8;
 
 /// The target of each alias.
 type Aliases = BTreeMap<DomainName, DomainName>;
@@ -137,7 +134,7 @@ fn note_needless(
 
     let mut needless = BTreeSet::new();
     for (name, target) in aliases {
-        let mut chain = successors(Some(target), |link| aliases.get(*link)).take(MAX_CHAIN);
+        let mut chain = successors(Some(target), |link| aliases.get(*link)).take(MAX_ALIAS_CHAIN);
         let end = chain.find(|link| !aliases.contains_key(*link));
         if end.is_some_and(|end| typed.contains(end.as_str())) {
             edit.note(format!(

@@ -44,6 +44,9 @@ impl ZoneSurvey<'_> {
         let mut listings = self.list_zones(edit, &used_domains).await;
         for listing in &listings {
             self.protect_hidden_address(edit, listing);
+            if edit.audience == AddAudience::Person {
+                self.note_matching_wildcards(edit, listing);
+            }
         }
 
         // The user has already decided about the other hostnames of a zone that is in use.
@@ -111,6 +114,19 @@ impl ZoneSurvey<'_> {
             let account = listing.account.clone();
             let zone = listing.zone.clone();
             edit.choices.proxies.push(ProxyChoice { account, zone, name, uses_proxy: true });
+        }
+    }
+
+    /// `*.example.org` is often an alias of `example.org`. If that has our address, a new hostname
+    /// keeps leading to the same place, so the user need not confirm a redirection.
+    fn note_matching_wildcards(&self, edit: &mut PreparedEdit, listing: &ZoneListing) {
+        for event in self.events.iter().filter(|event| listing.contains(event)) {
+            let of_wildcard = listing.wildcard_addresses(&event.key.name);
+            let mut desired = parse_addresses(event.desired_values());
+
+            if let Some(named) = edit.named.get_mut(&event.account_rrset_key()) {
+                named.has_matching_wildcard = desired.any(|address| of_wildcard.contains(&address));
+            }
         }
     }
 
