@@ -5,6 +5,7 @@ use dynflare_config::{RecordSelector, Settings};
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_engine::confirm::{Confirmer, DnsQuestion, NameServers as _};
 use dynflare_messages::duration::format_rounded_duration;
+use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
 use futures_util::future::join_all;
 use itertools::Itertools as _;
@@ -35,6 +36,13 @@ impl LongTtl {
     /// How the user can shorten it later.
     pub fn hint(&self) -> String {
         format!("run `dynflare set {} ttl={}`", quote(&self.selector.label()), self.recommended)
+    }
+
+    /// The note for a user who is not asked about it.
+    pub fn note(&self) -> Hint {
+        let action = HintAction::set(self.selector.label(), "ttl", self.recommended);
+        Hint::from(self.description())
+            .and_command(format!("to shorten this, {}", self.hint()), action)
     }
 
     /// What it means for visitors.

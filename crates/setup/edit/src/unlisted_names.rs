@@ -36,6 +36,8 @@ pub(crate) struct UnlistedName {
     zone_id: Option<String>,
     pub(crate) name: DomainName,
     pub(crate) is_proxied: bool,
+    /// The longest TTL of its records.
+    pub(crate) ttl: Option<u32>,
     /// The current addresses that it has.
     pub(crate) current: Vec<IpAddr>,
     /// The previous addresses that it has.
@@ -158,6 +160,7 @@ fn examine(
         zone_id: listing.zone_id.clone(),
         name: name.clone(),
         is_proxied: has_proxy(records),
+        ttl: records.iter().filter_map(|record| record.attributes.ttl).max(),
         current,
         previous,
     })

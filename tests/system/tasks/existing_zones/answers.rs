@@ -27,6 +27,20 @@ async fn numbers_select_hostnames_which_get_none_of_the_typed_options() {
 }
 
 #[dynflare_testkit::test]
+async fn a_selected_hostname_with_a_long_ttl_gets_a_note() {
+    let Some(owner) = at_terminal("@=4 www=4").await else { return };
+    let mail = FakeRecord::new("A", "mail.example.org", "203.0.113.7").ttl(7200);
+    owner.lab.cloudflare.add_record("example.org", mail);
+
+    let shown = owner.talk("add example.org", &[(OFFER, "")], 0).await;
+    assert!(
+        shown.contains("mail.example.org may get the old IP address for up to 2 hours"),
+        "{shown}"
+    );
+    assert_eq!(shown.matches("to shorten this").count(), 1, "{shown}");
+}
+
+#[dynflare_testkit::test]
 async fn a_later_hostname_keeps_its_ipv6_and_gets_no_second_offer() {
     let Some(owner) = at_terminal("@=4 a=4,6 b=6 c=4").await else { return };
     let shown = owner.talk("add example.org", &[("default: 1 3]: ", "n")], 0).await;

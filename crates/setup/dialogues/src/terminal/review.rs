@@ -165,6 +165,6 @@ async fn offer_deletions(
 /// Tells a user who is not asked how to shorten long TTLs.
 fn note_long_ttls(edit: &mut PreparedEdit) {
     for long in edit.long_ttls.clone() {
-        edit.note(format!("{}; to shorten this, {}", long.description(), long.hint()));
+        edit.note(long.note());
     }
 }

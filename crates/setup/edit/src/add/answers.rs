@@ -4,11 +4,14 @@ use crate::EditError;
 use crate::entries::{ConfigEntries, list_names};
 use crate::entry_parts::{EntryEdit, EntryOptions};
 use crate::file_edit::FileEdit;
+use crate::long_ttl::{LongTtl, MAX_USUAL_TTL};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::unlisted_names::UnlistedName;
 use crate::zone_choices::{ProxyChoice, ZoneChoices};
 use dynflare_config::RecordSelector;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
+use dynflare_messages::hint::Hint;
+use dynflare_provider::NEW_RECORD_TTL;
 use std::collections::BTreeMap;
 
 impl PreparedEdit {
@@ -23,6 +26,7 @@ impl PreparedEdit {
         }
         for name in &offered {
             self.add_unlisted(&name.unlisted)?;
+            self.note_all(long_ttl_note(&name.unlisted));
         }
 
         let added = self.named.iter().filter(|(_, named)| named.is_new_entry);
@@ -60,6 +64,16 @@ impl PreparedEdit {
 
         if edits.is_empty() { Ok(()) } else { self.apply(&FileEdit::ChangeEntries(edits)) }
     }
+}
+
+/// A selected hostname keeps its TTL, so the user must know if that delays each change.
+fn long_ttl_note(unlisted: &UnlistedName) -> Option<Hint> {
+    if unlisted.is_proxied || unlisted.ttl? <= MAX_USUAL_TTL {
+        return None;
+    }
+
+    let selector = RecordSelector::for_addresses(None, unlisted.name.as_str());
+    Some(LongTtl { selector, current: unlisted.ttl, recommended: NEW_RECORD_TTL }.note())
 }
 
 /// A proxied record has no TTL of its own, so the entry loses the one that Dynflare has chosen.
