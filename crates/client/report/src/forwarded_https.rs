@@ -15,6 +15,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{AccountRrSetKey, RecordType};
 use dynflare_core::saved_state::SavedState;
+use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_provider::registry::{ProviderInfo, QueryForwarding};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -112,12 +113,14 @@ pub fn find_candidates<'e>(
 }
 
 /// The notes with their remedies. Two servers of the same kind share the note about a domain.
-pub fn notes(domains: &[ForwardedDomain]) -> Vec<String> {
+pub fn notes(domains: &[ForwardedDomain]) -> Vec<Hint> {
     let likely = domains.iter().filter(|domain| domain.is_likely());
     likely
         .unique_by(|domain| (&domain.domain, domain.provider.id))
         .map(|domain| {
-            format!("{}; {}; to test it, run `dynflare doctor`", domain.message(), domain.remedy())
+            Hint::from(domain.message())
+                .and(domain.remedy())
+                .and_command("to test it, run `dynflare doctor`", HintAction::Diagnose)
         })
         .collect()
 }
@@ -306,5 +309,29 @@ impl ForwardedDomain {
                  Cloudflare"
             ),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn in_the_web_ui_a_button_replaces_the_command_but_not_the_remedy() {
+        let name = DomainName::parse("example.org").expect("a name");
+        let domain = ForwardedDomain {
+            account: "pihole".into(),
+            domain: name.clone(),
+            names_to_test: Vec::new(),
+            has_active_proxy: true,
+            is_new: true,
+            names: vec![name],
+            provider: dynflare_provider::registry::find("pihole").expect("a provider"),
+            has_ipv6: false,
+        };
+
+        let note = notes(&[domain]).remove(0);
+        assert_eq!(note.action(), Some(&HintAction::Diagnose));
+        assert!(note.advice().ends_with("reply=nodata`"), "{}", note.advice());
     }
 }

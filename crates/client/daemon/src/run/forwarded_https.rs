@@ -16,7 +16,7 @@ impl Daemon {
         let mut domains = forwarded_https::find(&self.settings, records, &self.state.lock());
         domains.retain(|found| found.is_new && !self.forwarded_domains.contains(&found.domain));
         for note in forwarded_https::notes(&domains) {
-            self.log_notice(note);
+            self.log_notice(note.to_string());
         }
         self.forwarded_domains.extend(domains.into_iter().map(|found| found.domain));
     }
