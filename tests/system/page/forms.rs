@@ -94,11 +94,11 @@ async fn every_form_survives_a_wrong_value_going_back_and_a_double_click() {
 
     activate(browser, "Add a hostname", "Which hostname").await;
     assert_eq!(
-        fail_and_go_back(browser, "names", "blog.example.org", "Continue").await,
+        fail_and_go_back(browser, "names", "blog.example.org", "Add the hostname").await,
         "blog.example.org"
     );
     set_field(browser, "names", "nas.example.org").await;
-    double_click(browser, "Continue", "Added nas.example.org").await;
+    double_click(browser, "Add the hostname", "Added nas.example.org").await;
 
     activate(browser, "nas.example.org", "Settings").await;
     assert_eq!(fail_and_go_back(browser, "ttl", "soon", "Save").await, "soon");

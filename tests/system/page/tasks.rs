@@ -58,7 +58,7 @@ async fn change_names(browser: &mut Browser, home: &ConfiguredUser, width: u64) 
     activate(browser, "Add a hostname", "Which hostname").await;
     inspect(browser, "tasks-add", width).await;
     fill(browser, "names", "www.example.org").await;
-    activate(browser, "Continue", "Replace the IP address of an existing record?").await;
+    activate(browser, "Add the hostname", "Replace the IP address of an existing record?").await;
     inspect(browser, "tasks-confirm", width).await;
     assert_eq!(
         browser.text("main :is(dt, dd, li)").await,

@@ -232,9 +232,14 @@ fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
                 (page.select("types", "IP versions", &types))
             }
         }
-        button.primary { "Continue" }
+        button.primary { (submit_label(page, "Continue")) }
     };
     page.respond("Which hostname should point to this machine?", problems, &page.form(&fields))
+}
+
+/// The setup always has a further page, but a daemon may publish the hostname at once.
+fn submit_label(page: &FormPage, in_setup: &'static str) -> &'static str {
+    if page.frame.is_for_owner() { "Add the hostname" } else { in_setup }
 }
 
 /// The answers of the first page. The name stays visible, because a typing error in it can be why
@@ -293,14 +298,12 @@ fn credentials_page(
     problems: &[Problem],
     notes: &Markup,
 ) -> ServerResponse {
-    // The setup always has a further page, but a daemon may publish the hostname at once.
-    let action = if page.frame.is_for_owner() { "Add the hostname" } else { "Check and continue" };
     let fields = html! {
         (earlier_answers(page, notes))
         (hidden("provider", info.id))
         (hidden("has_credentials", "true"))
         (credential_fields(page, "", info, true))
-        button.primary { (action) }
+        button.primary { (submit_label(page, "Check and continue")) }
         p { button.link name="other" value="true" { "Choose another provider" } }
     };
     page.respond(&format!("Connect to {}", info.name), problems, &page.form(&fields))

@@ -38,7 +38,7 @@ fn render_fields() -> Markup {
         }
         (hidden(GUIDED_FIELD, "true"))
         div.buttons {
-            button.primary { "Continue" }
+            button.primary { "Add the hostname" }
             button.secondary name="more_options" value="true" formnovalidate { "More options" }
         }
     }
