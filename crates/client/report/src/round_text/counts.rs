@@ -15,6 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Default)]
 pub(super) struct HostnameCounts {
     counts: BTreeMap<OutcomeKind, usize>,
+    /// How many of the failed hostnames have another record that changes.
+    partly_changed: usize,
     /// The families for whose lack whole hostnames are skipped.
     missing_families: BTreeSet<Family>,
 }
@@ -30,9 +32,17 @@ impl HostnameCounts {
         for record in report.paused {
             outcomes.push((record.name.as_str(), OutcomeKind::Paused));
         }
-        let by_hostname = outcomes.into_iter().into_grouping_map().min();
+        let by_hostname = outcomes.iter().copied().into_grouping_map().min();
 
-        let mut result = Self::default();
+        let changes = outcomes
+            .iter()
+            .filter(|(_, kind)| matches!(kind, OutcomeKind::Updated | OutcomeKind::Pending));
+        let partial = changes.filter(|(name, _)| by_hostname[name] == OutcomeKind::Failed);
+
+        let mut result = Self {
+            partly_changed: partial.unique_by(|(name, _)| *name).count(),
+            ..Self::default()
+        };
         for kind in by_hostname.values() {
             *result.counts.entry(*kind).or_default() += 1;
         }
@@ -48,13 +58,17 @@ impl HostnameCounts {
 
     /// `1 hostname updated, 3 up to date`. `None` if there are no hostnames.
     pub(super) fn for_update(&self) -> Option<String> {
-        self.list(|kind, _| self.describe(kind))
+        self.list(|kind, _| match kind {
+            OutcomeKind::Failed => self.describe_failed("partly updated"),
+            _ => self.describe(kind),
+        })
     }
 
     /// `2 hostnames will change, 1 is paused`.
     pub(super) fn for_plan(&self) -> String {
         let list = self.list(|kind, count| match (kind, count) {
-            (OutcomeKind::Pending | OutcomeKind::Failed, _) => self.describe(kind),
+            (OutcomeKind::Failed, _) => self.describe_failed("will partly change"),
+            (OutcomeKind::Pending, _) => self.describe(kind),
             (_, 1) => format!("is {}", self.describe(kind)),
             _ => format!("are {}", self.describe(kind)),
         });
@@ -77,6 +91,15 @@ impl HostnameCounts {
             parts.push(format!("{number} {}", text(kind, count)));
         }
         (!parts.is_empty()).then(|| parts.join(", "))
+    }
+
+    /// `failed`, or `failed (1 partly updated)`, so that a failure never hides a change.
+    fn describe_failed(&self, partial_change: &str) -> String {
+        let failed = self.describe(OutcomeKind::Failed);
+        match self.partly_changed {
+            0 => failed,
+            count => format!("{failed} ({count} {partial_change})"),
+        }
     }
 
     fn describe(&self, kind: OutcomeKind) -> String {

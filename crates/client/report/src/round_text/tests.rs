@@ -227,7 +227,10 @@ fn a_hostname_counts_once_with_the_most_important_outcome_of_its_records() {
     let no_ipv6 = |name| event(name, RecordOutcome::Absent(Family::V6));
     for (records, expected) in [
         ([no_ipv6("a"), event("a", pending())], "1 hostname will change"),
-        ([event("a", pending()), event("a", failed("refused"))], "1 hostname failed"),
+        (
+            [event("a", pending()), event("a", failed("refused"))],
+            "1 hostname failed (1 will partly change)",
+        ),
         ([no_ipv6("a"), event("b", pending())], "1 hostname will change, 1 is skipped (no IPv6)"),
     ] {
         assert_eq!(text(plan, &records, &[], DetailLevel::All).lines().next(), Some(expected));
