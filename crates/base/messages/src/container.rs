@@ -279,7 +279,7 @@ impl ContainerUser {
         format!("run {chown} and {chmod} for this file on the host")
     }
 
-    /// How to let a pod read a file, and nobody else.
+    /// How to make a file readable only by the pod.
     fn secret_volume_hint(self) -> String {
         format!(
             "mount the file from a Secret with `defaultMode: 0440`, and set `fsGroup: {}` in the \

@@ -69,7 +69,7 @@ impl<'t> TerminalSession<'t> {
         }
     }
 
-    /// For whom hostnames are added. A command that `is_confirmed` has the option `--yes`.
+    /// Whether a person or a script runs the command. It `is_confirmed` by the option `--yes`.
     pub(crate) fn audience(&self, is_confirmed: bool) -> AddAudience {
         if self.has_person && !is_confirmed { AddAudience::Person } else { AddAudience::Script }
     }

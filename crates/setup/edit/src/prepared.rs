@@ -55,7 +55,7 @@ pub struct PreparedEdit {
     pub notes: Vec<Hint>,
     /// What the user should know beforehand about the zones of new hostnames.
     pub warnings: Vec<Problem>,
-    /// For whom new hostnames are added.
+    /// Whether a person or a script adds the hostnames.
     pub audience: AddAudience,
     /// The questions that a person must still answer about their zones.
     pub choices: ZoneChoices,
