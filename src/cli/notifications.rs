@@ -18,6 +18,7 @@ use dynflare_report::status::{DaemonProblem, DaemonStatus, RecordState, RecordSt
 use dynflare_report::words::{format_count, group};
 use dynflare_round_setup as round_setup;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::slice;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -89,9 +90,16 @@ impl Notifications {
         self.losses.note_targets(|name| self.targets.contains(name));
     }
 
-    /// Notes which addresses are published before a check starts.
-    pub(super) fn note_published(&mut self, state: &SavedState) {
-        self.notifier.note_published(state);
+    /// Notes which addresses are published or configured before a check starts.
+    pub(super) fn note_known_addresses(&mut self, settings: &Settings, state: &SavedState) {
+        let values = state.entries().flat_map(|(_, entry)| &entry.published);
+        let mut addresses: BTreeSet<IpAddr> =
+            values.filter_map(|value| value.parse().ok()).collect();
+
+        for source in settings.records.iter().filter_map(|record| record.source.as_ref()) {
+            addresses.extend(source.fixed_addresses());
+        }
+        self.notifier.note_known_addresses(addresses);
     }
 
     /// Notes the results of a check. This must precede the events about its incidents.

@@ -94,8 +94,8 @@ impl DaemonHost for RunServices {
         self.notifications.notify(events);
     }
 
-    fn note_published(&mut self, state: &SavedState) {
-        self.notifications.note_published(state);
+    fn note_known_addresses(&mut self, settings: &Settings, state: &SavedState) {
+        self.notifications.note_known_addresses(settings, state);
     }
 
     fn note_results(&mut self, status: &DaemonStatus) {

@@ -23,7 +23,7 @@ pub(super) async fn start(run: &SingleRun<'_>, notes: &mut Vec<String>) -> Optio
         return None;
     }
     let mut notifications = Notifications::new(settings, setup.network());
-    notifications.note_published(&state.lock());
+    notifications.note_known_addresses(settings, &state.lock());
 
     // A success would end the monitor's alarm. A cron line may be the only job that pings.
     if notifications.sends_pings() && io::stderr().is_terminal() {

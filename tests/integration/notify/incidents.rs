@@ -1,5 +1,6 @@
 //! Which messages about an incident are combined or cancelled before they reach people.
 
+use crate::support::lab::Lab;
 use crate::support::notifications::{
     THEN, WithValue, changed, event, failing, network, of, secret, target, text,
 };
@@ -8,6 +9,7 @@ use dynflare::report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare::report::status::{DaemonStatus, RecordStatus};
 use dynflare_messages::clean::Cleaner;
 use dynflare_targets::settings::{NewsKind, NotificationSettings};
+use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::Value;
 use std::sync::Arc;
@@ -21,7 +23,7 @@ struct Phone {
     notifier: Notifier,
     is_broken: Arc<AtomicBool>,
     titles: mpsc::UnboundedReceiver<Value>,
-    _server: TestHttpServer,
+    server: TestHttpServer,
 }
 
 impl Phone {
@@ -41,7 +43,7 @@ impl Phone {
 
         let targets = target(settings(server.base()));
         let (notifier, _) = Notifier::start(&targets, &network(), Cleaner::default());
-        Self { notifier, is_broken, titles, _server: server }
+        Self { notifier, is_broken, titles, server }
     }
 
     /// Returns the titles that arrive within these seconds after the events.
@@ -132,4 +134,24 @@ async fn a_webhook_gets_every_kind_of_event_even_without_single_records() {
         phone.send(&[changed(), recovered()], 200).await,
         ["failing", "changed", "recovered"]
     );
+}
+
+#[dynflare_testkit::test]
+async fn a_fixed_address_is_not_announced_as_the_new_ip_address() {
+    let mut phone = Phone::start(ntfy).await;
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    lab.cloudflare.add_record("example.org", FakeRecord::new("A", "example.org", "198.51.100.1"));
+
+    for (options, title) in
+        [("?source=198.51.100.2", "example.org changed"), ("", "New IP address: 203.0.113.7")]
+    {
+        let config = format!(
+            "records = ['cloudflare:example.org:A:@{options}']\n\
+             notify.ntfy = {{ base_url = '{}', topic = 's3cret-topic' }}",
+            phone.server.base()
+        );
+        lab.run(&config, &["update"]).await.exits(0);
+        assert_eq!(phone.titles.try_recv().expect("a message"), title);
+    }
 }

@@ -38,8 +38,8 @@ pub trait DaemonHost {
     /// Forwards events to the history and the notifications. Returns when they are in the history.
     fn publish_events(&mut self, events: &[HistoryEvent], cleaner: &Cleaner);
 
-    /// Shows the state before a round, so that messages can tell whether an address is new.
-    fn note_published(&mut self, _state: &SavedState) {}
+    /// Is called before each round, so that messages can tell whether an address is new.
+    fn note_known_addresses(&mut self, _settings: &Settings, _state: &SavedState) {}
 
     /// Receives the status with new results of records, before their incidents are published.
     fn note_results(&mut self, _status: &DaemonStatus) {}

@@ -17,8 +17,8 @@ pub(crate) struct CheckContext {
     pub(crate) is_offline: bool,
     /// Whether the check continues, because a provider has not answered yet.
     pub(crate) awaits_provider: bool,
-    /// The addresses that Dynflare had published before the check. They are not called new, for
-    /// example when it restores a record that someone has overwritten.
+    /// The addresses that Dynflare had published before the check, and the fixed ones in the
+    /// configuration. They are not called new, for example when an overwritten record is restored.
     pub(crate) known_addresses: Arc<BTreeSet<IpAddr>>,
     /// The hostnames that have failed in this check, or still wait after an earlier failure.
     pub(crate) failing_hostnames: Arc<BTreeSet<String>>,

@@ -40,7 +40,6 @@ use channel::{NotificationChannel, NotificationJob, Ping};
 use context::CheckContext;
 use delivery_task::DeliveryTask;
 use dynflare_core::fault::Fault;
-use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 use dynflare_net::worker::essential;
@@ -55,6 +54,7 @@ use queue::NotificationQueue;
 use repetitions::RecentChanges;
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -193,11 +193,9 @@ impl Notifier {
         }
     }
 
-    /// Notes which addresses are published before a check starts.
-    pub fn note_published(&mut self, state: &SavedState) {
-        let values = state.entries().flat_map(|(_, entry)| &entry.published);
-        let addresses = values.filter_map(|value| value.parse().ok());
-        self.last_check.known_addresses = Arc::new(addresses.collect());
+    /// Notes which addresses the next check must not announce as new.
+    pub fn note_known_addresses(&mut self, addresses: BTreeSet<IpAddr>) {
+        self.last_check.known_addresses = Arc::new(addresses);
     }
 
     fn targets_for_people(&self) -> impl Iterator<Item = &Entry> {

@@ -22,6 +22,10 @@ impl Engine for StaticEngine {
         false
     }
 
+    fn fixed_addresses(&self) -> &[IpAddr] {
+        &self.addresses
+    }
+
     async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
         let address =
             self.addresses.iter().copied().find(|address| Family::of(*address) == question.family);

@@ -134,6 +134,11 @@ pub trait Engine: fmt::Debug + Send + Sync {
         Vec::new()
     }
 
+    /// The addresses that it always returns, because the user has configured them.
+    fn fixed_addresses(&self) -> &[IpAddr] {
+        &[]
+    }
+
     /// Asks the service or device once.
     async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError>;
 
@@ -316,6 +321,11 @@ impl Source {
     /// Whether it needs a route for the family.
     pub fn is_remote(&self) -> bool {
         self.engine.is_remote()
+    }
+
+    /// The addresses of a [fixed](Self::fixed) source. Other sources have none.
+    pub fn fixed_addresses(&self) -> &[IpAddr] {
+        self.engine.fixed_addresses()
     }
 
     /// The servers, files and programs that it uses.

@@ -10,7 +10,10 @@ use tokio::time::Instant;
 impl Daemon {
     /// Reports the start of a round, unless another replica does that.
     pub(super) fn report_round_start(&self) {
-        self.dependencies.host.borrow_mut().note_published(&self.state.lock());
+        self.dependencies
+            .host
+            .borrow_mut()
+            .note_known_addresses(&self.settings, &self.state.lock());
         if !self.was_standby {
             self.dependencies.host.borrow_mut().notify_round(&RoundEvent::Began);
         }

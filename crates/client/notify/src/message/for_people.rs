@@ -58,8 +58,10 @@ fn describe_changes(changes: &News<'_>) -> (String, String) {
     };
 
     let mut sentences = vec![first.updated_hostnames()];
-    if let Some(previous) = first.previous() {
-        sentences.push(format!("The previous address was {previous}."));
+    match first.replaced() {
+        Replaced::Own(previous) => sentences.push(format!("The previous address was {previous}.")),
+        Replaced::Foreign(value) => sentences.push(format!("This replaces {value}.")),
+        Replaced::Unknown => {}
     }
 
     let mut lines = vec![sentences.join(" ")];
@@ -126,19 +128,37 @@ struct NewAddress<'a> {
     changes: News<'a>,
 }
 
+/// What the records had before they received a new address.
+enum Replaced<'a> {
+    Own(&'a str),
+    /// Dynflare has not published it, so it may never have been this machine's address.
+    Foreign(&'a str),
+    /// The records differed, or the provider does not show them.
+    Unknown,
+}
+
 impl NewAddress<'_> {
     fn headline(&self) -> String {
         let version = if self.address.is_ipv6() { "IPv6" } else { "IP" };
         format!("New {version} address: {}", self.address)
     }
 
-    /// The address that it has replaced. Some providers do not show that.
-    fn previous(&self) -> Option<&String> {
-        let known = self.changes.events.iter().filter_map(|event| match &event.details {
+    fn replaced(&self) -> Replaced<'_> {
+        let old_values = self.changes.events.iter().filter_map(|event| match &event.details {
             HistoryEventDetails::Changed { from, .. } => from.as_ref(),
             _ => None,
         });
-        common(known.map(|values| values.first()))
+        let Some(value) = common(old_values.map(|values| values.first())) else {
+            return Replaced::Unknown;
+        };
+
+        // Without a saved state, the records are the only sign of the previous address.
+        let known = &self.changes.context.known_addresses;
+        if known.is_empty() || value.parse().is_ok_and(|address: IpAddr| known.contains(&address)) {
+            Replaced::Own(value)
+        } else {
+            Replaced::Foreign(value)
+        }
     }
 
     fn updated_hostnames(&self) -> String {
@@ -147,9 +167,10 @@ impl NewAddress<'_> {
 
     /// Describes it in a message about other news. Its hostnames are only listed if they differ.
     fn describe_next_to(&self, other: &News<'_>) -> String {
-        let text = match self.previous() {
-            Some(previous) => format!("{} (was {previous}).", self.headline()),
-            None => format!("{}.", self.headline()),
+        let text = match self.replaced() {
+            Replaced::Own(previous) => format!("{} (was {previous}).", self.headline()),
+            Replaced::Foreign(value) => format!("{} (replaces {value}).", self.headline()),
+            Replaced::Unknown => format!("{}.", self.headline()),
         };
         if self.changes.hostnames() == other.hostnames() {
             text

@@ -160,3 +160,17 @@ fn a_restored_record_does_not_announce_a_new_address() {
     let restored = changed("A", "198.51.100.9", "203.0.113.7");
     assert_eq!(title_and_text(&restored[..1], None, &context).0, "example.org changed");
 }
+
+#[test]
+fn a_value_from_someone_else_is_not_called_the_previous_address() {
+    let known_addresses = BTreeSet::from([IpAddr::from([203, 0, 113, 5])]).into();
+    let context = CheckContext { known_addresses, ..CheckContext::default() };
+
+    for (old, end) in [
+        ("203.0.113.5", "The previous address was 203.0.113.5."),
+        ("198.51.100.9", "This replaces 198.51.100.9."),
+    ] {
+        let (_, text) = title_and_text(&changed("A", old, "203.0.113.7"), None, &context);
+        assert_eq!(text, format!("Updated {LIST}. {end}"));
+    }
+}
