@@ -57,6 +57,27 @@ fn every_file_starts_with_module_documentation() {
     assert!(silent.is_empty(), "no module documentation: {silent:?}");
 }
 
+/// Rustdoc takes a moment for each crate, so those without examples have `doctest = false`.
+#[test]
+fn no_crate_skips_the_examples_in_its_documentation() {
+    let mut with_examples = crates();
+    with_examples.retain(|folder| files(folder, "rs").iter().any(|(_, text)| has_example(text)));
+    assert!(!with_examples.is_empty(), "no example was found");
+
+    for folder in with_examples {
+        let manifest =
+            std::fs::read_to_string(root().join(&folder).join("Cargo.toml")).expect("a manifest");
+        assert!(!manifest.contains("doctest = false"), "remove `doctest = false` in {folder}");
+    }
+}
+
+fn has_example(source: &str) -> bool {
+    let comments = source.lines().filter(|line| line.trim_start().starts_with("//"));
+    let fences = comments.filter_map(|line| line.split_once("```"));
+    let mut opening_fences = fences.step_by(2);
+    opening_fences.any(|(_, language)| language != "text")
+}
+
 #[test]
 fn no_file_contains_a_task_marker() {
     let words = [["TO", "DO"].concat(), ["FIX", "ME"].concat(), ["XX", "X"].concat()];
