@@ -5,6 +5,8 @@
 //! They are one program. A program for each subject would take longer to link, and each would have
 //! to wait for its slowest test.
 
+#[cfg(unix)]
+mod accepted_but_unlisted;
 mod address;
 mod cli;
 mod cloudflare;

@@ -8,11 +8,11 @@
 mod applicability;
 mod cases;
 mod commands;
+mod example_configs;
 mod existing_names;
 mod fake;
 mod fake_request;
 mod fakes;
-mod from_example;
 mod gateway;
 mod host_names;
 mod html_replies;

@@ -1,4 +1,4 @@
-//! `--debug` with the real program. `tests/rest_providers/from_example` has the output for each
+//! `--debug` with the real program. `tests/rest_providers/example_configs` has the output for each
 //! provider.
 
 use crate::support::daemon::{Daemon, Start};

@@ -117,36 +117,6 @@ async fn deletes_the_record_after_an_interruption() {
 }
 
 #[dynflare_testkit::test]
-async fn a_record_that_the_provider_never_lists_is_neither_created_again_nor_reported_as_deleted() {
-    let lab = lab().await;
-    let script = lab.folder.file(
-        "provider.sh",
-        "case $(cat) in *replace*) echo >> \"$0.writes\"; echo '{}';; *'\"get\"'*) echo \
-         '{\"values\": []}';; *) echo '{}';; esac",
-    );
-    let config = format!(
-        "records = [\"own:{ZONE}:A:home\"]\nconfirm = false\nsandbox = false\n\
-         providers.own = {{ type = \"exec\", command = [\"/bin/sh\", {:?}] }}",
-        script.display().to_string()
-    );
-    let writes = || std::fs::read(script.with_extension("sh.writes")).unwrap_or_default().len();
-
-    for (arguments, expected) in
-        [(&["update"][..], 1), (&["update"], 1), (&["update", "--retry-stopped"], 2)]
-    {
-        let ran = lab.run(&config, arguments).await.exits(75);
-        assert!(ran.stderr.contains("does not list it"), "{ran:?}");
-        assert_eq!(writes(), expected);
-    }
-
-    let ran = lab.run(&config, &WRITE).await.exits(1);
-    assert_eq!(
-        report(&ran),
-        "exec: prepare ok, create failed (unconfirmed), delete failed (invalid)"
-    );
-}
-
-#[dynflare_testkit::test]
 async fn a_record_that_has_disappeared_is_not_reported_as_deleted() {
     let lab = lab().await;
     // Creating the record fails in a way that leaves its effect open.

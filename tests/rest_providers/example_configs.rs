@@ -3,6 +3,8 @@
 //! Only the gaps of the example are filled. A provider with a fake creates a record there, in this
 //! process, because the fakes check signatures for a fixed time. For the others, the program sends
 //! its first request to a server that refuses it.
+//!
+//! Tests start in alphabetical order. This is the longest one, so its name must come early.
 
 mod debug_output;
 
