@@ -97,7 +97,7 @@ pub(super) struct NamedRecord {
     pub(super) turns_proxy_off: bool,
     /// Whether this task adds its entry to the configuration.
     pub(super) is_new_entry: bool,
-    /// Whether a wildcard already gives its hostname the same address, possibly through an alias.
+    /// Whether its hostname keeps all addresses that it has from a wildcard.
     pub(super) has_matching_wildcard: bool,
     /// Whether only its provider suggests that the account has this name.
     pub(super) is_account_guessed: bool,

@@ -56,11 +56,21 @@ impl ZoneListing {
         self.wildcard_for(name).is_some_and(has_proxy)
     }
 
-    /// The addresses that a wildcard gives this hostname, directly or through aliases in the zone.
+    /// The same, but the wildcard may also be an alias of a proxied hostname.
+    pub(crate) fn wildcard_leads_to_proxy(&self, name: &DomainName) -> bool {
+        self.follow_wildcard(name).any(has_proxy)
+    }
+
+    /// The addresses to which a wildcard leads this hostname.
     pub(crate) fn wildcard_addresses(&self, name: &DomainName) -> BTreeSet<IpAddr> {
-        let chain = successors(self.wildcard_for(name), |records| self.alias_target(records));
-        let records = chain.take(MAX_ALIAS_CHAIN).flatten();
+        let records = self.follow_wildcard(name).flatten();
         records.filter_map(|record| record.content.parse().ok()).collect()
+    }
+
+    /// The records of this hostname's wildcard, and then those of each alias target in the zone.
+    fn follow_wildcard(&self, name: &DomainName) -> impl Iterator<Item = &[Record]> {
+        successors(self.wildcard_for(name), |records| self.alias_target(records))
+            .take(MAX_ALIAS_CHAIN)
     }
 
     fn wildcard_for(&self, name: &DomainName) -> Option<&[Record]> {

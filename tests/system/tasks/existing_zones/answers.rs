@@ -65,9 +65,14 @@ async fn only_a_yes_or_an_option_reveals_the_address_and_a_script_is_warned() {
 
 #[dynflare_testkit::test]
 async fn a_wildcard_alias_that_leads_elsewhere_needs_a_confirmation() {
-    for zone in ["*=APEX @=VPS", "*=APEX @=APEX"] {
+    let offer = ("Update them too?", "n");
+    let consent = ("This changes where the hostname points", "y");
+    for (zone, steps) in [
+        ("*=APEX @=VPS", vec![consent]),
+        ("*=APEX @=APEX", vec![consent]),
+        ("*=APEX @=LAN,6", vec![offer, consent]),
+    ] {
         let Some(owner) = at_terminal(zone).await else { return };
-        let steps = [("This changes where the hostname points", "y")];
         let shown = owner.talk("add nas.example.org", &steps, 0).await;
         assert!(shown.contains("will no longer point to"), "{shown}");
     }

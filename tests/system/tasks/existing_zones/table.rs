@@ -13,6 +13,7 @@ const FOR_PEOPLE: &str = r"
 @=4+,6+ mail=4                 | @ vpn  | Y/n       | @=44+,66+ mail=44 vpn=44,66
 *=4+ mail=4                    | mail a | Y/n proxy | *=44+ a=44+,66+ mail=44
 *=APEX+ @=4+                   | nas    | y/N proxy | *=APEX+ @=4+ nas=44+,66+
+*=APEX @=4+ mail=4             | nas    | y/N proxy | *=APEX @=4+ mail=4 nas=44+,66+
 *=APEX @=4                     | nas    | y/N       | *=APEX @=4 nas=44,66
 home=4                         | home   |           | home=44
 home=6                         | home   |           | home=66

@@ -117,15 +117,19 @@ impl ZoneSurvey<'_> {
         }
     }
 
-    /// `*.example.org` is often an alias of `example.org`. If that has our address, a new hostname
-    /// keeps leading to the same place, so the user need not confirm a redirection.
+    /// `*.example.org` is often an alias of `example.org`. If a new hostname keeps every address
+    /// that it has in this way, the user need not confirm a redirection.
     fn note_matching_wildcards(&self, edit: &mut PreparedEdit, listing: &ZoneListing) {
-        for event in self.events.iter().filter(|event| listing.contains(event)) {
-            let of_wildcard = listing.wildcard_addresses(&event.key.name);
-            let mut desired = parse_addresses(event.desired_values());
+        let in_zone = self.events.iter().filter(|event| listing.contains(event));
+        for (name, events) in in_zone.into_group_map_by(|event| event.key.name.clone()) {
+            let before = listing.wildcard_addresses(&name);
+            let after = events.iter().flat_map(|event| parse_addresses(event.desired_values()));
+            let keeps_addresses = !before.is_empty() && before.is_subset(&after.collect());
 
-            if let Some(named) = edit.named.get_mut(&event.account_rrset_key()) {
-                named.has_matching_wildcard = desired.any(|address| of_wildcard.contains(&address));
+            for event in events {
+                if let Some(named) = edit.named.get_mut(&event.account_rrset_key()) {
+                    named.has_matching_wildcard = keeps_addresses;
+                }
             }
         }
     }
@@ -149,7 +153,8 @@ impl ZoneSurvey<'_> {
 
             let own = self.addresses_of(event);
             let is_hidden = !own.is_disjoint(&proxied) && own.is_disjoint(&direct);
-            if is_hidden || listing.has_proxied_wildcard_for(name) {
+            let is_guided = edit.audience == AddAudience::Person;
+            if is_hidden || (is_guided && listing.wildcard_leads_to_proxy(name)) {
                 names.push(name.clone());
             }
         }
