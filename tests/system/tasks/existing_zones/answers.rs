@@ -41,6 +41,13 @@ async fn a_selected_hostname_with_a_long_ttl_gets_a_note() {
 }
 
 #[dynflare_testkit::test]
+async fn the_hint_for_several_hostnames_says_which_one_its_command_changes() {
+    let Some(owner) = at_terminal("a=4 b=4").await else { return };
+    let shown = owner.talk("add a.example.org b.example.org", &[], 0).await;
+    assert!(shown.contains("to add IPv6 for a.example.org, run"), "{shown}");
+}
+
+#[dynflare_testkit::test]
 async fn a_later_hostname_keeps_its_ipv6_and_gets_no_second_offer() {
     let Some(owner) = at_terminal("@=4 a=4,6 b=6 c=4").await else { return };
     let shown = owner.talk("add example.org", &[("default: 1 3]: ", "n")], 0).await;

@@ -180,7 +180,11 @@ fn kept_type_note(rtype: RecordType, names: &[String]) -> Option<Hint> {
     let family = rtype.family()?;
 
     let note = format!("only {family} is published for {}, as before", list_names(names));
-    let command =
-        format!("to add {}, run `dynflare set {} type=A+AAAA`", family.other(), quote(first));
+    let scope = if names.len() > 1 { format!(" for {first}") } else { String::new() };
+    let command = format!(
+        "to add {}{scope}, run `dynflare set {} type=A+AAAA`",
+        family.other(),
+        quote(first)
+    );
     Some(Hint::from(note).and_command(command, HintAction::set(first, "type", "A+AAAA")))
 }
