@@ -3,8 +3,9 @@
 //! history rely on their fields.
 
 use dynflare_core::address::Family;
+use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::{DaemonStatus, EndedFailure, RecordCondition, RecordStatus};
 use dynflare_report::words::group;
 use std::collections::{BTreeMap, BTreeSet};
@@ -79,6 +80,21 @@ impl CheckContext {
             failing_hostnames: Arc::clone(&self.failing_hostnames),
             ..*self
         }
+    }
+
+    /// The new public address of this machine, if that alone explains a change. Any other change
+    /// is described with its record, such as a LAN address, or the repair of a foreign value.
+    pub(crate) fn new_own_address(&self, event: &HistoryEvent) -> Option<IpAddr> {
+        let HistoryEventDetails::Changed { from, to } = &event.details else { return None };
+        let known = &self.known_addresses;
+
+        // Without a saved state, the record is the only sign of the previous address.
+        let mut replaced = from.iter().flatten().filter_map(|value| value.parse::<IpAddr>().ok());
+        let was_overwritten = !known.is_empty() && replaced.any(|old| !known.contains(&old));
+        if was_overwritten || has_only_local_addresses(to) {
+            return None;
+        }
+        event.new_address().filter(|address| !known.contains(address))
     }
 
     pub(crate) fn record(&self, event: &HistoryEvent) -> Option<&RecordContext> {

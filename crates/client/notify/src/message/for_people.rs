@@ -58,10 +58,8 @@ fn describe_changes(changes: &News<'_>) -> (String, String) {
     };
 
     let mut sentences = vec![first.updated_hostnames()];
-    match first.replaced() {
-        Replaced::Own(previous) => sentences.push(format!("The previous address was {previous}.")),
-        Replaced::Foreign(value) => sentences.push(format!("This replaces {value}.")),
-        Replaced::Unknown => {}
+    if let Some(previous) = first.previous() {
+        sentences.push(format!("The previous address was {previous}."));
     }
 
     let mut lines = vec![sentences.join(" ")];
@@ -108,11 +106,9 @@ fn find_new_addresses<'a>(changes: &News<'a>) -> (Vec<NewAddress<'a>>, Option<St
     let mut remaining = changes.clone();
 
     for family in [Family::V4, Family::V6] {
-        let (changes, others) =
-            remaining.split(|event| event.new_address().map(Family::of) == Some(family));
-        if let Some(address) = common(changes.events.iter().map(|event| event.new_address()))
-            && !changes.context.known_addresses.contains(&address)
-        {
+        let (changes, others) = remaining
+            .split(|event| changes.context.new_own_address(event).map(Family::of) == Some(family));
+        if let Some(address) = common(changes.events.iter().map(|event| event.new_address())) {
             addresses.push(NewAddress { address, changes });
             remaining = others;
         }
@@ -128,37 +124,19 @@ struct NewAddress<'a> {
     changes: News<'a>,
 }
 
-/// What the records had before they received a new address.
-enum Replaced<'a> {
-    Own(&'a str),
-    /// Dynflare has not published it, so it may never have been this machine's address.
-    Foreign(&'a str),
-    /// The records differed, or the provider does not show them.
-    Unknown,
-}
-
 impl NewAddress<'_> {
     fn headline(&self) -> String {
         let version = if self.address.is_ipv6() { "IPv6" } else { "IP" };
         format!("New {version} address: {}", self.address)
     }
 
-    fn replaced(&self) -> Replaced<'_> {
-        let old_values = self.changes.events.iter().filter_map(|event| match &event.details {
+    /// The address that it has replaced. Some providers do not show that.
+    fn previous(&self) -> Option<&String> {
+        let known = self.changes.events.iter().filter_map(|event| match &event.details {
             HistoryEventDetails::Changed { from, .. } => from.as_ref(),
             _ => None,
         });
-        let Some(value) = common(old_values.map(|values| values.first())) else {
-            return Replaced::Unknown;
-        };
-
-        // Without a saved state, the records are the only sign of the previous address.
-        let known = &self.changes.context.known_addresses;
-        if known.is_empty() || value.parse().is_ok_and(|address: IpAddr| known.contains(&address)) {
-            Replaced::Own(value)
-        } else {
-            Replaced::Foreign(value)
-        }
+        common(known.map(|values| values.first()))
     }
 
     fn updated_hostnames(&self) -> String {
@@ -167,10 +145,9 @@ impl NewAddress<'_> {
 
     /// Describes it in a message about other news. Its hostnames are only listed if they differ.
     fn describe_next_to(&self, other: &News<'_>) -> String {
-        let text = match self.replaced() {
-            Replaced::Own(previous) => format!("{} (was {previous}).", self.headline()),
-            Replaced::Foreign(value) => format!("{} (replaces {value}).", self.headline()),
-            Replaced::Unknown => format!("{}.", self.headline()),
+        let text = match self.previous() {
+            Some(previous) => format!("{} (was {previous}).", self.headline()),
+            None => format!("{}.", self.headline()),
         };
         if self.changes.hostnames() == other.hostnames() {
             text

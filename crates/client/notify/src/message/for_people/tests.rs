@@ -166,11 +166,17 @@ fn a_value_from_someone_else_is_not_called_the_previous_address() {
     let known_addresses = BTreeSet::from([IpAddr::from([203, 0, 113, 5])]).into();
     let context = CheckContext { known_addresses, ..CheckContext::default() };
 
-    for (old, end) in [
-        ("203.0.113.5", "The previous address was 203.0.113.5."),
-        ("198.51.100.9", "This replaces 198.51.100.9."),
-    ] {
-        let (_, text) = title_and_text(&changed("A", old, "203.0.113.7"), None, &context);
-        assert_eq!(text, format!("Updated {LIST}. {end}"));
-    }
+    let own = changed("A", "203.0.113.5", "203.0.113.7").remove(0);
+    let overwritten = changed("A", "198.51.100.9", "203.0.113.7").remove(1);
+    assert_eq!(
+        title_and_text(&[own, overwritten], None, &context).1,
+        "Updated example.org. The previous address was 203.0.113.5.\n\
+         home.example.org A at cloudflare is now 203.0.113.7; it was 198.51.100.9"
+    );
+}
+
+#[test]
+fn a_lan_address_is_not_announced_like_the_public_one() {
+    let message = message(&changed("A", "192.168.1.2", "192.168.1.3")[..1], &[]);
+    assert!(message.starts_with("example.org changed\n"), "{message}");
 }
