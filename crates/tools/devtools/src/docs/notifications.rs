@@ -53,7 +53,7 @@ const DELIVERY: &str = "
 
 * A failing record is reported once: after several failures in a row (`failing_after`), which \
 must last a minute in the daemon, or immediately if trying again cannot help. If a reported \
-outage turns into a problem that you have to solve, another message says so. The last message \
+outage turns into a problem that you have to solve, only the daemon says so. The last message \
 follows when the record is up to date again, or skipped. Runs from cron count together.
 * Records that fail for the same reason within five seconds share a message. So do records that \
 have changed, or are up to date again. People get the changes and recoveries of one check in one \
