@@ -4,7 +4,7 @@
 use crate::fake::{Fake, Reply};
 use crate::fakes;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, RunningFake, key};
+use crate::running_fake::{NAME, RunningFake, key, name};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::A;
@@ -126,4 +126,19 @@ async fn a_response_with_millions_of_values_is_not_parsed() {
 
     let fault = world.put(&key(NAME, A), &["192.0.2.1"], 60).await.expect_err("it is too large");
     assert_eq!(fault.what, "the response has more than 2000000 JSON values");
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_zone_is_looked_up_again_after_a_day() {
+    let zone = name("example.org");
+    for configured in [Some(&zone), None] {
+        let world = RunningFake::new(fake("route53")).await;
+        let mut requests = Vec::new();
+        for hours in [0, 23, 1, 1] {
+            tokio::time::advance(Duration::from_secs(hours * 3600)).await;
+            world.adapter.find_zone(configured, &name(NAME)).await.expect("the zone exists");
+            requests.push(world.state.lock().expect("the mutex is not poisoned").asked.len());
+        }
+        assert_eq!(requests, [1, 1, 2, 2], "{configured:?}");
+    }
 }

@@ -10,6 +10,7 @@ use dynflare_provider::{ProviderZone, RecordAdapter, RecordFilter};
 use dynflare_testkit::cloudflare::{
     FakeCloudflare, FakePermissions, FakeRecord, FakeZone, RequestFilter, ScriptedFailure,
 };
+use std::time::Duration;
 
 async fn having(zones: &[&str]) -> Setting {
     let fake = FakeCloudflare::new();
@@ -182,6 +183,27 @@ async fn finds_a_recreated_zone_with_its_new_identifier() {
     let keys = [key("www.example.org", RecordType::A)];
     assert!(setting.cloudflare.list_records(&old, RecordFilter::Keys(&keys)).await.is_err());
     assert_eq!(setting.zone().await.id, new);
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_later_round_finds_a_zone_that_has_moved_to_another_account() {
+    let zone = name("example.org");
+    // With several expected lookups, the adapter lists all zones.
+    for (configured, expected_lookups) in [(Some(&zone), 1), (Some(&zone), 2), (None, 0)] {
+        let setting = having(&[]).await;
+        setting.cloudflare.expect_zone_lookups(expected_lookups);
+        let find = async || {
+            setting.cloudflare.find_zone(configured, &zone).await.expect("the zone exists").id
+        };
+        let old = setting.fake.add_zone(FakeZone::new("example.org").status("moved"));
+        assert_eq!(find().await, old);
+
+        let new = setting.fake.add_zone(FakeZone::new("example.org").account("Another Account"));
+        tokio::time::advance(Duration::from_secs(5 * 60)).await;
+
+        assert_eq!([find().await, find().await], [new.clone(), new]);
+        assert_eq!(setting.fake.log().len(), 2, "the new answer is kept, too");
+    }
 }
 
 #[dynflare_testkit::test]

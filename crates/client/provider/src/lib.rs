@@ -14,6 +14,7 @@ mod account_settings;
 pub mod alias_hint;
 mod blocking_aliases;
 mod budgets;
+mod cache_period;
 pub mod cloudflare;
 pub mod credential_source;
 pub mod custom_api;

@@ -6,6 +6,7 @@
 //! one is preferred.
 
 use crate::ProviderZone;
+use crate::cache_period::CachePeriod;
 use crate::cloudflare::client::{CloudflareClient, CloudflareListRequest};
 use crate::cloudflare::json::CloudflareZone;
 use crate::cloudflare::single_flight::SingleFlight;
@@ -18,7 +19,11 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
+/// How long the cache answers. It only needs to serve one round, because the state file keeps each
+/// answer for a day, and an old answer would start that day again.
+const MAX_AGE: Duration = Duration::from_secs(5 * 60);
 /// The maximum page size for zones:
 /// <https://developers.cloudflare.com/api/resources/zones/methods/list/>.
 const PAGE_SIZE: u64 = 50;
@@ -62,6 +67,7 @@ pub(super) struct CloudflareZoneCache {
     /// The list of all zones, if it is shorter than the expected lookups.
     short_list: SingleFlight<Option<Arc<Vec<CachedZone>>>>,
     accessible_zones: SingleFlight<Arc<AccessibleZones>>,
+    period: CachePeriod,
 }
 
 impl CloudflareZoneCache {
@@ -96,6 +102,7 @@ impl CloudflareZoneCache {
         api: &CloudflareClient,
         name: &DomainName,
     ) -> Result<ProviderZone, Fault> {
+        self.clear_if_old();
         self.list_if_cheaper(api).await?;
         if let Some(zone) = self.all.peek().and_then(|all| preferred_zone(&all, name)) {
             return Ok(zone);
@@ -120,6 +127,7 @@ impl CloudflareZoneCache {
         api: &CloudflareClient,
         name: &DomainName,
     ) -> Result<ProviderZone, Fault> {
+        self.clear_if_old();
         if let Some(zone) = self.all.peek().and_then(|all| longest_zone(&all, name)) {
             return Ok(zone);
         }
@@ -134,6 +142,7 @@ impl CloudflareZoneCache {
 
     /// All zones of the account, without duplicate names.
     pub(super) async fn every(&self, api: &CloudflareClient) -> Result<Vec<ProviderZone>, Fault> {
+        self.clear_if_old();
         let all = self.all.refetch(fetch_all(api)).await?;
         let names: BTreeSet<&DomainName> = all.iter().map(|cached| &cached.zone.name).collect();
         Ok(names.into_iter().filter_map(|name| preferred_zone(&all, name)).collect())
@@ -154,6 +163,12 @@ impl CloudflareZoneCache {
         self.by_name.lock().clear();
         self.all.forget();
         self.short_list.forget();
+    }
+
+    fn clear_if_old(&self) {
+        if self.period.restart_after(MAX_AGE) {
+            self.clear();
+        }
     }
 
     /// The maximum length of a comment in this zone, depending on its plan.

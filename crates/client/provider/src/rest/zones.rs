@@ -1,5 +1,6 @@
 //! Finds the zone of a name: by its name, with a request, or in the list of all zones.
 
+use crate::cache_period::CachePeriod;
 use crate::rest::adapter::RestAdapter;
 use crate::rest::api_client::RequestSubject;
 use crate::rest::lists::{ZoneList, ZoneListQuery, ZoneSearch};
@@ -10,7 +11,10 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use itertools::Itertools;
 use parking_lot::Mutex;
+use std::time::Duration;
 
+/// How long the cache answers. A shorter time would use up more of a provider's daily quota.
+const MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
 /// The maximum number of zones in a message.
 const MAX_NAMED_ZONES: usize = 5;
 
@@ -19,6 +23,7 @@ const MAX_NAMED_ZONES: usize = 5;
 pub(super) struct RestZoneCache {
     known: Mutex<KnownZones>,
     listing: tokio::sync::Mutex<()>,
+    period: CachePeriod,
 }
 
 /// The cached zones.
@@ -41,6 +46,15 @@ impl RestZoneCache {
     /// Whether all zones of the account have been listed.
     pub(super) fn is_complete(&self) -> bool {
         self.known.lock().is_complete
+    }
+
+    /// Waits until no other lookup runs, and then clears the cache if it is too old.
+    async fn start_lookup(&self) -> tokio::sync::MutexGuard<'_, ()> {
+        let guard = self.listing.lock().await;
+        if self.period.restart_after(MAX_AGE) {
+            *self.known.lock() = KnownZones::default();
+        }
+        guard
     }
 
     fn note_zones(&self, listed: &[ProviderZone]) {
@@ -68,7 +82,7 @@ impl RestAdapter {
         };
 
         let find = |zones: &[ProviderZone]| zones.iter().find(|zone| zone.name == *name).cloned();
-        let _guard = self.zones.listing.lock().await;
+        let _guard = self.zones.start_lookup().await;
         if let Some(zone) = find(&self.zones.known.lock().zones) {
             return Ok(zone);
         }
@@ -88,7 +102,7 @@ impl RestAdapter {
 
     /// The longest zone in the account that contains this name.
     pub(super) async fn longest_zone(&self, name: &DomainName) -> Result<ProviderZone, Fault> {
-        let _guard = self.zones.listing.lock().await;
+        let _guard = self.zones.start_lookup().await;
         if let KnownZones { zones, is_complete: true } = &*self.zones.known.lock()
             && let Some(zone) = longest(zones, name)
         {
@@ -115,7 +129,7 @@ impl RestAdapter {
 
     /// Every zone in the account.
     pub(super) async fn all_zones(&self) -> Result<Vec<ProviderZone>, Fault> {
-        let _guard = self.zones.listing.lock().await;
+        let _guard = self.zones.start_lookup().await;
         self.refresh_zones().await
     }
 
