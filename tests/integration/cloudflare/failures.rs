@@ -347,3 +347,41 @@ async fn a_top_level_domain_without_api_support_is_a_permanent_error() {
     );
     assert_eq!(setting.fake.writes().len(), 1, "the request is not repeated in another form");
 }
+
+#[dynflare_testkit::test]
+async fn a_response_with_too_many_values_is_not_parsed() {
+    let objects = "{\"a\":1},".repeat(250_000);
+    let flood = ScriptedFailure::json(200, format!("{{\"success\":true,\"result\":[{objects}0]}}"));
+    let setting = Setting::new().await;
+
+    let faults = [read(&setting, flood.clone()).await, write(&setting, flood).await];
+
+    let cause = "the response has more than 500000 JSON values".to_owned();
+    assert_eq!(
+        faults.map(|fault| (fault.class, fault.what)),
+        [(FaultClass::Unexpected, cause.clone()), (FaultClass::Unconfirmed, cause)]
+    );
+}
+
+#[dynflare_testkit::test]
+async fn a_full_page_of_records_with_many_tags_is_not_too_large() {
+    let fields = serde_json::json!({
+        "name": "www.example.org", "type": "A", "content": "192.0.2.1", "ttl": 1,
+        "proxiable": true, "proxied": false, "comment": "text", "tags": vec!["key:value"; 20],
+        "settings": { "ipv4_only": false, "ipv6_only": false }, "meta": {},
+        "created_on": "2025-08-27T20:36:17Z", "modified_on": "2025-08-27T20:36:17Z",
+        "comment_modified_on": "2025-08-27T20:36:17Z", "tags_modified_on": "2025-08-27T20:36:17Z",
+    })
+    .to_string();
+    let records: Vec<_> =
+        (0..5_000).map(|id| format!(r#"{{"id":"{id}",{}"#, &fields[1..])).collect();
+    let info = r#""result_info":{"per_page":5000,"total_count":5000}"#;
+    let page = format!(r#"{{"success":true,{info},"result":[{}]}}"#, records.join(","));
+    let setting = Setting::new().await;
+    let zone = setting.zone().await;
+    setting.fake.fail_next(RequestFilter::Read, ScriptedFailure::json(200, page));
+
+    let listed = setting.cloudflare.list_records(&zone, RecordFilter::All).await;
+
+    assert_eq!(listed.map(|records| records.len()), Ok(5_000));
+}

@@ -22,6 +22,7 @@ pub mod exec;
 mod fingerprint;
 mod info;
 mod json_body;
+mod json_size;
 pub mod name_servers;
 pub mod permissions;
 pub mod push;

@@ -21,7 +21,6 @@ mod auth;
 mod current_records;
 mod data_format;
 mod json_list;
-mod json_size;
 mod lists;
 mod paging;
 mod prelude;

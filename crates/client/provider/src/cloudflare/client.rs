@@ -4,6 +4,7 @@ use crate::budgets::{BudgetError, CredentialRequestBudget, RequestBudgets, rate_
 use crate::cloudflare::errors::{self, CloudflareError, CloudflareErrorContext};
 use crate::cloudflare::json::{Envelope, ResultInfo};
 use crate::cloudflare::settings::{CloudflareCredential, CloudflareSettings};
+use crate::json_size;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::RequestBudget;
 use dynflare_core::record::RrSetKey;
@@ -18,6 +19,8 @@ use std::time::Duration;
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a response: 5,000 records of 4 KiB each fit.
 const LIMIT: usize = 24 << 20;
+/// The maximum number of JSON values in a response: 100 for each of those records.
+const MAX_JSON_VALUES: usize = 500_000;
 
 /// The maximum number of pages in a list: 50,000 zones, or millions of records. A response with
 /// more pages cannot come from the API.
@@ -213,6 +216,8 @@ fn parse_response<T: DeserializeOwned>(
     effect: RequestEffect,
     context: CloudflareErrorContext<'_>,
 ) -> Result<Envelope<T>, CloudflareError> {
+    json_size::check(&response.body, MAX_JSON_VALUES, effect)?;
+
     let is_success = (200..300).contains(&response.status);
     let reason = match serde_json::from_slice::<Envelope<T>>(&response.body) {
         Ok(envelope) if envelope.success && is_success => return Ok(envelope),
@@ -226,7 +231,7 @@ fn parse_response<T: DeserializeOwned>(
             Err(errors::malformed(response, &context.credential.mask_text(&reason), effect))
         }
         Ok(envelope) => Err(errors::refused(response, &envelope.errors, effect, context)),
-        Err(_) if is_success && serde_json::from_slice::<Value>(&response.body).is_ok() => {
+        Err(_) if is_success && serde_json::from_slice::<IgnoredAny>(&response.body).is_ok() => {
             Err(errors::malformed(response, "it is JSON without `success` and `result`", effect))
         }
         Err(_) => Err(errors::unreadable(response, effect, context)),

@@ -4,9 +4,9 @@ use crate::ProviderAccount;
 use crate::account::credential_header;
 use crate::budgets::{CredentialRequestBudget, LimitSignal, RequestBudgets};
 use crate::info::ProviderInfo;
+use crate::json_size;
 use crate::quota::RequestQuota;
 use crate::rest::auth::{ApiLogin, LoginRequest, Session, SigningContext};
-use crate::rest::json_size;
 use crate::rest::paging::{CompleteList, ListPage};
 use crate::rest::refusal::ApiRefusal;
 use crate::rest::request::ApiRequest;
@@ -28,6 +28,8 @@ use tokio::sync::{Mutex as AsyncMutex, Semaphore};
 
 /// The maximum size of a response: the records of a large zone fit.
 const MAX_RESPONSE_SIZE: usize = 24 << 20;
+/// The maximum number of JSON values in a response, which may contain a whole zone.
+const MAX_JSON_VALUES: usize = 2_000_000;
 
 /// The maximum number of requests per account in five minutes. Normal operation needs fewer; the
 /// limit stops a program that sends requests in a loop.
@@ -403,7 +405,7 @@ impl ApiClient {
             let request = http_request(&api_request(), self.api.extras.timeout())?;
             let response = client.send_with_effect(request, effect).await;
             let response = response.map_err(|error| error.into_fault(effect))?;
-            json_size::check(&response.body, effect)?;
+            json_size::check(&response.body, MAX_JSON_VALUES, effect)?;
 
             let mut response = ApiResponse::new(response);
             response.session_token = session.map(|session| session.token.clone());

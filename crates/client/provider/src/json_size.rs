@@ -4,14 +4,12 @@
 use dynflare_core::fault::Fault;
 use dynflare_net::RequestEffect;
 
-const MAX_VALUES: usize = 2_000_000;
-
 /// Fails if the body of a response must not be parsed.
-pub(super) fn check(body: &[u8], effect: RequestEffect) -> Result<(), Fault> {
-    if body.len() <= MAX_VALUES || count_values(body) <= MAX_VALUES {
+pub(crate) fn check(body: &[u8], max_values: usize, effect: RequestEffect) -> Result<(), Fault> {
+    if body.len() <= max_values || count_values(body) <= max_values {
         return Ok(());
     }
-    let description = format!("the response has more than {MAX_VALUES} JSON values");
+    let description = format!("the response has more than {max_values} JSON values");
     Err(Fault::new(effect.unclear_class(), description))
 }
 
