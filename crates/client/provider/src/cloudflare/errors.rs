@@ -56,10 +56,12 @@ const fn row(
 // The API has the same reply for each of these causes.
 const REJECTED: &str = "your Cloudflare {who} has expired or is invalid";
 const REJECTED_OR_LIMITED: &str = "your Cloudflare {who} is expired, revoked or lacks access";
+const REJECTED_TOO_OFTEN: &str =
+    "Cloudflare has rejected your {who} too often, and blocks it for a while";
 
 const GIVE_EDIT: &str = "{give} the permission Zone.DNS:Edit on {zone} ({page})";
-const CHECK_CREDENTIAL: &str = "check that your {who} is valid, because Cloudflare blocks requests \
-                                after several failed logins ({page})";
+const CHECK_CREDENTIAL: &str =
+    "check that your {who} is valid, and has not expired or been revoked ({page})";
 const USE_ONE_KIND: &str =
     "set either a token alone, or a global API key and the e-mail address of its user";
 
@@ -236,7 +238,9 @@ pub(super) fn refused(
 
     let error = match (response.status, known_row) {
         (429, _) if codes.contains(&TOO_MANY_FAILED_LOGINS) => {
-            rate_limit_fault(response).with_hint(fill(CHECK_CREDENTIAL, context)).into()
+            let fault =
+                Fault { what: fill(REJECTED_TOO_OFTEN, context), ..rate_limit_fault(response) };
+            fault.with_hint(fill(CHECK_CREDENTIAL, context)).into()
         }
         (429, _) => rate_limit_fault(response).into(),
         (500.., _) => outage_fault(effect).into(),

@@ -339,6 +339,10 @@ fn a_block_after_failed_logins_keeps_the_wait_and_names_the_token() {
     let fault = judge(&answer(429, &[], ""), &errors, READ).fault;
 
     assert_eq!((fault.class, fault.retry_after), (FaultClass::RateLimited, Some(BLOCK_TIME)));
+    assert_eq!(
+        fault.what,
+        "Cloudflare has rejected your token too often, and blocks it for a while"
+    );
     let hint = fault.hint.as_deref().expect("a hint");
     assert!(hint.starts_with("check that your token is valid"), "{hint}");
 }

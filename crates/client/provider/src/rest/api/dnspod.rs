@@ -50,7 +50,9 @@ pub(super) const ROW: RestProvider = RestProvider {
     api: RestApi {
         auth: ApiAuth::Custom(authorize),
         refusal,
-        rate_limit_delay: |response, _| (code(response) == Some("-8")).then_some(LOGIN_BLOCK),
+        rate_limit_delay: |response, _| {
+            (code(response) == Some(TOO_MANY_FAILED_LOGINS)).then_some(LOGIN_BLOCK)
+        },
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -117,6 +119,8 @@ fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
     request.field("offset", page_offset(page)).field("length", PAGE)
 }
 
+/// The code of the response to a blocked account.
+const TOO_MANY_FAILED_LOGINS: &str = "-8";
 /// How long an account is blocked after too many failed logins.
 const LOGIN_BLOCK: Duration = Duration::from_secs(60 * 60);
 
@@ -142,7 +146,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         "-1" | "-3" | "-4" | "-7" | "-85" | "83" | "85" | "10001" | "10002" | "10003" | "10004" => {
             FaultClass::Denied
         }
-        "-2" | "-8" => FaultClass::RateLimited,
+        "-2" | TOO_MANY_FAILED_LOGINS => FaultClass::RateLimited,
         "-15" => FaultClass::Barred,
         // 9: the list of zones is empty, or the zone belongs to another account.
         "6" | "7" | "9" => FaultClass::NoSuchZone,
@@ -151,7 +155,14 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         _ => FaultClass::Invalid,
     };
     let output = response.text_or_empty("/status/message");
-    Some(ApiRefusal::new(class, output).with_code(code))
+    let refusal = ApiRefusal::new(class, output).with_code(code);
+    if code == TOO_MANY_FAILED_LOGINS {
+        return Some(refusal.explained(
+            "DNSPod has rejected your credentials too often, and blocks the account for a while",
+            "check that `login_token` is valid",
+        ));
+    }
+    Some(refusal)
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {
@@ -198,5 +209,19 @@ mod tests {
         assert_eq!(class_and_delay("-2"), (Some(FaultClass::RateLimited), None));
         assert_eq!(class_and_delay("9"), (Some(FaultClass::NoSuchZone), None));
         assert_eq!(class_and_delay("10"), (None, None));
+    }
+
+    #[test]
+    fn a_block_after_failed_logins_names_the_credentials() {
+        let body = br#"{"status":{"code":"-8","message":"text"}}"#.to_vec();
+        let response =
+            ApiResponse::new(HttpResponse { status: 200, headers: HeaderMap::new(), body });
+
+        assert_eq!(
+            refusal(&response).and_then(|refusal| refusal.cause),
+            Some(
+                "DNSPod has rejected your credentials too often, and blocks the account for a while"
+            )
+        );
     }
 }
