@@ -10,6 +10,8 @@ mod init;
 mod safe_changes;
 #[cfg(unix)]
 mod shared_state;
+#[cfg(unix)]
+mod variable_references;
 #[cfg(target_os = "linux")]
 pub(crate) mod whole_name;
 #[cfg(target_os = "linux")]

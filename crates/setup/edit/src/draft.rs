@@ -190,10 +190,20 @@ impl ConfigDraft {
             plain.environment.setting_variables() != self.environment.setting_variables();
         if has_variables
             && self.records_variable.is_none()
+            && !self.refers_to_variable_missing_in(&plain.environment)
             && plain.settings(SecretsToRead::ReadRecords).is_ok()
         {
             *self = plain;
         }
+    }
+
+    /// Whether the file has an `env:` reference to a variable that is set, but not in `other`.
+    /// Loading does not show that for an account without records, whose secrets are not read.
+    fn refers_to_variable_missing_in(&self, other: &Environment) -> bool {
+        let texts = self.file.strings();
+        let mut names =
+            texts.iter().filter_map(|text| text.trim().strip_prefix("env:")).map(str::trim);
+        names.any(|name| self.environment.get(name).is_some() && other.get(name).is_none())
     }
 
     /// Whether the file does not exist yet.
