@@ -4,6 +4,7 @@ use crate::support::lab::Lab;
 use crate::support::program::dynflare;
 use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use dynflare_testkit::tls::CertificateAuthority;
 use std::sync::{Arc, Mutex};
 
 /// A configuration of ddns-go that updates a name at this server, with an address from this source.
@@ -120,4 +121,27 @@ async fn an_address_that_can_differ_from_that_of_the_other_client_gets_a_remark(
             dynflare(command.split(' ').map(str::to_owned).chain([path])).run().await.exits(0);
         assert!(ran.stderr.contains(expected), "{ran:?}");
     }
+}
+
+#[dynflare_testkit::test]
+async fn rejected_credentials_in_the_file_of_another_client_are_replaced_by_hand() {
+    let lab = Lab::new().await;
+    let authority = CertificateAuthority::new();
+    let refusal = handler(|_| async { reply(401, "badauth") });
+    let server = TestHttpServer::https(&authority.loopback(), refusal).await;
+    let text = format!(
+        "use=web, web={}/\nssl=yes\nprotocol=dyndns2, server={}\nlogin=me\npassword=hushhush\n\
+         home.example.org\n",
+        lab.sources[0].base(),
+        server.address()
+    );
+    let config = lab.folder.file("ddclient.conf", &text).display().to_string();
+
+    let ca_file = authority.file().display().to_string();
+    let variables = [("SSL_CERT_FILE", ca_file.as_str())];
+    let ran = run(&lab, &["update", "--config", &config], &variables).await.exits(1);
+
+    assert!(ran.stderr.contains("hint: replace the credentials; Dynflare reads "), "{ran:?}");
+    assert!(ran.stderr.contains(&format!("line 5 of `{config}`")), "{ran:?}");
+    assert!(!ran.stderr.contains("dynflare login"), "{ran:?}");
 }

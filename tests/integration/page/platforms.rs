@@ -1,6 +1,7 @@
 //! Home Assistant and Kubernetes run the same image as Docker, but their users take other steps.
 
-use crate::support::configured_user::{ConfiguredUser, assert_says};
+use crate::support::configured_user::{ConfiguredUser, ORG_TOKEN, assert_says};
+use crate::support::program::dynflare;
 use crate::support::web_ui::{PASSWORD, log_in, start_web_ui};
 use dynflare_testkit::harness::wait_for;
 use std::fs::{self, Permissions};
@@ -8,6 +9,8 @@ use std::os::unix::fs::PermissionsExt;
 
 const HOME_ASSISTANT: [(&str, &str); 2] =
     [("DYNFLARE_IN_CONTAINER", "home-assistant"), ("DYNFLARE_PAGE_PASSWORD", PASSWORD)];
+const POD: [(&str, &str); 2] =
+    [("DYNFLARE_IN_CONTAINER", "true"), ("KUBERNETES_SERVICE_HOST", "127.0.0.1")];
 
 #[dynflare_testkit::test]
 async fn home_assistant_says_that_its_configuration_tab_replaces_the_hostnames_of_the_web_ui() {
@@ -52,4 +55,29 @@ async fn a_pod_gets_the_hints_for_kubernetes() {
     assert_says(&home.run_with(&["check"], &pod).await, "`defaultMode: 0440`");
     let added = home.run_with(&["add", "nas.example.org"], &pod).await;
     assert_says(&added, "change RECORDS in your manifests");
+}
+
+#[dynflare_testkit::test]
+async fn a_pod_that_cannot_change_its_configuration_is_told_to_change_the_secret() {
+    let home = ConfiguredUser::new().await;
+    home.lab.cloudflare.remove_token(ORG_TOKEN);
+    // The web UI and `login` can change a configuration in a volume.
+    assert_says(&home.run_with(&["update"], &POD).await, " login cloudflare");
+
+    fs::set_permissions(home.path("dynflare.toml"), Permissions::from_mode(0o444)).expect("a file");
+    let refused = home.run_with(&["update"], &POD).await;
+
+    assert_says(&refused, "hint: to replace the credentials, change the pod's Secret");
+    assert!(!refused.stderr.contains(" login "), "{refused:?}");
+}
+
+#[dynflare_testkit::test]
+async fn each_platform_has_its_own_way_to_the_log() {
+    for (variables, expected) in [
+        (&POD[..1], "`docker logs`"),
+        (&POD[..], "`kubectl logs`"),
+        (&HOME_ASSISTANT[..1], "Log tabs in Home Assistant"),
+    ] {
+        assert_says(&dynflare(["service", "logs"]).envs(variables).run().await.exits(1), expected);
+    }
 }

@@ -121,6 +121,11 @@ pub fn is_home_assistant() -> bool {
     current().is_some_and(|container| container.platform == ContainerPlatform::HomeAssistant)
 }
 
+/// Whether this container belongs to a pod of Kubernetes.
+pub fn is_pod() -> bool {
+    current().is_some_and(|container| container.platform == ContainerPlatform::Kubernetes)
+}
+
 /// How to give the container the addresses and ports of its host, if it may lack them.
 pub fn host_network_hint() -> Option<&'static str> {
     current()?.platform.host_network_hint()

@@ -22,6 +22,8 @@ use crate::reader::ConfigReader;
 use crate::secret::SecretReference;
 use crate::table::ConfigTable;
 use crate::value::LocatedValue;
+use dynflare_messages::container;
+use dynflare_net::atomic_file::check_writable;
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
 use dynflare_provider::AccountSettings;
@@ -251,12 +253,22 @@ impl<'c> AccountReader<'_, 'c> {
             self.sources.iter().map(|(noun, source)| format!("{noun} from {source}")).join(" and ");
         let can_log_in = cfg!(feature = "setup")
             && self.overriding.is_none()
-            && !self.provider.setup_fields().is_empty();
+            && !self.provider.setup_fields().is_empty()
+            && !self.is_file_fixed();
         let general_advice = match settings {
             Some(AccountSettings::Cloudflare(settings)) => settings.credential.replacement_hint(),
             _ => self.provider.credentials_hint(),
         };
         Some(CredentialSource { description, can_log_in, general_advice })
+    }
+
+    /// Whether no command can change the file: it belongs to another client, or a pod has mounted
+    /// it from a `ConfigMap`. Elsewhere, root may be able to write a file that this process cannot.
+    fn is_file_fixed(&self) -> bool {
+        let layers = self.reader.layers;
+        let is_read_only =
+            || layers.file.as_ref().is_some_and(|path| check_writable(path).is_err());
+        layers.is_converted || (container::is_pod() && is_read_only())
     }
 
     /// Reads a credential, and notes where it is set.

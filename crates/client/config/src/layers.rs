@@ -20,6 +20,8 @@ pub(super) struct Layers {
     pub(super) diagnostics: Vec<Diagnostic>,
     /// The path of the configuration file.
     pub(super) file: Option<PathBuf>,
+    /// Whether the file belongs to another client, so that no command can change it.
+    pub(super) is_converted: bool,
     /// Whether the file has a syntax error, so that its values may be incomplete.
     pub(super) has_syntax_error: bool,
     /// Whether the file has an unknown key or table that may contain the credentials of an account.

@@ -6,6 +6,7 @@ use crate::network_state::{NetworkState, is_unanswered};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::waits::Wait;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::container;
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::{quote, without_commands};
@@ -14,6 +15,8 @@ use dynflare_provider::credential_source::CredentialSource;
 use dynflare_provider::registry::{self, without_remark};
 
 const RETRY: &str = "run `dynflare update --retry-stopped`";
+
+const CHANGE_SECRET: &str = "change the pod's Secret, or `secrets` in your Helm values";
 
 /// Explains the fault of a record.
 pub fn explain_fault(event: &RecordEvent, fault: &Fault, cleaner: &Cleaner) -> Explanation {
@@ -127,6 +130,14 @@ pub fn credential_hint(advice: Hint, account: &str, source: &CredentialSource) -
             .with_detail(origin),
         (true, false) => {
             advice.and_command(format!("for new credentials, {login}"), action).with_detail(origin)
+        }
+        (false, true) if container::is_pod() => {
+            Hint::from(format!("to replace the credentials, {CHANGE_SECRET}"))
+                .and(origin)
+                .with_detail(detail)
+        }
+        (false, false) if container::is_pod() => {
+            advice.and(format!("for new credentials, {CHANGE_SECRET}")).and(origin)
         }
         (false, true) => Hint::from("replace the credentials").and(origin).with_detail(detail),
         (false, false) => advice.and(origin),

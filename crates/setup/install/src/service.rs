@@ -206,9 +206,9 @@ pub fn run(
     output: &Output,
     change_config: ConfigChanger<'_>,
 ) -> Exit {
-    if Installation::current().container().is_some() {
+    if let Some(container) = Installation::current().container() {
         let problem = Problem::error("there is no system service inside a container")
-            .with_hint("on the host, use `docker restart`, `docker logs` and `docker rm`");
+            .with_hint(container.platform.service_hint());
         return output.fail(&problem, Exit::Failed);
     }
 

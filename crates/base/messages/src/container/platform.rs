@@ -42,6 +42,17 @@ impl ContainerPlatform {
         }
     }
 
+    /// What replaces the commands of `dynflare service`.
+    pub fn service_hint(self) -> &'static str {
+        match self {
+            Self::Docker => "on the host, use `docker restart`, `docker logs` and `docker rm`",
+            Self::HomeAssistant => "use the app's Info and Log tabs in Home Assistant",
+            Self::Kubernetes => {
+                "use `kubectl get pods`, `kubectl logs` and `kubectl rollout restart`"
+            }
+        }
+    }
+
     /// Where the user changes an environment variable.
     pub fn variables_place(self) -> &'static str {
         match self {

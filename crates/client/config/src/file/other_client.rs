@@ -22,6 +22,7 @@ pub(crate) fn parse_file(
 
     let errors = match conversion {
         FileConversion::Converted(file) => {
+            layers.is_converted = true;
             layers.diagnostics.extend(file.notices);
             let source = DocumentSource { text: file.original, converted_lines: file.lines };
             let first_secret = parse_document(&file.document, &source, layers);

@@ -233,8 +233,8 @@ fn classic_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 
     Some(refusal.explained(
         "GoDaddy rejected the classic API key",
-        "create a personal access token, and run `dynflare login`; GoDaddy has announced the end \
-         of classic keys for 31 December 2026",
+        "create a personal access token, and use it instead; GoDaddy has announced the end of \
+         classic keys for 31 December 2026",
     ))
 }
 
