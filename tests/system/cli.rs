@@ -17,5 +17,7 @@ mod ordinary_input;
 mod providers;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod sandbox;
+#[cfg(target_os = "linux")]
+mod search_domain;
 #[cfg(unix)]
 pub(crate) mod terminal;

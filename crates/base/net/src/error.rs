@@ -1,6 +1,7 @@
 //! Network errors, with their messages, hints and fault classes.
 
 use crate::local_names::{is_default_device_name, is_local_name};
+use crate::resolv_conf::search_domain_hint;
 use crate::{http_date, resolv_conf};
 use dynflare_core::address::Family;
 use dynflare_core::dns_finding::is_local_address;
@@ -298,9 +299,25 @@ impl NetError {
             Self::Resolve { .. } | Self::TimedOut { phase: RequestPhase::Resolve, .. } => {
                 Some(format!("{CHECK_CONNECTION}{OWN_NAME_SERVERS}{}", name_server_list()))
             }
+            _ if self.may_be_wrong_server() => match (search_domain_hint(), self.hint()) {
+                (Some(first), Some(usual)) => Some(format!("{first}; otherwise, {usual}")),
+                (first, usual) => first.or(usual.map(str::to_owned)),
+            },
             _ => self.hint().map(str::to_owned),
         };
         Fault { hint, ..fault }
+    }
+
+    /// Whether the handshake has failed as it would if a public hostname led to another server.
+    /// That server has a certificate for other names, or a self-signed one, or refuses the name.
+    fn may_be_wrong_server(&self) -> bool {
+        use ServerCertificateError::{UnknownIssuer, WrongName};
+        let (Self::Certificate { name, reason: UnknownIssuer | WrongName { .. } }
+        | Self::Tls { to: name, .. }) = self
+        else {
+            return false;
+        };
+        name.parse::<IpAddr>().is_err() && !is_own_server(name)
     }
 
     fn class(&self) -> FaultClass {

@@ -8,6 +8,7 @@ use dynflare_messages::container;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
 use dynflare_net::local_address::{for_both_families, is_in_local_network};
+use dynflare_net::resolv_conf::search_domain_hint;
 use dynflare_net::resource::Resource;
 use dynflare_net::{OWN_NAME_SERVERS, is_unanswered_lookup, name_server_list};
 use std::net::IpAddr;
@@ -86,13 +87,15 @@ impl NetworkState {
             Self::NoRoute => {
                 (no_connection(report), missing_family_hint(family))
             }
-            Self::Offline => (
-                format!("{subject} cannot reach the Internet over {family}"),
-                Hint::from(CHECK_CONNECTION).with_detail(
-                    "if a firewall blocks the IP lookup services, allow those that `dynflare check \
-                     -v` lists",
-                ),
-            ),
+            Self::Offline => {
+                let hint = Hint::from(CHECK_CONNECTION)
+                    .and(search_domain_hint().unwrap_or_default())
+                    .with_detail(
+                        "if a firewall blocks the IP lookup services, allow those that `dynflare \
+                         check -v` lists",
+                    );
+                (format!("{subject} cannot reach the Internet over {family}"), hint)
+            }
             Self::Unresolved => {
                 // An uplink has no DNS server of its own.
                 let article = if report.uplink.is_some() { "the" } else { "its" };
