@@ -23,6 +23,7 @@ const FAKE_MANAGER: &str = "#!/bin/sh
 echo \"${0##*/} $*\" >> /run/log
 case \" $* \" in
 *' is-active '*|*' status '*) [ -e /run/active ] ;;
+*'=ExecMainStatus '*) cat /run/exit-status ;;
 *' is-failed '*) [ -e /run/failed ] ;;
 *' is-enabled '*) [ -e /run/enabled ] ;;
 *' restart '*)
@@ -709,6 +710,28 @@ fn the_service_may_save_changes_from_the_browser_in_the_target_of_a_linked_confi
     system.service(&[], &["install"]);
     let drop_in = system.read("etc/systemd/system/dynflare.service.d/service-install-link.conf");
     assert!(drop_in.ends_with("\nReadWritePaths=\"-/srv/my files\"\n"), "{drop_in}");
+}
+
+#[test]
+fn only_a_start_that_fails_for_lack_of_namespaces_gets_the_hint_about_nesting() {
+    if !installed(&["/usr/bin/python3"]) {
+        return;
+    }
+    for (status, has_hint) in [("226\n", true), ("1\n", false)] {
+        let Some(system) = FakeSystem::new("systemd/system") else { return };
+        system.write("opt/conversation.py", include_str!("../../support/conversation.py"));
+        system.write("root/token", TOKEN);
+        system.write("run/broken", "home");
+        system.write("run/exit-status", status);
+        let init = ["python3", "/opt/conversation.py", LAST_ANSWERS, "/opt/dynflare", "init"];
+        let provider =
+            ["--provider=duckdns", "--name=home", "--type=A", "--token-file=/root/token"];
+
+        let shown = system.run(&["TERM=dumb"], &[&init[..], &provider].concat()).stdout;
+
+        assert_eq!(shown.contains("nesting"), has_hint, "{shown}");
+        assert!(shown.contains("but the service does not run with it yet"), "{shown}");
+    }
 }
 
 #[test]

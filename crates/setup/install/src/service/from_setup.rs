@@ -89,8 +89,8 @@ fn finish(
     if config.path != Path::new(SERVICE_CONFIG) || config.files.written().backups.is_empty() {
         let line = complete_command_line(&config);
         return Err(format!(
-            "the configuration is complete, but the service is not installed; to try again, run \
-             `{line}`"
+            "the configuration is complete, but the service does not run with it yet; to try \
+             again, run `{line}`"
         ));
     }
 

@@ -37,6 +37,10 @@ pub(super) const NOTE: &str = "Created by `dynflare service install`, which repl
 /// How many lines of the log are shown after a failed start.
 const LOG_LINES: usize = 15;
 
+const NO_NAMESPACES: &str = "systemd cannot set up its namespaces";
+const TURN_ON_NESTING: &str =
+    "if this is an LXC container, as in Proxmox or Incus, turn on nesting for it";
+
 /// What happens after the files were written.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum StartPolicy {
@@ -369,25 +373,38 @@ impl InstallPlan {
 
     /// The error with the end of the log, which has the reason.
     fn start_error(&self, cause: &str) -> EditError {
-        let log = if self.init_system.is_systemd() {
+        let error = |cause: &str, hint: Option<&str>| {
+            EditError::failed("cannot start the service", cause, hint)
+        };
+        let is_systemd = self.init_system.is_systemd();
+        let log = if is_systemd {
             systemd::log_of_last_start()
         } else {
             printed_text(self.init_system.show_log)
         };
         let log = log.unwrap_or_default();
-        if log.trim().is_empty() {
-            return EditError::failed("cannot start the service", cause, None);
-        }
 
         // The service chooses these lines, and must not control root's terminal.
         let lines = log
             .lines()
             .tail(LOG_LINES)
-            .map(|line| format!("    {}", line.replace(char::is_control, " ")));
-        // `systemctl` only refers to the log.
-        let cause = if self.init_system.is_systemd() { "it has failed" } else { cause };
-        EditError::failed("cannot start the service", &format!("{cause}; its log ends with:"), None)
-            .with_listing(&lines.collect_vec())
+            .map(|line| format!("    {}", line.replace(char::is_control, " ")))
+            .collect_vec();
+
+        let lacks_namespaces = is_systemd && systemd::has_namespace_failure();
+        match (lacks_namespaces, log.trim().is_empty()) {
+            (true, true) => error(NO_NAMESPACES, Some(TURN_ON_NESTING)),
+            (true, false) => {
+                let hint = format!("{TURN_ON_NESTING}; otherwise, see the end of the log:");
+                error(NO_NAMESPACES, Some(&hint)).with_listing(&lines)
+            }
+            (false, true) => error(cause, None),
+            (false, false) => {
+                // `systemctl` only refers to the log.
+                let cause = if is_systemd { "it has failed" } else { cause };
+                error(&format!("{cause}; its log ends with:"), None).with_listing(&lines)
+            }
+        }
     }
 
     /// Lets the service's user change the configuration, so that the page can save it.

@@ -177,6 +177,13 @@ pub(super) fn log_of_last_start() -> Option<String> {
     printed_text(&["journalctl", "--quiet", "--output=cat", "--lines=50", &own, "+", &of_systemd])
 }
 
+/// Whether the last start has failed because systemd could not set up the namespaces of the
+/// service. Its exit status is 226 then (systemd.exec(5)).
+pub(super) fn has_namespace_failure() -> bool {
+    let show = ["systemctl", "show", "--property=ExecMainStatus", "--value", "dynflare.service"];
+    printed_text(&show).is_some_and(|status| status.trim() == "226")
+}
+
 /// Whether the service can only get this secret from systemd, which reads it as root when the
 /// service starts.
 pub(super) fn needs_credential(path: &Path) -> bool {
