@@ -776,6 +776,26 @@ fn a_service_of_openrc_that_ends_at_once_is_no_success() {
 }
 
 #[test]
+fn a_service_that_openrc_is_about_to_restart_is_not_running() {
+    let Some(system) = FakeSystem::new("openrc") else { return };
+    system.write("etc/init.d/dynflare", "");
+    system.write("run/active", "");
+    let status = |process: u32| {
+        system.write("run/openrc/options/dynflare/child_pid", &process.to_string());
+        system.run(&[], &["/opt/dynflare", "service", "status"])
+    };
+
+    // No process can have an ID above 2^22.
+    status(1 << 23)
+        .exits(1)
+        .says("the service is not running, because it has ended, but will be restarted soon\n");
+
+    let silent = status(std::process::id()).exits(0);
+    assert!(silent.stdout.starts_with("the service is running\n"), "{silent:?}");
+    assert!(!format!("{silent:?}").contains("the service is not running"), "{silent:?}");
+}
+
+#[test]
 fn a_system_without_a_supported_init_system_gets_a_hint() {
     let Some(system) = FakeSystem::new("nothing") else { return };
     let ran = system.run(&[], &["/opt/dynflare", "service", "install"]).exits(1);

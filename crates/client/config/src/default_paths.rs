@@ -88,9 +88,31 @@ pub(super) fn state_dir(
         .or_else(|| join_variable("HOME", in_home))
 }
 
-/// Whether systemd runs the service. It creates this link, which every user can see.
+/// Whether systemd or `OpenRC` runs the service. systemd creates a link that every user can see.
 pub fn is_service_running() -> bool {
     Path::new("/run/systemd/units/invocation:dynflare.service").symlink_metadata().is_ok()
+        || is_supervised_process_alive() == Some(true)
+}
+
+/// Whether the daemon has ended, and `OpenRC` waits before it starts the next one. `rc-service`
+/// calls the service "started" during that time.
+pub fn is_service_restarting() -> bool {
+    is_supervised_process_alive() == Some(false)
+}
+
+/// Whether the process that `supervise-daemon` has started last still exists. `None` if there is no
+/// such service, or this user cannot see it.
+fn is_supervised_process_alive() -> Option<bool> {
+    #[cfg(unix)]
+    {
+        use rustix::process::{Pid, test_kill_process};
+        let text = std::fs::read_to_string("/run/openrc/options/dynflare/child_pid").ok()?;
+        let id: u32 = text.trim().parse().ok()?;
+        let process = Pid::from_raw(id.try_into().ok()?)?;
+        Some(test_kill_process(process) != Err(rustix::io::Errno::SRCH))
+    }
+    #[cfg(not(unix))]
+    None
 }
 
 /// Whether this user can share the state of the service. Otherwise, the user has a separate state.

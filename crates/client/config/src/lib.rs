@@ -89,7 +89,7 @@ pub use config_owner::{
 };
 pub use default_paths::{
     MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR,
-    is_service_running,
+    is_service_restarting, is_service_running,
 };
 pub use diagnostic::{ColourMode, ConfigNotice, Diagnostic};
 pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, NginxFolder, PlatformSettings};

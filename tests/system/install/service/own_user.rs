@@ -67,6 +67,18 @@ fn an_existing_installation_continues_as_its_own_user_which_can_only_change_the_
 }
 
 #[test]
+fn the_script_can_reload_the_daemon() {
+    let Some(system) = installation() else { return };
+    system
+        .write("run/supervise-daemon", "[ \"$1 $2\" = 'dynflare --signal' ] && kill -s $3 $daemon");
+    let commands = "ebegin() { :; }; eend() { return $1; }; chmod +x /run/supervise-daemon; \
+                    export daemon; PATH=/run:$PATH; RC_SVCNAME=dynflare; \
+                    $extra_started_commands; wait_for reloaded";
+
+    assert!(start(&system, commands).contains("reloaded"));
+}
+
+#[test]
 fn with_the_page_the_service_saves_changes_itself_and_root_no_longer_loads_its_configuration() {
     let Some(system) = installation() else { return };
     system.write(CONFIG, &format!("{PLAIN}page_password = \"0123456789\"\n"));

@@ -16,7 +16,7 @@ use dynflare_command::reader_files;
 use dynflare_command::runtime::block_on;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::{privileges::service_secrets, status};
-use dynflare_config::{Environment, SERVICE_CONFIG, Setting};
+use dynflare_config::{Environment, SERVICE_CONFIG, Setting, is_service_restarting};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;
 use serde_json::json;
@@ -209,7 +209,8 @@ fn show_records(init_system: &InitSystem, output: &Output) {
 }
 
 fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
-    let is_running = succeeds(init_system.is_running);
+    let is_started = succeeds(init_system.is_running);
+    let is_running = is_started && !is_service_restarting();
     let is_enabled = init_system.is_enabled.map(succeeds);
     let exit = Exit::success_if(is_running);
     if output.format == OutputFormat::Json {
@@ -220,6 +221,7 @@ fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
     }
 
     let start = match is_enabled {
+        _ if is_started && !is_running => ", because it has ended, but will be restarted soon",
         Some(true) if !is_running => ", but will start with the system",
         Some(true) => ", and starts with the system",
         Some(false) => ", and does not start with the system",

@@ -17,15 +17,15 @@ fn text(file: FileToWrite) -> String {
 }
 
 #[test]
-fn a_released_unit_is_not_taken_for_one_that_the_user_wrote() {
+fn a_released_definition_is_not_taken_for_one_that_the_user_wrote() {
     assert!(RELEASED_UNIT.contains(NOTE));
+    assert!(include_str!("tests/c3ba2627/openrc").contains(NOTE));
 }
 
 #[test]
 fn the_released_definitions_are_up_to_date() {
     for (kind, program, released) in [
         (DeploymentKind::Systemd, PROGRAM, RELEASED_UNIT),
-        (DeploymentKind::Openrc, PROGRAM, include_str!("tests/c3ba2627/openrc")),
         (DeploymentKind::Procd, "/usr/bin/dynflare", include_str!("tests/c3ba2627/procd")),
         (DeploymentKind::Launchd, PROGRAM, include_str!("tests/c3ba2627/launchd.plist")),
     ] {
