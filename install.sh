@@ -20,6 +20,12 @@ has() { command -v "$1" > /dev/null; }
 
 # Prints the last part of the name of the download, or nothing if no download runs here.
 platform() {
+	# A Raspberry Pi 4 or 5 runs the 32-bit system on a 64-bit kernel, which is what `uname` describes. The Docker
+	# and systemd of such a system can forbid the system calls of a 64-bit binary.
+	case "$(uname -s) $(uname -m) $(getconf LONG_BIT 2> /dev/null)" in
+		'Linux aarch64 32') echo armv7l-linux && return ;;
+		'Linux x86_64 32') echo i686-linux && return ;;
+	esac
 	case "$(uname -s) $(uname -m)" in
 		'Linux x86_64' | 'Linux aarch64' | 'Linux riscv64') echo "$(uname -m)-linux" ;;
 		# The binary for ARMv7 needs floating-point registers, which some of these processors do not have.

@@ -184,17 +184,21 @@ async fn the_script_keeps_the_installed_program_unless_it_gets_an_intact_one_for
         "root/bin/uname",
         "#!/bin/sh\nif [ \"$1\" = -s ]; then echo Linux; else echo \"$CPU\"; fi\n",
     );
-    for (processor, features, message) in [
-        ("aarch64", "", "does not list dynflare-aarch64-linux"),
-        ("armv7l", "vfp vfpv3", "does not list dynflare-armv7l-linux"),
-        ("armv7l", "half thumb", "does not list dynflare-armv6l-linux"),
-        ("armv6l", "vfp", "does not list dynflare-armv6l-linux"),
-        ("i686", "sse sse2", "does not list dynflare-i686-linux"),
-        ("i586", "mmx", "no download for this machine (Linux i586)"),
-        ("mips", "", "no download for this machine (Linux mips)"),
+    fixture.machine.write("root/bin/getconf", "#!/bin/sh\necho \"${BITS:?}\"\n");
+    for (processor, bits, features, message) in [
+        ("aarch64", "64", "", "does not list dynflare-aarch64-linux"),
+        ("aarch64", "", "", "does not list dynflare-aarch64-linux"),
+        ("aarch64", "32", "fp asimd", "does not list dynflare-armv7l-linux"),
+        ("x86_64", "32", "sse sse2", "does not list dynflare-i686-linux"),
+        ("armv7l", "32", "vfp vfpv3", "does not list dynflare-armv7l-linux"),
+        ("armv7l", "32", "half thumb", "does not list dynflare-armv6l-linux"),
+        ("armv6l", "32", "vfp", "does not list dynflare-armv6l-linux"),
+        ("i686", "32", "sse sse2", "does not list dynflare-i686-linux"),
+        ("i586", "32", "mmx", "no download for this machine (Linux i586)"),
+        ("mips", "32", "", "no download for this machine (Linux mips)"),
     ] {
         let pretend = format!(
-            "chmod +x /root/bin/uname; export PATH=/root/bin:$PATH CPU={processor}
+            "chmod +x /root/bin/*; export PATH=/root/bin:$PATH CPU={processor} BITS={bits}
              echo {features} > /root/cpuinfo; mount --bind /root/cpuinfo /proc/cpuinfo"
         );
         let is_experimental = message.ends_with("armv6l-linux") || message.ends_with("i686-linux");
