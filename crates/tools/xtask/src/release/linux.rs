@@ -3,12 +3,12 @@
 
 use crate::command::{is_installed, run_command};
 use crate::cross::{CrossTools, Size};
-use crate::files::{file_names, root, with_path};
+use crate::files::{root, tracked_files, with_path};
 use crate::package::{self, PackageKind};
 use crate::platform::LinuxPlatform;
 use crate::release::{Part, check_demo, check_version};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The software bill of materials (SBOM).
@@ -67,18 +67,34 @@ pub(super) fn list_dependencies(folder: &Path) -> Result<(), String> {
     let mut cargo = Command::new("cargo");
     cargo.current_dir(root()).args(["cyclonedx", "--format", "json", "--target", "all"]);
     run_command(cargo.args(["--override-filename", SBOM.trim_end_matches(".json")]))?;
-    // The tool writes a file next to the manifest of every crate.
-    let mut folders = Vec::new();
-    for group in file_names(&root().join("crates"))? {
-        let group = root().join("crates").join(group);
-        folders.extend(file_names(&group)?.iter().map(|name| group.join(name)));
-        folders.push(group);
+
+    for path in unneeded_lists()?.iter().filter(|path| path.exists()) {
+        fs::remove_file(path).map_err(with_path(path))?;
     }
-    for path in folders.iter().map(|folder| folder.join(SBOM)).filter(|path| path.exists()) {
-        fs::remove_file(&path).map_err(with_path(&path))?;
-    }
+
     let written = root().join(SBOM);
     fs::copy(&written, folder.join(SBOM))
         .and_then(|_| fs::remove_file(&written))
         .map_err(with_path(&written))
+}
+
+/// The files that the SBOM tool may write next to the manifests of the other crates.
+fn unneeded_lists() -> Result<Vec<PathBuf>, String> {
+    let files = tracked_files()?;
+    let folders = files.iter().filter_map(|file| file.strip_suffix("/Cargo.toml"));
+    Ok(folders.map(|folder| root().join(folder).join(SBOM)).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{root, unneeded_lists};
+
+    #[test]
+    fn only_the_sbom_of_the_program_is_kept() {
+        let lists = unneeded_lists().expect("a Git repository");
+        let is_deleted = |folder| lists.contains(&root().join(folder).join("dynflare.cdx.json"));
+
+        let folders = ["", "crates/core", "crates/base/net", "examples/minimal"];
+        assert_eq!(folders.map(is_deleted), [false, true, true, true]);
+    }
 }
