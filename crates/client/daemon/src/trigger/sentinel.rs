@@ -536,24 +536,33 @@ mod tests {
             delayed.extend(Some(start.elapsed()).filter(|delay| !delay.is_zero()));
             tokio::time::sleep_until(start + Duration::from_secs(30)).await;
         }
-        assert_eq!(delayed, [UDP_WAIT; 3 * 6], "each source with UDP is tried once an hour");
+        assert_eq!(
+            delayed,
+            [Duration::from_secs(1); 3 * 6],
+            "each source with UDP is tried once an hour"
+        );
     }
 
     #[dynflare_testkit::test(start_paused)]
-    async fn provider_only_tries_blocked_udp_rarely() {
-        let stun = Source::new(UNLIMITED_SOURCE, BehindFirewall("stun", 0));
+    async fn provider_only_tries_blocked_udp_for_five_minutes_and_then_rarely() {
+        let stun = Source::new("stun-cloudflare", BehindFirewall("stun", 0));
         let sentinel = Sentinel { unlimited: Some(stun), ..behind_firewall(0) };
 
-        let mut over_udp = Vec::new();
-        for question in 0..40 {
+        // The seconds at which a question has first waited for an answer over UDP.
+        let mut delayed = Vec::new();
+        for second in (0..20 * 60).step_by(30) {
             let start = Instant::now();
             assert_eq!(sentinel.ask(&line(Family::V4)).await, Some(ADDRESS));
-            if start.elapsed() == UDP_WAIT {
-                over_udp.push(question);
+            if !start.elapsed().is_zero() {
+                assert_eq!(start.elapsed(), Duration::from_secs(1));
+                delayed.push(second);
             }
             tokio::time::sleep_until(start + Duration::from_secs(30)).await;
         }
-        assert_eq!(over_udp, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 20, 31]);
+
+        let (first, later) = delayed.split_at(10);
+        assert_eq!(first, [0, 30, 60, 90, 120, 150, 180, 210, 240, 270], "every question");
+        assert_eq!(later, [600, 930], "more than five minutes apart");
     }
 
     #[dynflare_testkit::test(start_paused)]

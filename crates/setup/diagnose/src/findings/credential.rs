@@ -297,12 +297,17 @@ mod tests {
 
     #[test]
     fn a_temporary_fault_is_a_warning_and_any_other_an_error() {
-        for class in FaultClass::ALL {
-            let expected = if class.policy().is_temporary() {
-                ProblemLevel::Warning
-            } else {
-                ProblemLevel::Error
-            };
+        for (class, expected) in [
+            (FaultClass::Denied, ProblemLevel::Error),
+            (FaultClass::NoSuchZone, ProblemLevel::Error),
+            (FaultClass::NoSuchName, ProblemLevel::Error),
+            (FaultClass::Invalid, ProblemLevel::Error),
+            (FaultClass::Barred, ProblemLevel::Error),
+            (FaultClass::RateLimited, ProblemLevel::Warning),
+            (FaultClass::Unavailable, ProblemLevel::Warning),
+            (FaultClass::Unconfirmed, ProblemLevel::Warning),
+            (FaultClass::Unexpected, ProblemLevel::Warning),
+        ] {
             let found = findings(&token(Err(Fault::new(class, "it has failed")), Vec::new()));
             assert_eq!(found[0].0, expected, "{class:?}");
         }
