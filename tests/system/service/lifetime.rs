@@ -29,11 +29,11 @@ async fn the_service_of_7aeecf7a_keeps_working() {
 }
 
 #[dynflare_testkit::test(multi_thread)]
-async fn the_service_of_18be06ae_keeps_working() {
+async fn the_service_of_0_2_0_keeps_working() {
     for (is_lxc, has_page) in
         [(true, true), (true, false), (false, true), (false, false)].into_iter().take(length(1, 4))
     {
-        live_through(SetUp { version: "18be06ae", is_lxc, has_page });
+        live_through(SetUp { version: "0.2.0", is_lxc, has_page });
     }
 }
 

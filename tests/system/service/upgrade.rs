@@ -1,5 +1,5 @@
 //! Upgrades of the services that released versions have installed. `released` has the files that
-//! they have written.
+//! they have written. Several releases had the version 0.1.0, so these are named by their commits.
 
 use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{shell, submit, succeed};
