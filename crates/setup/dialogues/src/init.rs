@@ -281,8 +281,10 @@ async fn add_names(
 ) -> Result<PreparedEdit, EditError> {
     options.records = ask_names(&options.records, terminal).await?;
     options.audience = terminal.audience(arguments.yes);
-    let mut edit =
+    let addition =
         manage::names::add(draft, &mut options, &arguments.credentials, terminal).await?;
+
+    let mut edit = terminal.ask_about_zone(addition).await?;
     terminal.review_before_start(&mut edit, arguments.yes).await?;
     Ok(edit)
 }

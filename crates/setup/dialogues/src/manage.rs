@@ -12,7 +12,7 @@ pub mod page;
 mod removal;
 mod unsaved_options;
 
-use crate::prompt;
+use crate::prompt::{self, StepOutcome};
 use crate::terminal::TerminalSession;
 pub(crate) use arguments::ignored_type;
 pub use arguments::{AddArgs, EditCommand, LoginArgs, RemoveArgs, SetArgs};
@@ -84,15 +84,16 @@ async fn change_until_accepted(
     unsaved_options::explain_invalid_source(command, terminal);
 
     let mut answers = EarlierAnswers::default();
-    let mut questions = prompt::questions_asked();
+    // A script can have a terminal too, so only a user who has answered a question is asked again.
+    let mut has_user = false;
     loop {
-        let result = Box::pin(change(command, &mut answers, terminal, interrupt)).await;
-        let has_asked = prompt::questions_asked() > questions;
-        questions = prompt::questions_asked();
+        let attempt = Box::pin(change(command, &mut answers, terminal, interrupt));
+        let StepOutcome { result, has_asked } = prompt::run_step(attempt).await;
+        has_user |= has_asked;
 
         match (result, &mut answers.credentials) {
             (Err(error @ EditError::Denied(_)), Some(account))
-                if has_asked && command.asks_for_credentials() =>
+                if has_user && command.asks_for_credentials() =>
             {
                 let text = error.text(ProblemLevel::Error);
                 terminal
@@ -134,9 +135,9 @@ async fn change(
         return Ok(());
     }
 
-    let questions = prompt::questions_asked();
-    let (mut edit, mut planned) =
-        until_set(interrupt, Box::pin(prepare(command, answers, terminal))).await?;
+    let questions = until_set(interrupt, Box::pin(prepare(command, answers, terminal)));
+    let StepOutcome { result, has_asked } = prompt::run_step(questions).await;
+    let (mut edit, mut planned) = result?;
     if terminal.is_dry_run() {
         let end = format!("{}\nnothing was changed", edit.draft.differences());
         let mut result = TaskResult { lines: planned.lines, ..TaskResult::default() };
@@ -149,7 +150,7 @@ async fn change(
     }
 
     let lock = until_set(interrupt, terminal.lock(&edit.draft)).await?;
-    if edit.draft.check_unchanged().is_err() && prompt::questions_asked() == questions {
+    if edit.draft.check_unchanged().is_err() && !has_asked {
         // Another task was faster. The user must not be asked while checks wait for the lock.
         let terminal = TerminalSession { is_interactive: false, ..terminal.clone() };
         (edit, planned) =
@@ -193,21 +194,7 @@ async fn prepare(
     draft.check_user()?;
 
     let mut edit = match command {
-        EditCommand::Add(add) => {
-            draft.prefer_saved_credentials();
-            let mut options = add.to_options(&draft)?;
-            options.audience = terminal.audience(add.yes);
-            options.needs_new_account = answers.needs_new_account;
-            options.account = answers.credentials.take();
-            if let Some(records) = answers.records.take() {
-                options.records = records;
-            }
-
-            let edit = names::add(draft, &mut options, &add.credentials, terminal).await?;
-            answers.records = Some(options.records);
-            answers.credentials = options.account;
-            edit
-        }
+        EditCommand::Add(add) => prepare_addition(draft, add, answers, terminal).await?,
         EditCommand::Set(set) => {
             let dropped = if set.keep_records {
                 RemovalKind::KeepRecords
@@ -235,7 +222,6 @@ async fn prepare(
     };
 
     edit.draft.check_writable()?;
-    terminal.ask_about_zone(&mut edit).await?;
     let planned = terminal.plan(&mut edit).await?;
     if !std::mem::replace(&mut answers.has_seen_options, true) {
         Box::pin(unsaved_options::warn(command, &edit, &planned, terminal)).await?;
@@ -243,6 +229,30 @@ async fn prepare(
 
     let planned = terminal.review(&mut edit, planned, command.is_confirmed()).await?;
     Ok((edit, planned))
+}
+
+/// Asks for the account of the new hostnames if necessary, and then about their zones.
+async fn prepare_addition(
+    mut draft: ConfigDraft,
+    add: &AddArgs,
+    answers: &mut EarlierAnswers,
+    terminal: &TerminalSession<'_>,
+) -> Result<PreparedEdit, EditError> {
+    draft.prefer_saved_credentials();
+    let mut options = add.to_options(&draft)?;
+    options.audience = terminal.audience(add.yes);
+    options.needs_new_account = answers.needs_new_account;
+    options.account = answers.credentials.take();
+    if let Some(records) = answers.records.take() {
+        options.records = records;
+    }
+
+    let addition = names::add(draft, &mut options, &add.credentials, terminal).await?;
+    answers.records = Some(options.records);
+    answers.credentials = options.account;
+
+    addition.draft().check_writable()?;
+    terminal.ask_about_zone(addition).await
 }
 
 /// Adds the targets of notification URLs, and sends a test message to them.

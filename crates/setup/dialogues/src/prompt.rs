@@ -12,16 +12,15 @@ mod edited_line;
 mod editor;
 mod hidden_answer;
 mod keys;
+mod step;
 
 pub(crate) use editor::ListItem;
+pub(crate) use step::{StepOutcome, run_step};
 
 use dynflare_command::terminal;
 use dynflare_net::secret::Secret;
 use dynflare_provider::registry::FieldLines;
 use std::io::{self, BufRead, IsTerminal};
-use std::sync::atomic::{AtomicUsize, Ordering};
-
-static QUESTIONS: AtomicUsize = AtomicUsize::new(0);
 
 /// The reason why there is no answer.
 #[derive(Debug, derive_more::From)]
@@ -61,11 +60,6 @@ pub(crate) fn has_waiting_input() -> bool {
     false
 }
 
-/// The number of questions so far. A step that has asked one cannot be repeated without the user.
-pub(crate) fn questions_asked() -> usize {
-    QUESTIONS.load(Ordering::Relaxed)
-}
-
 fn print(text: &str) {
     editor::print(&mut io::stderr(), text);
 }
@@ -78,7 +72,7 @@ pub(crate) async fn line(prompt: &str) -> Result<String, PromptError> {
         return Ok(with_single_keys(edit).await?.trim().to_owned());
     }
 
-    QUESTIONS.fetch_add(1, Ordering::Relaxed);
+    step::note_question();
     print(prompt);
     let line = tokio::task::spawn_blocking(|| io::stdin().lines().next())
         .await
@@ -153,7 +147,7 @@ pub(crate) async fn secret(prompt: &str, lines: FieldLines) -> Result<Secret, Pr
 async fn with_single_keys<T: Send + 'static>(
     ask: impl FnOnce() -> Result<T, PromptError> + Send + 'static,
 ) -> Result<T, PromptError> {
-    QUESTIONS.fetch_add(1, Ordering::Relaxed);
+    step::note_question();
     let _hidden = HiddenInput::begin()?;
     tokio::task::spawn_blocking(ask).await.map_err(io::Error::other)?
 }

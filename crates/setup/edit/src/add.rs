@@ -1,47 +1,63 @@
-//! Adds names, or moves them to another account. [`account_search`] finds the account that can
-//! update each of them.
+//! Adds hostnames, or moves them to another account. This has the shape of an update check:
 //!
-//! For a person, the new entries also fit what the zone already has: [`existing_types`] keeps the
-//! record types, [`followed_name`] leaves out aliases, and [`zone_survey`] prepares the questions
-//! about the proxy and the other hostnames.
+//! 1. [`account_search`] finds the account of each typed hostname, and writes a first entry for it.
+//! 2. [`gather`] collects the [`facts`]: the existing records, the zones, our addresses, and NAT.
+//! 3. [`decision`] chooses the final entries, the [`questions`] and the notes. It has no effects.
+//! 4. [`apply`] writes that decision into the draft.
+//!
+//! Once a person has answered the questions, the [`Addition`] repeats the last two steps.
 
 mod account_search;
-mod answers;
+mod addition;
+mod apply;
 mod candidates;
-mod existing_types;
+mod decision;
+mod facts;
 mod followed_name;
+mod gather;
 mod missing_account;
 mod moves;
 mod new_entry;
+mod notes;
+pub mod questions;
 mod trial;
-mod zone_survey;
 
 use crate::accounts::{self, NewAccount};
 use crate::draft::ConfigDraft;
-use crate::entries::{ConfigEntries, ConfigEntry, list_names};
-use crate::entry_parts::{EntryEdit, EntryHead};
-use crate::file_edit::FileEdit;
-use crate::nat_warning::{self, NatCheck};
+use crate::entries::list_names;
+use crate::nat_warning::NatCheck;
 use crate::options::{self, OptionRequest};
-use crate::own_addresses::OwnAddresses;
 use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
 use crate::summary::TaskSummary;
-use crate::zone_choices::AddAudience;
 use crate::{EditError, write_test};
 use account_search::AccountSearch;
-use dynflare_config::{RecordSelector, RecordSettings, Settings};
+pub use addition::Addition;
+use decision::AddDecision;
+use dynflare_config::Settings;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;
 use dynflare_net::debug_log;
 use dynflare_net::suggest::quoted_list;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
+use facts::AddFacts;
+use gather::FactSources;
 use itertools::Itertools as _;
 pub use missing_account::{AccountRefusal, MissingAccount, similar_name, suggest_provider};
 use new_entry::{NewEntry, SortedRequests, sort_requests};
+use questions::AddQuestions;
 use std::collections::{BTreeMap, BTreeSet};
-use zone_survey::ZoneSurvey;
+
+/// Who adds hostnames.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub enum AddAudience {
+    /// Gets exactly the hostnames that it has named. What else the zone has only leads to warnings.
+    #[default]
+    Script,
+    /// Gets entries that fit the existing records, and answers questions about the rest of the zone.
+    Person,
+}
 
 /// What to add.
 #[derive(Clone, Default)]
@@ -107,89 +123,94 @@ pub enum AddError {
     Other(EditError),
 }
 
-/// Adds the records to the draft. A name that the account has already only gets the given options.
-pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<PreparedEdit, AddError> {
-    let mut edit = PreparedEdit { kind: TaskKind::Add, ..PreparedEdit::new(draft) };
-    edit.audience = options.audience;
+/// Prepares the new entries. A name that the account has already only gets the given options.
+pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Addition, AddError> {
+    let audience = options.audience;
+    let mut edit = PreparedEdit::of_kind(TaskKind::Add, draft);
     let before = edit.draft.settings_without_secrets()?;
     let accounts = accounts::all(&edit.draft)?;
+    let requests = sort_requests(&mut edit, options, &accounts, &before)?;
 
-    let SortedRequests { new, existing, further_types } =
-        sort_requests(&mut edit, options, &accounts, &before)?;
-    debug_log::note_new_hostnames(new.iter().map(NewEntry::name));
-    let automatic = new.iter().filter(|entry| entry.types.is_none());
-    let automatic: BTreeSet<_> = automatic.map(|entry| entry.name().clone()).collect();
-    let new_names = new.iter().map(|entry| entry.name().clone()).collect_vec();
-    let adds_names = !new.is_empty() && !options.moves_names;
-    let is_guided = adds_names && options.audience == AddAudience::Person;
-    let nat_check = (is_guided || !automatic.is_empty()).then(|| NatCheck::start(&before));
+    // The router may need a second, so it is asked while the providers are.
+    let nat_check = needs_nat_check(&requests.new, options).then(|| NatCheck::start(&before));
+    Box::pin(write_typed_entries(&mut edit, requests, options, &accounts, &before)).await?;
 
-    Box::pin(moves::read_previous_answers(&mut edit, &new)).await?;
-    AccountSearch { options, accounts: &accounts, before: &before, pending: new }
-        .run(&mut edit)
-        .await?;
-    let added = [names_with_entry(&edit, &new_names), further_types].concat();
-    summarize(&mut edit, &added, &existing, options, accounts.len());
-    options::change(&mut edit, &existing, RemovalKind::DeleteRecords)?;
-    note_other_accounts(&mut edit, &before);
-
-    // With chosen types, it is up to the caller's own plan whether unreadable secrets are an error.
-    if adds_names && (!automatic.is_empty() || edit.round_settings().is_ok()) {
-        Box::pin(fit_new_names(&mut edit, options, &automatic, nat_check, &before)).await?;
+    if !needs_facts(&edit, options) {
+        let questions = AddQuestions::default();
+        return Ok(Addition { audience, questions, typed: edit, facts: AddFacts::default() });
     }
-    Ok(edit)
+    let settings = edit.round_settings()?;
+    let events = edit.plan_in_advance(&settings).await?;
+    let sources =
+        FactSources { edit: &edit, events: &events, options, settings: &settings, before: &before };
+    let facts = Box::pin(sources.gather(nat_check)).await?;
+
+    let decision = decision::decide(&facts, audience, None);
+
+    // The setup leaves the first update to the service, so it must find these problems now.
+    if audience == AddAudience::Script && options.accepts_untested {
+        edit.warnings.extend(followed_name::alias_warnings(&events));
+    }
+    if options.tests_writing {
+        let events = without_dropped_types(events, &decision);
+        Box::pin(test_new_account(&mut edit, &events, &settings)).await?;
+    }
+
+    let questions = decision.questions;
+    Ok(Addition { audience, questions, typed: edit, facts })
 }
 
-/// Plans the first update, and adapts the new entries to what it finds. The user has chosen no
-/// types for the `automatic` names.
-async fn fit_new_names(
+/// A script that names all types gets no advice about the connection.
+fn needs_nat_check(new: &[NewEntry], options: &AddOptions) -> bool {
+    let is_guided = options.audience == AddAudience::Person && !options.moves_names;
+    new.iter().any(|entry| is_guided || entry.types.is_none())
+}
+
+/// Gives each new hostname an account and an entry, and the existing ones their options.
+async fn write_typed_entries(
     edit: &mut PreparedEdit,
+    SortedRequests { new, existing, further_types }: SortedRequests,
     options: &AddOptions,
-    automatic: &BTreeSet<DomainName>,
-    nat_check: Option<NatCheck>,
+    accounts: &BTreeMap<String, &'static ProviderInfo>,
     before: &Settings,
 ) -> Result<(), AddError> {
-    let settings = edit.round_settings()?;
-    let all_events = edit.plan_round(&settings).await?;
-    edit.planned = Some(all_events.clone());
+    debug_log::note_new_hostnames(new.iter().map(NewEntry::name));
+    let new_names = new.iter().map(|entry| entry.name().clone()).collect_vec();
 
-    match options.audience {
-        AddAudience::Person => {
-            Box::pin(existing_types::keep(edit, automatic, &all_events, before)).await?;
-        }
-        // Other tasks fail with an error about the alias.
-        AddAudience::Script if options.accepts_untested => {
-            edit.warnings.extend(followed_name::alias_warnings(&all_events));
-        }
-        AddAudience::Script => {}
-    }
-    let mut events = all_events.clone();
-    events.retain(|event| edit.named.contains_key(&event.account_rrset_key()));
+    Box::pin(moves::read_previous_answers(edit, &new)).await?;
+    AccountSearch { options, accounts, before, pending: new }.run(edit).await?;
 
-    if options.tests_writing {
-        Box::pin(test_new_account(edit, &events, &settings)).await?;
-    }
-
-    let nat = match nat_check {
-        Some(check) => check.finish(&all_events).await,
-        None => None,
-    };
-    let survey = ZoneSurvey {
-        events: &events,
-        addresses: OwnAddresses::of_round(&all_events),
-        is_address_shared: nat_warning::is_address_shared(nat.as_ref(), &all_events),
-        settings: &settings,
-        before,
-    };
-    Box::pin(survey.run(edit)).await?;
-
-    if !automatic.is_empty() {
-        if events.iter().any(|event| event.key.rtype == RecordType::A) {
-            edit.note_all(nat.as_ref().and_then(nat_warning::warning));
-        }
-        leave_out_unknown_ipv6(edit, &events, before)?;
-    }
+    let added = [names_with_entry(edit, &new_names), further_types].concat();
+    summarize(edit, &added, &existing, options, accounts.len());
+    options::change(edit, &existing, RemovalKind::DeleteRecords)?;
+    note_other_accounts(edit, before);
     Ok(())
+}
+
+/// Whether there is anything to decide. A hostname that moves keeps its entry as it is.
+fn needs_facts(edit: &PreparedEdit, options: &AddOptions) -> bool {
+    if options.moves_names || !edit.named.values().any(|named| named.is_new_entry) {
+        return false;
+    }
+
+    // With chosen types, it is up to the caller's own plan whether unreadable secrets are an error.
+    edit.named.values().any(|named| named.has_automatic_types) || edit.round_settings().is_ok()
+}
+
+/// The planned updates that remain after a decision.
+fn without_dropped_types(
+    mut events: Vec<RecordEvent>,
+    decision: &AddDecision<'_>,
+) -> Vec<RecordEvent> {
+    let mut dropped = BTreeSet::new();
+    for entry in &decision.entries {
+        let planned = entry.hostname.planned_types().into_iter();
+        let types = planned.filter(|rtype| !entry.types.contains(rtype));
+        dropped.extend(types.map(|rtype| entry.hostname.key(rtype)));
+    }
+
+    events.retain(|event| !dropped.contains(&event.account_rrset_key()));
+    events
 }
 
 /// The names without the aliases that were left out.
@@ -270,67 +291,4 @@ fn note_other_accounts(edit: &mut PreparedEdit, before: &Settings) {
     if !others.is_empty() {
         edit.note(format!("the configuration also still contains {}", list_names(&others)));
     }
-}
-
-/// The events without an agreed address, except for the entries whose IPv4 address is unknown, too.
-fn unknown_ipv6_events(events: &[RecordEvent]) -> Vec<&RecordEvent> {
-    let unknown = events.iter().filter(|event| event.outcome.is_not_agreed());
-    let unknown_ipv4 = unknown.clone().filter(|event| event.key.rtype == RecordType::A);
-    let entries_without_ipv4: BTreeSet<_> = unknown_ipv4.map(|event| &event.entry.text).collect();
-
-    unknown.filter(|event| !entries_without_ipv4.contains(&event.entry.text)).collect()
-}
-
-/// The head that limits the entry of an event to IPv4. It has the zone that was found for the A
-/// record.
-fn ipv4_head(event: &RecordEvent, events: &[RecordEvent]) -> EntryHead {
-    let ipv4_event = events.iter().find(|other| other.entry.text == event.entry.text);
-    EntryHead::Complete {
-        account: event.account.clone(),
-        zone: ipv4_event.and_then(|ipv4| ipv4.zone.clone()),
-        types: vec![RecordType::A],
-        name: event.key.name.clone(),
-    }
-}
-
-/// Limits the new records to IPv4 if the IPv6 address cannot be found. A family that this machine
-/// certainly lacks is skipped until it has one, but an unknown address would be reported as a
-/// failure in every check.
-fn leave_out_unknown_ipv6(
-    edit: &mut PreparedEdit,
-    events: &[RecordEvent],
-    before: &Settings,
-) -> Result<(), EditError> {
-    let configured: BTreeSet<_> =
-        before.all_records().map(RecordSettings::account_rrset_key).collect();
-    let settings = edit.draft.settings_without_secrets()?;
-    let entries = ConfigEntries::new(&settings);
-
-    let mut heads = BTreeMap::new();
-    let mut names = Vec::new();
-    for event in unknown_ipv6_events(events) {
-        if configured.contains(&event.account_rrset_key()) {
-            continue;
-        }
-
-        let selector = RecordSelector {
-            account: Some(event.account.clone()),
-            name: event.key.name.to_string(),
-            types: vec![event.key.rtype],
-        };
-        for entry in entries.find(&selector).into_iter().filter(ConfigEntry::is_partly_selected) {
-            heads.extend(entry.edits(EntryEdit::of_head(ipv4_head(event, events))));
-            edit.named.remove(&event.account_rrset_key());
-            names.push(entry.label);
-        }
-    }
-
-    if !heads.is_empty() {
-        edit.apply(&FileEdit::ChangeEntries(heads))?;
-        edit.note(format!(
-            "only IPv4 is published for {}, because IPv6 does not work here",
-            list_names(&names)
-        ));
-    }
-    Ok(())
 }

@@ -136,11 +136,6 @@ impl Facts<'_> {
             return None;
         }
 
-        // A new hostname has its own question.
-        if self.edit.choices.proxies.iter().any(|choice| choice.name == *change.name()) {
-            return None;
-        }
-
         let entry = keys.iter().find_map(|key| self.configured.get(key));
         let becomes_public = match &change.after {
             Some(after) if after.has_own_records() => !has_only_local_addresses(&after.values()),

@@ -48,7 +48,6 @@ pub mod transaction;
 pub mod unconfigured;
 pub mod unlisted_names;
 mod write_test;
-pub mod zone_choices;
 mod zone_listing;
 
 use dynflare_command::exit::Exit;

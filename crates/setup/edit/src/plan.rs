@@ -92,7 +92,7 @@ impl PreparedEdit {
         Ok(effect)
     }
 
-    async fn plan_records(&self) -> Result<(DnsEffect, Vec<AnswerChange>), EditError> {
+    async fn plan_records(&mut self) -> Result<(DnsEffect, Vec<AnswerChange>), EditError> {
         let state = self.saved_state()?;
         let mut effect = DnsEffect::default();
         let mut cleaner = Cleaner::default();
@@ -100,10 +100,7 @@ impl PreparedEdit {
         if self.updates_records() {
             let settings = self.round_settings()?;
             cleaner = settings.cleaner();
-            effect.events = match &self.planned {
-                Some(events) => events.clone(),
-                None => self.plan_round(&settings).await?,
-            };
+            effect.events = self.take_plan(&settings).await?;
             effect.lines = self.describe(&effect.events, RoundMode::Plan, &settings)?;
             effect.replaces_address =
                 effect.events.iter().any(|event| replaces_address(event, &state));

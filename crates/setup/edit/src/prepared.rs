@@ -13,7 +13,6 @@ use crate::forgetting::ForgettingTime;
 use crate::long_ttl::LongTtl;
 use crate::name_answer::NameAnswer;
 use crate::summary::TaskSummary;
-use crate::zone_choices::{AddAudience, ZoneChoices};
 use dynflare_config::Settings;
 use dynflare_config::record::removes_option;
 use dynflare_core::name::DomainName;
@@ -55,10 +54,6 @@ pub struct PreparedEdit {
     pub notes: Vec<Hint>,
     /// What the user should know beforehand about the zones of new hostnames.
     pub warnings: Vec<Problem>,
-    /// Whether a person or a script adds the hostnames.
-    pub audience: AddAudience,
-    /// The questions that a person must still answer about their zones.
-    pub choices: ZoneChoices,
     /// The consequences to which the user must agree, apart from those in DNS.
     pub consequences: Vec<String>,
     /// The records that the user has named. They are updated unless they are paused.
@@ -80,9 +75,9 @@ pub struct PreparedEdit {
     pub long_ttls: Vec<LongTtl>,
     /// Those for which the user has accepted the recommended one.
     pub(super) shortened_ttls: Vec<LongTtl>,
-    /// The outcomes of a round that has planned the current draft, so that the providers need not
-    /// be asked again.
-    pub planned: Option<Vec<RecordEvent>>,
+    /// A round that has planned the current draft. The next [plan](Self::plan) uses it instead of
+    /// asking the providers again.
+    planned: Option<Vec<RecordEvent>>,
 }
 
 /// What the user has asked for one record.
@@ -97,6 +92,8 @@ pub(super) struct NamedRecord {
     pub(super) turns_proxy_off: bool,
     /// Whether this task adds its entry to the configuration.
     pub(super) is_new_entry: bool,
+    /// Whether the user has named no types for that entry.
+    pub(super) has_automatic_types: bool,
     /// Whether its hostname keeps all addresses that it has from a wildcard.
     pub(super) has_matching_wildcard: bool,
     /// Whether only its provider suggests that the account has this name.
@@ -128,6 +125,11 @@ impl PreparedEdit {
         Self { draft, ..Self::default() }
     }
 
+    /// The same for another kind of task.
+    pub(crate) fn of_kind(kind: TaskKind, draft: ConfigDraft) -> Self {
+        Self { kind, draft, ..Self::default() }
+    }
+
     /// Adds something that the user should know afterwards.
     pub fn note(&mut self, note: impl Into<Hint>) {
         self.notes.push(note.into());
@@ -141,8 +143,13 @@ impl PreparedEdit {
     /// Applies a change to the draft.
     pub(crate) fn apply(&mut self, edit: &FileEdit) -> Result<(), EditError> {
         edit.apply(&mut self.draft)?;
-        self.planned = None;
+        self.discard_plan();
         Ok(())
+    }
+
+    /// Makes the next plan ask the providers.
+    pub(crate) fn discard_plan(&mut self) {
+        self.planned = None;
     }
 
     /// Whether Dynflare no longer manages some records afterwards.

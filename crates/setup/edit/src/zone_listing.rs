@@ -40,11 +40,6 @@ pub(crate) struct ListingError {
 }
 
 impl ZoneListing {
-    /// Whether a planned record is in this zone.
-    pub(crate) fn contains(&self, event: &RecordEvent) -> bool {
-        event.account == self.account && event.zone.as_ref() == Some(&self.zone)
-    }
-
     /// The addresses of the hostnames with the proxy, or of those without it.
     pub(crate) fn addresses(&self, with_proxy: bool) -> BTreeSet<IpAddr> {
         let names = self.names.values().filter(|records| has_proxy(records) == with_proxy);

@@ -13,13 +13,13 @@ use dynflare_config::{Environment, secret_from_prompt_answer};
 use dynflare_daemon::page::{GUIDED_FIELD, hidden, prose};
 use dynflare_edit::EditError;
 use dynflare_edit::accounts::NewAccount;
-use dynflare_edit::add::{self, AccountRefusal, AddError, AddOptions, MissingAccount};
+use dynflare_edit::add::{
+    self, AccountRefusal, AddAudience, AddError, AddOptions, Addition, MissingAccount,
+};
 use dynflare_edit::config_keys::is_reference;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::entries::{append_options, parse_address_types, split_records};
-use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::providers::{self, asked_fields};
-use dynflare_edit::zone_choices::AddAudience;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
@@ -37,14 +37,14 @@ use std::collections::BTreeMap;
 /// The fields of the first page, besides the names.
 const OPTION_FIELDS: [&str; 4] = [GUIDED_FIELD, "proxied", "source", "types"];
 
-/// Returns the change, or the page with the next question. `options` has the answers from the
+/// Returns the new hostnames, or the page with the next question. `options` has the answers from the
 /// command line. The caller passes the same `kept` with each request.
 pub async fn answer(
     draft: ConfigDraft,
     mut options: AddOptions,
     page: &FormPage,
     kept: &mut Option<KeptAccount>,
-) -> Result<PreparedEdit, ServerResponse> {
+) -> Result<Addition, ServerResponse> {
     let form = &page.form;
     let reused = kept.take().and_then(|account| account.reuse(page));
     options.audience =
@@ -71,7 +71,7 @@ pub async fn answer(
     }
 
     match add::prepare(draft.clone(), &options).await {
-        Ok(edit) => Ok(edit),
+        Ok(addition) => Ok(addition),
         Err(AddError::NoAccount(missing)) => match options.account {
             Some(account) => Err(ask_for_correction(account, &missing, page, kept)),
             None => Err(ask_for_account(&draft, &options, &missing, page).await),
@@ -162,7 +162,7 @@ async fn ask_for_account(
 }
 
 /// The form that was sent, after its change has failed.
-pub(super) fn form_again(page: &FormPage, problems: &[Problem]) -> ServerResponse {
+pub fn form_again(page: &FormPage, problems: &[Problem]) -> ServerResponse {
     match registry::find(page.form.text("provider")) {
         Some(info) => credentials_page(page, info, problems, &html! {}),
         None => names_page(page, problems),

@@ -3,14 +3,17 @@
 use crate::form::FormData;
 use crate::zone_fields;
 use dynflare_edit::EditError;
+use dynflare_edit::add::questions::AddQuestions;
+use dynflare_edit::add::{AddAudience, Addition};
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
-use dynflare_edit::zone_choices::AddAudience;
 use dynflare_report::words::capitalize;
 
 /// A change that a form has asked for.
 pub(super) struct PageTask {
     pub(super) edit: PreparedEdit,
+    /// The new hostnames, until the user has answered the questions about them.
+    pub(super) addition: Option<Addition>,
     /// What the user reads once it is made.
     pub(super) confirmation: String,
     /// The relative address of the page that shows this.
@@ -27,6 +30,7 @@ impl PageTask {
         let confirmation = summary_sentence(&edit);
         Self {
             edit,
+            addition: None,
             confirmation,
             return_address: return_address.to_owned(),
             question: None,
@@ -34,15 +38,35 @@ impl PageTask {
         }
     }
 
-    /// Applies the user's answers about the rest of the zone.
-    pub(super) fn apply_choices(&mut self, form: &FormData) -> Result<(), EditError> {
-        zone_fields::apply(&mut self.edit, form)?;
+    /// A task that adds hostnames.
+    pub(super) fn for_addition(
+        mut addition: Addition,
+        return_address: &str,
+    ) -> Result<Self, EditError> {
+        let task = Self::new(addition.preview()?, return_address);
+        Ok(Self { addition: Some(addition), ..task })
+    }
+
+    /// The open questions about the zones of new hostnames.
+    pub(super) fn zone_questions(&self) -> Option<&AddQuestions> {
+        let questions = &self.addition.as_ref()?.questions;
+        (!questions.is_empty()).then_some(questions)
+    }
+
+    /// Replaces the change with the one for the user's answers to those questions.
+    pub(super) fn apply_answers(&mut self, form: &FormData) -> Result<(), EditError> {
+        let Some(addition) = self.addition.take() else { return Ok(()) };
+        self.edit = addition.answer(&zone_fields::read_answers(&addition.questions, form))?;
         self.confirmation = summary_sentence(&self.edit);
         Ok(())
     }
 
     /// The most important question that the user must answer before this change, if there is any.
     pub(super) fn required_question(&self, planned: &DnsEffect) -> Option<PageQuestion> {
+        let zone_questions = self.zone_questions();
+        let is_person =
+            self.addition.as_ref().is_some_and(|one| one.audience == AddAudience::Person);
+
         let question = if planned.reveals_address() {
             PageQuestion::new("Make your IP address public?", "Make it public")
         } else if planned.deletes_records {
@@ -56,9 +80,9 @@ impl PageTask {
             PageQuestion::new("Change where this hostname points?", "Replace the address")
         } else if planned.gives_up_record() {
             PageQuestion::new("Stop updating a record?", "Stop updating it")
-        } else if !self.edit.choices.proxies.is_empty() {
+        } else if zone_questions.is_some_and(|questions| !questions.proxies.is_empty()) {
             PageQuestion::new("Keep your IP address hidden?", "Save")
-        } else if !self.edit.choices.offered.is_empty() {
+        } else if zone_questions.is_some() {
             PageQuestion::new("Update your other hostnames too?", "Save")
         } else if !planned.concerns.is_empty() {
             PageQuestion::new("This hostname also has another IP address", "Save")
@@ -66,7 +90,7 @@ impl PageTask {
             question.clone()
         } else if !self.edit.consequences.is_empty() {
             PageQuestion::new("Save the secret in a file?", "Save")
-        } else if self.edit.audience == AddAudience::Person && !self.edit.warnings.is_empty() {
+        } else if is_person && !self.edit.warnings.is_empty() {
             PageQuestion::new("Add the hostname anyway?", "Save")
         } else if !self.edit.long_ttls.is_empty() {
             PageQuestion::new("Shorten the TTL?", "Save")

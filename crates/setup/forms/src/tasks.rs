@@ -196,14 +196,13 @@ impl TaskPages {
 
         let mut options = AddOptions::default();
         loop {
-            let edit =
-                match add::answer(draft.clone(), options.clone(), page, &mut self.kept_account)
-                    .await
-                {
-                    Ok(edit) => edit,
-                    Err(question) => return Ok(question),
-                };
-            match self.review(PageTask::new(edit, PageRoute::Home.address()), page).await {
+            let answered =
+                add::answer(draft.clone(), options.clone(), page, &mut self.kept_account);
+            let task = match answered.await {
+                Ok(addition) => PageTask::for_addition(addition, PageRoute::Home.address())?,
+                Err(question) => return Ok(question),
+            };
+            match self.review(task, page).await {
                 Err(EditError::NameNotAllowed(_)) if !options.needs_new_account => {
                     options.needs_new_account = true;
                 }
@@ -241,7 +240,7 @@ impl TaskPages {
                 }
             }
             (ttl_choice(edit))
-            (zone_fields::render(edit, page))
+            (zone_fields::render(edit, task.zone_questions(), page))
             (hidden("id", &id))
             div.buttons {
                 button.primary { (button) } a.secondary href=(
@@ -270,12 +269,16 @@ impl TaskPages {
 
         // The question may have been open for long, and the user has only agreed to what it showed.
         task.edit.draft.check_unchanged()?;
-        task.edit.planned = None;
         let mut planned = task.edit.plan().await?;
         if planned.lines != shown.lines || planned.previews != shown.previews {
             task.question = Some(PageQuestion::new("Continue?", "Continue"));
             task.is_asked_again = true;
             return self.review(task, page).await;
+        }
+
+        let has_choices = task.zone_questions().is_some();
+        if has_choices {
+            task.apply_answers(&page.form)?;
         }
 
         for (index, concern) in shown.concerns.iter().enumerate() {
@@ -286,11 +289,6 @@ impl TaskPages {
         let shortens_ttls = page.form.has("shorten_ttl");
         if shortens_ttls {
             task.edit.shorten_ttls()?;
-        }
-
-        let has_choices = !task.edit.choices.is_empty();
-        if has_choices {
-            task.apply_choices(&page.form)?;
         }
 
         if shortens_ttls || has_choices || !shown.concerns.is_empty() {

@@ -3,9 +3,8 @@
 use crate::form::FormData;
 use crate::layout::{FormPage, choice};
 use dynflare_daemon::page::{GUIDED_FIELD, PageRoute, hidden, prose};
-use dynflare_edit::EditError;
+use dynflare_edit::add::questions::{AddAnswers, AddQuestions, OfferedName, PROXY_EXPLANATION};
 use dynflare_edit::prepared::PreparedEdit;
-use dynflare_edit::zone_choices::{PROXY_EXPLANATION, ZoneChoices};
 use dynflare_net::idn::to_unicode;
 use maud::{Markup, html};
 
@@ -15,26 +14,29 @@ const OFFERED_FIELD: &str = "also";
 /// The checkbox that turns on the proxy. Its value is the new hostname.
 const PROXY_FIELD: &str = "use_proxy";
 
-/// The warnings and the open questions of a change.
-pub fn render(edit: &PreparedEdit, page: &FormPage) -> Markup {
-    // A form that is shown again keeps the user's answers.
-    let mut choices = edit.choices.clone();
-    if page.is_submitted && page.frame.route != PageRoute::Add {
-        read_answers(&mut choices, &page.form);
-    }
-
+/// The warnings of a change, and its questions if it adds hostnames.
+pub fn render(edit: &PreparedEdit, questions: Option<&AddQuestions>, page: &FormPage) -> Markup {
     html! {
         (warnings(edit))
         (hidden(GUIDED_FIELD, "true"))
-        @if !choices.proxies.is_empty() { (proxy_fields(&choices)) }
-        @if !choices.offered.is_empty() { (offered_fields(&choices)) }
+        @if let Some(questions) = questions { (question_fields(questions, page)) }
     }
 }
 
-/// Changes the draft according to a submitted form.
-pub fn apply(edit: &mut PreparedEdit, form: &FormData) -> Result<(), EditError> {
-    read_answers(&mut edit.choices, form);
-    edit.apply_choices()
+/// The answers in a submitted form.
+pub fn read_answers(questions: &AddQuestions, form: &FormData) -> AddAnswers {
+    let mut answers = AddAnswers::default();
+    for name in questions.offered.iter().map(OfferedName::name) {
+        if form.has_value(OFFERED_FIELD, name.as_str()) {
+            answers.selected.insert(name.clone());
+        }
+    }
+    for name in questions.proxies.iter().map(|question| &question.name) {
+        if !form.has_value(PROXY_FIELD, name.as_str()) {
+            answers.without_proxy.insert(name.clone());
+        }
+    }
+    answers
 }
 
 pub(super) fn warnings(edit: &PreparedEdit) -> Markup {
@@ -49,39 +51,46 @@ pub(super) fn warnings(edit: &PreparedEdit) -> Markup {
     }
 }
 
-fn read_answers(choices: &mut ZoneChoices, form: &FormData) {
-    for offered in &mut choices.offered {
-        offered.is_selected = form.has_value(OFFERED_FIELD, offered.name().as_str());
-    }
-    for proxy in &mut choices.proxies {
-        proxy.uses_proxy = form.has_value(PROXY_FIELD, proxy.name.as_str());
+fn question_fields(questions: &AddQuestions, page: &FormPage) -> Markup {
+    // A form that is shown again keeps the user's answers.
+    let answers = if page.is_submitted && page.frame.route != PageRoute::Add {
+        read_answers(questions, &page.form)
+    } else {
+        questions.preselected_answers()
+    };
+
+    html! {
+        @if !questions.proxies.is_empty() { (proxy_fields(questions, &answers)) }
+        @if !questions.offered.is_empty() { (offered_fields(questions, &answers)) }
     }
 }
 
-fn proxy_fields(choices: &ZoneChoices) -> Markup {
+fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers) -> Markup {
     html! {
         fieldset.hostnames {
             legend { "Cloudflare's proxy" }
             p.quiet { (PROXY_EXPLANATION) " Without it, your address becomes public." }
-            @for proxy in &choices.proxies {
+            @for proxy in &questions.proxies {
                 @let name = proxy.name.as_str();
                 @let label = format!("Use the proxy for {}", to_unicode(name));
-                (choice("checkbox", PROXY_FIELD, name, proxy.uses_proxy, &label))
+                @let is_checked = !answers.without_proxy.contains(&proxy.name);
+                (choice("checkbox", PROXY_FIELD, name, is_checked, &label))
                 @if let Some(warning) = proxy.certificate_warning() { p.quiet { (warning) } }
             }
         }
     }
 }
 
-fn offered_fields(choices: &ZoneChoices) -> Markup {
+fn offered_fields(questions: &AddQuestions, answers: &AddAnswers) -> Markup {
     html! {
         fieldset.hostnames {
             legend { "Other hostnames to update" }
-            p.quiet { (choices.offer_introduction()) }
+            p.quiet { (questions.offer_introduction()) }
             div.fields {
-                @for offered in &choices.offered {
-                    @let name = offered.name().as_str();
-                    (choice("checkbox", OFFERED_FIELD, name, offered.is_selected, &offered.label()))
+                @for offered in &questions.offered {
+                    @let name = offered.name();
+                    @let is_checked = answers.selected.contains(name);
+                    (choice("checkbox", OFFERED_FIELD, name.as_str(), is_checked, &offered.label()))
                 }
             }
         }

@@ -23,6 +23,7 @@ pub mod dyndns2;
 pub mod echo;
 pub mod folder;
 pub mod harness;
+pub mod home_zones;
 pub mod http_server;
 pub mod json_schema;
 pub mod kubernetes;

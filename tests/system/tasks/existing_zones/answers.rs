@@ -75,9 +75,9 @@ async fn a_wildcard_alias_that_leads_elsewhere_needs_a_confirmation() {
     let offer = ("Update them too?", "n");
     let consent = ("This changes where the hostname points", "y");
     for (zone, steps) in [
-        ("*=APEX @=VPS", vec![consent]),
-        ("*=APEX @=APEX", vec![consent]),
-        ("*=APEX @=LAN,6", vec![offer, consent]),
+        ("*=>@ @=VPS", vec![consent]),
+        ("*=>@ @=>@", vec![consent]),
+        ("*=>@ @=LAN,6", vec![offer, consent]),
     ] {
         let Some(owner) = at_terminal(zone).await else { return };
         let shown = owner.talk("add nas.example.org", &steps, 0).await;

@@ -8,23 +8,9 @@ use crate::support::web_ui::{PASSWORD, log_in, start_web_ui};
 use crate::tasks::init::talk_through;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::harness::{TestOutput, TestProcess};
+use dynflare_testkit::home_zones::{self, ZONES, full_name, zone_of};
 use itertools::Itertools;
 use std::fs;
-
-const ZONE: &str = "example.org";
-
-/// The short forms of the values. `4` and `6` are the machine's first addresses, and `44` and `66`
-/// its next ones.
-const VALUES: [(&str, &str, &str); 8] = [
-    ("4", "A", "203.0.113.7"),
-    ("6", "AAAA", "2001:db8:1::7"),
-    ("44", "A", "203.0.113.8"),
-    ("66", "AAAA", "2001:db8:2::7"),
-    ("VPS", "A", "198.51.100.4"),
-    ("LAN", "A", "192.168.1.2"),
-    ("APEX", "CNAME", ZONE),
-    ("TUNNEL", "CNAME", "abc.cfargotunnel.com"),
-];
 
 /// Starts the program only after the terminal has received its answers.
 const AFTER_INPUT: [&str; 3] = [
@@ -50,22 +36,26 @@ pub(super) enum AddingMethod {
 
 pub(super) struct ZoneOwner {
     pub(super) lab: Lab,
+    zones: Vec<&'static str>,
 }
 
 impl ZoneOwner {
-    /// `records` are written as in `@=4+,6+ mail=4`, where `+` stands for the proxy.
+    /// `records` have the notation of [`home_zones`]. The second zone only exists if it has any.
     pub(super) async fn new(records: &str) -> Self {
         let lab = Lab::new().await;
-        lab.cloudflare.add_zone(FakeZone::new(ZONE));
-        for (label, values) in records.split(' ').filter_map(|name| name.split_once('=')) {
-            for value in values.split(',') {
-                lab.cloudflare.add_record(ZONE, record(label, value));
-            }
+        let records = home_zones::parse(records);
+        let used_zones = records.iter().filter_map(|record| zone_of(&record.name));
+        let zones = used_zones.chain([ZONES[0]]).unique().collect_vec();
+        for zone in &zones {
+            lab.cloudflare.add_zone(FakeZone::new(zone));
+        }
+        for record in records {
+            lab.cloudflare.add_record(zone_of(&record.name).expect("a zone"), record);
         }
 
         lab.folder.file("addresses", "203.0.113.7\n2001:db8:1::7\n");
         lab.folder.file("token", TOKEN);
-        let owner = Self { lab };
+        let owner = Self { lab, zones };
         owner.configure(owner.lab.api());
         owner
     }
@@ -183,30 +173,14 @@ impl ZoneOwner {
         self.run("update").await.exits(0);
     }
 
-    /// All records in the notation of [`Self::new`], sorted.
-    pub(super) fn zone(&self) -> String {
-        let mut records = Vec::new();
-        for record in self.lab.cloudflare.records(ZONE) {
-            let label = record.name.strip_suffix(".example.org").unwrap_or("@").to_owned();
-            let (short, ..) =
-                VALUES.iter().find(|(.., value)| *value == record.content).expect("a known value");
-            records.push((label, format!("{short}{}", if record.proxied { "+" } else { "" })));
-        }
-
-        let names = records.into_iter().sorted().into_group_map().into_iter().sorted();
-        names.map(|(label, values)| format!("{label}={}", values.join(","))).join(" ")
+    pub(super) fn records(&self) -> Vec<FakeRecord> {
+        self.zones.iter().flat_map(|zone| self.lab.cloudflare.records(zone)).collect()
     }
-}
 
-fn full_name(label: &str) -> String {
-    if label == "@" { ZONE.to_owned() } else { format!("{label}.{ZONE}") }
-}
-
-fn record(label: &str, value: &str) -> FakeRecord {
-    let short = value.trim_end_matches('+');
-    let (_, rtype, content) = VALUES.iter().find(|(known, ..)| *known == short).expect(value);
-    let record = FakeRecord::new(rtype, &full_name(label), content);
-    if value.ends_with('+') { record.proxied() } else { record.ttl(60) }
+    /// All records in the notation of [`home_zones`], sorted.
+    pub(super) fn zone(&self) -> String {
+        home_zones::describe(&self.records())
+    }
 }
 
 /// What a browser sends if the user changes nothing: the hidden fields and the checked boxes.

@@ -1,7 +1,8 @@
-//! Tables of existing zones. The user accepts every default, and then both addresses change.
+//! Tables of existing zones. The user accepts every default, and then both addresses change. They
+//! show that each way of adding hostnames follows the decision, whose own tests have more zones.
 //!
 //! The columns are the zone, the typed hostnames, the questions at a terminal, and the zone at the
-//! end. [`super::owner`] explains the notation.
+//! end. [`dynflare_testkit::home_zones`] explains the notation.
 
 use super::owner::{AddingMethod, ZoneOwner};
 use dynflare_testkit::requirements::installed;
@@ -12,12 +13,12 @@ const FOR_PEOPLE: &str = r"
 @=4+ www=4+                    | @ new  | Y/n proxy | @=44+ new=44+,66+ www=44+
 @=4+,6+ mail=4                 | @ vpn  | Y/n       | @=44+,66+ mail=44 vpn=44,66
 *=4+ mail=4                    | mail a | Y/n proxy | *=44+ a=44+,66+ mail=44
-*=APEX+ @=4+                   | nas    | y/N proxy | *=APEX+ @=4+ nas=44+,66+
-*=APEX @=4+ mail=4             | nas    | y/N proxy | *=APEX @=4+ mail=4 nas=44+,66+
-*=APEX @=4                     | nas    | y/N       | *=APEX @=4 nas=44,66
+*=>@+ @=4+                   | nas    | y/N proxy | *=>@+ @=4+ nas=44+,66+
+*=>@ @=4+ mail=4             | nas    | y/N proxy | *=>@ @=4+ mail=4 nas=44+,66+
+*=>@ @=4                     | nas    | y/N       | *=>@ @=4 nas=44,66
 home=4                         | home   |           | home=44
 home=6                         | home   |           | home=66
-@=4 www=APEX                   | www @  |           | @=44 www=APEX
+@=4 www=>@                   | www @  |           | @=44 www=>@
 app=TUNNEL+ nas=LAN shop=VPS+  | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS+
 @=4 mail=4                     | laptop | y/N       | @=4 laptop=44,66 mail=4
 @=4 laptop=6                   | laptop | y/N       | @=4 laptop=66

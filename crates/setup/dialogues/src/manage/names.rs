@@ -8,9 +8,8 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record_notation::split_options;
 use dynflare_edit::EditError;
 use dynflare_edit::accounts::NewAccount;
-use dynflare_edit::add::{self, AddError, AddOptions, MissingAccount};
+use dynflare_edit::add::{self, AddError, AddOptions, Addition, MissingAccount};
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{providers, removal};
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_messages::shell::quote;
@@ -24,7 +23,7 @@ pub(crate) async fn add(
     options: &mut AddOptions,
     credentials: &CredentialArgs,
     terminal: &TerminalSession<'_>,
-) -> Result<PreparedEdit, EditError> {
+) -> Result<Addition, EditError> {
     let in_variables = |environment| providers::in_variables(environment).len();
     options.has_credentials = credentials.is_given()
         || in_variables(terminal.environment) > in_variables(&draft.environment);
@@ -34,10 +33,10 @@ pub(crate) async fn add(
         let result =
             terminal.wait("reading the records", add::prepare(draft.clone(), options)).await;
         let missing = match result {
-            Ok(mut edit) => {
-                note_unused_arguments(&mut edit, options);
-                edit.note_all(postponed);
-                return Ok(edit);
+            Ok(mut addition) => {
+                addition.note_all(unused_argument_notes(options));
+                addition.note_all(postponed);
+                return Ok(addition);
             }
             Err(AddError::NoAccount(missing)) => missing,
             Err(AddError::Other(error)) => return Err(error),
@@ -167,16 +166,18 @@ async fn ask_for_correction(
     ask_again(account, &BTreeMap::new(), terminal).await
 }
 
-fn note_unused_arguments(edit: &mut PreparedEdit, options: &AddOptions) {
+fn unused_argument_notes(options: &AddOptions) -> Vec<&'static str> {
+    let mut notes = Vec::new();
     if options.account.is_none() && options.has_credentials {
-        edit.note(
+        notes.push(
             "the given credentials were not needed; to replace the saved ones, run `dynflare \
              login`",
         );
     }
     if options.account.is_none() && options.base_url.is_some() {
-        edit.note("`--base-url` was not needed, because it only applies to a new account");
+        notes.push("`--base-url` was not needed, because it only applies to a new account");
     }
+    notes
 }
 
 fn replace_name(records: &mut [String], name: &DomainName, new: &str) {

@@ -63,10 +63,11 @@ pub(super) async fn extend(
 
     let options = AddOptions { records, accepts_untested: true, ..AddOptions::default() };
     let added = terminal.wait("reading the records", add::prepare(edit.draft, &options)).await;
-    let mut added = added.map_err(|error| match error {
+    let addition = added.map_err(|error| match error {
         AddError::Other(error) => error,
         AddError::NoAccount(missing) => missing.error(),
     })?;
+    let mut added = terminal.ask_about_zone(addition).await?;
 
     if !existing.is_empty() && added.draft.file.records().len() > existing.len() {
         added.notes.insert(0, added.summary.to_string().into());

@@ -52,7 +52,6 @@ impl TerminalSession<'_> {
         edit: &mut PreparedEdit,
         is_confirmed: bool,
     ) -> Result<(), EditError> {
-        self.ask_about_zone(edit).await?;
         let planned = match self.plan(edit).await {
             Ok(planned) => planned,
             Err(_) if !self.is_interactive => DnsEffect::default(),

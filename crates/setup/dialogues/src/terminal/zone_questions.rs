@@ -2,52 +2,65 @@
 
 use crate::prompt;
 use crate::terminal::TerminalSession;
+use dynflare_core::name::DomainName;
 use dynflare_edit::EditError;
+use dynflare_edit::add::Addition;
+use dynflare_edit::add::questions::{AddAnswers, AddQuestions, PROXY_EXPLANATION, ProxyQuestion};
 use dynflare_edit::prepared::PreparedEdit;
-use dynflare_edit::zone_choices::{PROXY_EXPLANATION, ProxyChoice, ZoneChoices};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 impl TerminalSession<'_> {
-    /// Asks the open questions, and changes the draft. A dry run shows the default answers.
-    pub(crate) async fn ask_about_zone(&self, edit: &mut PreparedEdit) -> Result<(), EditError> {
-        for warning in &edit.warnings {
+    /// Asks the open questions, and returns the change. A dry run shows the preselected answers.
+    pub(crate) async fn ask_about_zone(
+        &self,
+        mut addition: Addition,
+    ) -> Result<PreparedEdit, EditError> {
+        let preview = addition.preview()?;
+        for warning in &preview.warnings {
             self.output.problem(warning);
         }
-        if edit.choices.is_empty() {
-            return Ok(());
+
+        let questions = &addition.questions;
+        if questions.is_empty() {
+            return Ok(preview);
         }
 
-        if !self.is_interactive {
-            // The task is repeated without its user, who has not seen these hostnames.
-            edit.choices.offered.clear();
-        } else if !self.is_dry_run() {
-            self.offer_other_names(&mut edit.choices).await?;
-            self.ask_about_proxy(&mut edit.choices.proxies).await?;
-        }
-        edit.apply_choices()
+        let answers = if !self.is_interactive {
+            // The task is repeated without its user, who has not seen the offered hostnames.
+            AddAnswers::default()
+        } else if self.is_dry_run() {
+            questions.preselected_answers()
+        } else {
+            AddAnswers {
+                selected: self.offer_other_names(questions).await?,
+                without_proxy: self.ask_about_proxy(&questions.proxies).await?,
+            }
+        };
+        addition.answer(&answers)
     }
 
-    async fn offer_other_names(&self, choices: &mut ZoneChoices) -> Result<(), EditError> {
-        let count = choices.offered.len();
-        if count == 0 {
-            return Ok(());
+    /// Returns the hostnames that the user selects.
+    async fn offer_other_names(
+        &self,
+        questions: &AddQuestions,
+    ) -> Result<BTreeSet<DomainName>, EditError> {
+        let offered = &questions.offered;
+        if offered.is_empty() {
+            return Ok(BTreeSet::new());
         }
 
-        self.say(choices.offer_introduction());
+        self.say(questions.offer_introduction());
         let mut preselected = BTreeSet::new();
-        for (number, offered) in (1..).zip(&choices.offered) {
-            self.say(&format!("{number:3} {}", offered.label()));
-            if offered.is_selected {
+        for (number, hostname) in (1..).zip(offered) {
+            self.say(&format!("{number:3} {}", hostname.label()));
+            if hostname.is_preselected {
                 preselected.insert(number);
             }
         }
 
-        let selected = self.ask_for_numbers(preselected, count).await?;
-        for (number, offered) in (1..).zip(&mut choices.offered) {
-            offered.is_selected = selected.contains(&number);
-        }
-        Ok(())
+        let numbers = self.ask_for_numbers(preselected, offered.len()).await?;
+        Ok(numbers.iter().map(|number| offered[number - 1].name().clone()).collect())
     }
 
     async fn ask_for_numbers(
@@ -73,20 +86,29 @@ impl TerminalSession<'_> {
         }
     }
 
-    async fn ask_about_proxy(&self, choices: &mut [ProxyChoice]) -> Result<(), EditError> {
-        if !choices.is_empty() {
+    /// Returns the hostnames for which the user declines the proxy.
+    async fn ask_about_proxy(
+        &self,
+        questions: &[ProxyQuestion],
+    ) -> Result<BTreeSet<DomainName>, EditError> {
+        if !questions.is_empty() {
             self.say(PROXY_EXPLANATION);
         }
 
         // Only a yes reveals the address, so an `n` that was meant for another question is safe.
-        for choice in choices {
-            if let Some(warning) = choice.certificate_warning() {
+        let mut declined = BTreeSet::new();
+        for question in questions {
+            let name = &question.name;
+            if let Some(warning) = question.certificate_warning() {
                 self.say(&warning);
             }
-            let question = format!("Bypass it for {}, and make the address public?", choice.name);
-            choice.uses_proxy = !prompt::confirm(&question).await?;
+            if prompt::confirm(&format!("Bypass it for {name}, and make the address public?"))
+                .await?
+            {
+                declined.insert(name.clone());
+            }
         }
-        Ok(())
+        Ok(declined)
     }
 }
 

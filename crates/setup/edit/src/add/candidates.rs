@@ -1,14 +1,16 @@
-//! Chooses the entries for which an account is worth trying, and their zones and types. The
-//! provider is not asked yet.
+//! Chooses the entries for which an account is worth trying, their zones, and the types to read and
+//! to plan. The [decision](crate::add::decision) chooses the final types.
 
 use crate::add::NewEntry;
 use crate::add::account_search::with_parents;
 use crate::add::trial::{AccountTrial, TrialKind};
 use crate::lookup;
+use crate::name_answer::read_from_dns;
 use dynflare_config::Settings;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_provider::registry::AdapterKind;
+use dynflare_provider::Adapter;
+use dynflare_provider::registry::{AdapterKind, ProviderInfo};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
@@ -100,7 +102,7 @@ impl AccountTrial<'_> {
     pub(super) async fn candidates(&self, entries: Vec<NewEntry>) -> Vec<EntryCandidate> {
         let configured_zones = self.records().filter_map(|record| record.zone.clone());
         let mut known_zones = configured_zones.chain(self.info.own_zones()).unique().collect_vec();
-        let default_types = self.default_types();
+        let default_types = self.types_to_plan();
 
         let mut candidates = Vec::new();
         for entry in entries {
@@ -135,20 +137,50 @@ impl AccountTrial<'_> {
         name.longest_zone(&*known).cloned()
     }
 
-    /// The address types of a name without a type at this provider.
-    pub(super) fn all_types(&self) -> Vec<RecordType> {
-        let count = if self.info.needs_account_per_record() { 1 } else { usize::MAX };
-        self.info.families().map(RecordType::from).take(count).collect()
-    }
-
-    /// All types, unless the user has left out IPv6 for all other names.
-    fn default_types(&self) -> Vec<RecordType> {
-        let mut types = self.all_types();
-        if types.len() > 1 && has_only_ipv4(self.before) {
+    /// If the user has left out IPv6 for all other names, it may be broken, and looking up the
+    /// address would only cost time.
+    fn types_to_plan(&self) -> Vec<RecordType> {
+        let mut types = address_types(self.info);
+        if has_only_ipv4(self.before) {
             types.truncate(1);
         }
         types
     }
+
+    /// Plans IPv6 after all for the candidates that have an AAAA record, because it may be ours.
+    /// Returns whether there are any.
+    pub(super) async fn include_existing_ipv6(
+        &self,
+        candidates: &mut [EntryCandidate],
+        adapter: Option<&Adapter>,
+        settings: &Settings,
+    ) -> bool {
+        let all_types = address_types(self.info);
+        let mut limited = candidates.iter_mut().collect_vec();
+        limited.retain(|one| one.entry.types.is_none() && one.types != all_types);
+        let places =
+            limited.iter().map(|one| self.place(one, RecordType::Aaaa, adapter)).collect_vec();
+
+        let in_dns = read_from_dns(&places, settings).await;
+        let at_provider = lookup::records(&places).await;
+
+        let mut has_changed = false;
+        for (candidate, place, result) in itertools::izip!(limited, &places, at_provider) {
+            let is_at_provider = matches!(result, Ok(Some(found)) if !found.records.is_empty());
+            let is_in_dns = in_dns.get(&place.key).is_some_and(|set| !set.values.is_empty());
+            if is_at_provider || is_in_dns {
+                candidate.types.clone_from(&all_types);
+                has_changed = true;
+            }
+        }
+        has_changed
+    }
+}
+
+/// The types that a name without a type can have at this provider.
+pub(super) fn address_types(info: &ProviderInfo) -> Vec<RecordType> {
+    let count = if info.needs_account_per_record() { 1 } else { usize::MAX };
+    info.families().map(RecordType::from).take(count).collect()
 }
 
 /// Whether the user has left out IPv6 for all names.

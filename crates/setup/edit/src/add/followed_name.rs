@@ -6,10 +6,9 @@
 
 use crate::add::candidates::EntryCandidate;
 use crate::add::trial::AccountTrial;
-use crate::add::{AddOptions, NewEntry};
+use crate::add::{AddAudience, AddOptions, NewEntry};
 use crate::name_answer::{MAX_ALIAS_CHAIN, look_up};
 use crate::prepared::PreparedEdit;
-use crate::zone_choices::AddAudience;
 use crate::{EditError, lookup};
 use dynflare_config::Settings;
 use dynflare_config::record::full_name;

@@ -2,9 +2,9 @@
 //! has.
 
 use crate::EditError;
-use crate::add::candidates::EntryCandidate;
+use crate::add::candidates::{EntryCandidate, address_types};
 use crate::add::moves::EntryMoves;
-use crate::add::{AccountRefusal, AddOptions, NewEntry};
+use crate::add::{AccountRefusal, AddAudience, AddOptions, NewEntry};
 use crate::entries::list_names;
 use crate::entry_parts::EntryHead;
 use crate::file_edit::FileEdit;
@@ -12,7 +12,6 @@ use crate::long_ttl::{LongTtl, zone_ttl_notes};
 use crate::lookup::{self, FoundRecords, LookupResult, RecordPlace};
 use crate::name_answer::NameAnswer;
 use crate::prepared::{NamedRecord, PreparedEdit};
-use crate::zone_choices::AddAudience;
 use dynflare_command::exit::Exit;
 use dynflare_config::{AUTOMATIC_TTL, RecordSelector, RecordSettings, Settings};
 use dynflare_core::fault::FaultClass;
@@ -84,7 +83,6 @@ impl AccountTrial<'_> {
         let mut results = Box::pin(results).await.into_iter();
 
         let mut untested = Vec::new();
-        let mut ipv4_only = Vec::new();
         let mut with_zone_ttl = Vec::new();
         let mut moves = EntryMoves::to(self.info);
         for mut candidate in candidates {
@@ -98,9 +96,6 @@ impl AccountTrial<'_> {
             if found.iter().any(Result::is_err) {
                 untested.push(candidate.entry.name().to_string());
             }
-            if candidate.entry.types.is_none() && candidate.types != self.all_types() {
-                ipv4_only.push(candidate.entry.name().to_string());
-            }
             self.accept(edit, &candidate, &found, &mut moves)?;
 
             if self.has_ttl_only_in_dns(&candidate.entry) {
@@ -112,7 +107,6 @@ impl AccountTrial<'_> {
         moves.apply(self.account, edit)?;
         self.note_untested(edit, &untested);
         self.note_reused_credentials(edit);
-        note_ipv4_only(edit, &ipv4_only);
         edit.note_all(zone_ttl_notes(with_zone_ttl, &settings).await);
         Ok(rest)
     }
@@ -322,7 +316,7 @@ impl AccountTrial<'_> {
         let info = self.info;
         let is_zone_found =
             !info.may_need_zone() || (info.capabilities.zone_lookup && zone.is_none());
-        let has_all_types = !info.needs_account_per_record() && *types == self.all_types();
+        let has_all_types = !info.needs_account_per_record() && *types == address_types(info);
 
         let account = self.account.to_owned();
         let name = entry.name().clone();
@@ -365,6 +359,7 @@ impl AccountTrial<'_> {
 
         let mut named = NamedRecord {
             is_new_entry: true,
+            has_automatic_types: entry.types.is_none(),
             is_account_guessed: self.kind == TrialKind::Guessed,
             ..NamedRecord::default()
         };
@@ -453,13 +448,4 @@ impl AccountTrial<'_> {
         let selector = RecordSelector::for_addresses(account, entry.name().as_str());
         Some(LongTtl { selector, current, recommended })
     }
-}
-
-pub(super) fn note_ipv4_only(edit: &mut PreparedEdit, names: &[String]) {
-    let Some(first) = names.first() else { return };
-
-    let note =
-        format!("only IPv4 is published for {}, as for your other hostnames", list_names(names));
-    let command = format!("to add IPv6, run `dynflare set {} type=A+AAAA`", quote(first));
-    edit.note(Hint::from(note).and_command(command, HintAction::set(first, "type", "A+AAAA")));
 }

@@ -13,6 +13,28 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 impl PreparedEdit {
+    /// Plans the records of this change, and keeps the result for [`Self::take_plan`].
+    pub(crate) async fn plan_in_advance(
+        &mut self,
+        settings: &Settings,
+    ) -> Result<Vec<RecordEvent>, EditError> {
+        let events = self.plan_round(settings).await?;
+        self.planned = Some(events.clone());
+        Ok(events)
+    }
+
+    /// The plan that was made in advance, or a new one. The first is only returned once, because a
+    /// caller who plans again wants to know whether the records have changed.
+    pub(crate) async fn take_plan(
+        &mut self,
+        settings: &Settings,
+    ) -> Result<Vec<RecordEvent>, EditError> {
+        match self.planned.take() {
+            Some(events) => Ok(events),
+            None => self.plan_round(settings).await,
+        }
+    }
+
     /// Plans the records of this change with a copy of the saved state.
     pub(crate) async fn plan_round(
         &self,

@@ -8,6 +8,7 @@ use crate::terminal::TerminalSession;
 use dynflare_command::exit::Exit;
 use dynflare_daemon::page::PageRoute;
 use dynflare_edit::EditError;
+use dynflare_edit::add::Addition;
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_forms::layout::{self, FormField, FormPage, choice};
@@ -33,6 +34,8 @@ pub(crate) struct LastPage<'t> {
 
 /// The names and their account, with what the first update will do.
 pub(crate) struct PlannedNames {
+    addition: Addition,
+    /// The change before the answers on this page.
     edit: PreparedEdit,
     planned: Result<DnsEffect, EditError>,
 }
@@ -45,9 +48,11 @@ pub(super) enum SetupResponse {
 
 impl LastPage<'_> {
     /// Asks the provider what would change.
-    pub(super) async fn prepare(&mut self, mut edit: PreparedEdit) {
+    pub(super) async fn prepare(&mut self, mut addition: Addition) -> Result<(), EditError> {
+        let mut edit = addition.preview()?;
         let planned = self.terminal.plan(&mut edit).await;
-        self.prepared = Some(PlannedNames { edit, planned });
+        self.prepared = Some(PlannedNames { addition, edit, planned });
+        Ok(())
     }
 
     /// Shows the form, or saves its answers and installs the service.
@@ -59,7 +64,7 @@ impl LastPage<'_> {
             return SetupResponse::Continue(self.render(page, prepared, &[]));
         }
 
-        let mut result = match self.save(prepared.edit.clone(), page).await {
+        let mut result = match self.save(&prepared.addition, page).await {
             Ok(result) => result,
             Err(error) => {
                 return SetupResponse::Continue(self.render(page, prepared, &error.problems()));
@@ -73,16 +78,12 @@ impl LastPage<'_> {
         SetupResponse::End(render_result(page, &result, service), exit)
     }
 
-    async fn save(
-        &self,
-        mut edit: PreparedEdit,
-        page: &FormPage,
-    ) -> Result<SetupResult, EditError> {
+    async fn save(&self, addition: &Addition, page: &FormPage) -> Result<SetupResult, EditError> {
         let form = &page.form;
+        let mut edit = addition.answer(&zone_fields::read_answers(&addition.questions, form))?;
         if form.has("shorten_ttl") {
             edit.shorten_ttls()?;
         }
-        zone_fields::apply(&mut edit, form)?;
         if !form.text("password").trim().is_empty() {
             manage::page::turn_on(&mut edit, form.text("password").trim())?;
         }
@@ -103,7 +104,7 @@ impl LastPage<'_> {
     fn render(
         &self,
         page: &FormPage,
-        PlannedNames { edit, planned }: &PlannedNames,
+        PlannedNames { addition, edit, planned }: &PlannedNames,
         problems: &[Problem],
     ) -> ServerResponse {
         let offered = StartMethod::offered();
@@ -123,7 +124,7 @@ impl LastPage<'_> {
                 Err(error) => (page.problems(&error.problems())),
             }
             (ttl_choice(edit))
-            (zone_fields::render(edit, page))
+            (zone_fields::render(edit, Some(&addition.questions), page))
             p.quiet {
                 "Nothing has been changed yet. " a href=(PageRoute::Add.address()) { "Start again" }
             }

@@ -37,13 +37,16 @@ impl NamePages {
         }
 
         let draft = self.draft.clone();
-        match add::answer(draft, self.options.clone(), &page, &mut self.kept_account).await {
-            Ok(edit) => {
-                self.were_skipped = !has_form;
-                last_page.prepare(edit).await;
-                layout::redirect(PageRoute::Save.address())
-            }
-            Err(question) => question,
+        let answered = add::answer(draft, self.options.clone(), &page, &mut self.kept_account);
+        let addition = match answered.await {
+            Ok(addition) => addition,
+            Err(question) => return question,
+        };
+
+        self.were_skipped = !has_form;
+        match last_page.prepare(addition).await {
+            Ok(()) => layout::redirect(PageRoute::Save.address()),
+            Err(error) => add::form_again(&page, &error.problems()),
         }
     }
 

@@ -1,57 +1,61 @@
-//! What the user decides after typing a hostname whose zone already has other hostnames. The
+//! What a person decides after typing a hostname whose zone already has other hostnames. The
 //! terminal and the web UI ask the same questions.
 
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
 use dynflare_net::idn::to_unicode;
 use dynflare_report::words::join_and;
+use std::collections::BTreeSet;
 
 /// What the user must know to decide about the proxy.
 pub const PROXY_EXPLANATION: &str = "Cloudflare's proxy hides your IP address. It works for \
                                      websites, but not for VPN, SSH, mail or games.";
 
-/// Who adds hostnames.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub enum AddAudience {
-    /// Gets exactly the hostnames that it has named. What else the zone has only leads to warnings.
-    #[default]
-    Script,
-    /// Gets entries that fit the existing records, and answers the [`ZoneChoices`].
-    Person,
-}
-
-/// The open questions. Each item starts with its default, which the user's answer replaces.
+/// The questions.
 #[derive(Clone, Default)]
-pub struct ZoneChoices {
+pub struct AddQuestions {
     /// The other hostnames that Dynflare could update.
     pub offered: Vec<OfferedName>,
     /// The new hostnames that would reveal a hidden address.
-    pub proxies: Vec<ProxyChoice>,
+    pub proxies: Vec<ProxyQuestion>,
 }
 
-/// A hostname of the zone that the user has not typed.
+/// The answers. Names that no question contains are ignored.
+#[derive(Clone, Default)]
+pub struct AddAnswers {
+    /// The offered hostnames to add.
+    pub selected: BTreeSet<DomainName>,
+    /// The new hostnames that may make the address public.
+    pub without_proxy: BTreeSet<DomainName>,
+}
+
+/// A hostname that the user has not typed.
 #[derive(Clone)]
 pub struct OfferedName {
-    pub(crate) unlisted: UnlistedName,
-    /// Whether it is added.
-    pub is_selected: bool,
+    pub(super) unlisted: UnlistedName,
+    /// Whether it is selected at first.
+    pub is_preselected: bool,
 }
 
 /// A new hostname that only keeps the address hidden with Cloudflare's proxy.
 #[derive(Clone)]
-pub struct ProxyChoice {
-    pub(crate) account: String,
-    pub(crate) zone: DomainName,
+pub struct ProxyQuestion {
+    pub(super) zone: DomainName,
     /// The hostname.
     pub name: DomainName,
-    /// Whether it gets `proxied=true`.
-    pub uses_proxy: bool,
 }
 
-impl ZoneChoices {
+impl AddQuestions {
     /// Whether there is nothing to ask.
     pub fn is_empty(&self) -> bool {
         self.offered.is_empty() && self.proxies.is_empty()
+    }
+
+    /// The preselected hostnames, and the proxy for all new ones.
+    pub fn preselected_answers(&self) -> AddAnswers {
+        let preselected = self.offered.iter().filter(|offered| offered.is_preselected);
+        let selected = preselected.map(|offered| offered.name().clone()).collect();
+        AddAnswers { selected, ..AddAnswers::default() }
     }
 
     /// The text above the offered hostnames.
@@ -65,10 +69,10 @@ impl ZoneChoices {
     }
 }
 
-impl ProxyChoice {
+impl ProxyQuestion {
     /// A warning if browsers would get a TLS error through the proxy.
     pub fn certificate_warning(&self) -> Option<String> {
-        let Self { name, zone, .. } = self;
+        let Self { name, zone } = self;
         if !name.relative_to(zone)?.contains('.') {
             return None;
         }

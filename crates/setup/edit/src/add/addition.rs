@@ -1,0 +1,49 @@
+//! New hostnames whose questions are still open.
+
+use crate::EditError;
+use crate::add::AddAudience;
+use crate::add::apply::apply;
+use crate::add::decision::decide;
+use crate::add::facts::AddFacts;
+use crate::add::questions::{AddAnswers, AddQuestions};
+use crate::draft::ConfigDraft;
+use crate::prepared::PreparedEdit;
+use dynflare_messages::hint::Hint;
+
+/// The result of [`prepare`](crate::add::prepare). The caller shows the [preview](Self::preview),
+/// asks the `questions`, and passes the user's answers to [`answer`](Self::answer).
+pub struct Addition {
+    /// Whether a person or a script adds the hostnames.
+    pub audience: AddAudience,
+    /// What the user must still decide. A script has no questions.
+    pub questions: AddQuestions,
+    /// The typed hostnames with their accounts. Each decision is applied to a new copy of this.
+    pub(super) typed: PreparedEdit,
+    pub(super) facts: AddFacts,
+}
+
+impl Addition {
+    /// The configuration with the typed hostnames.
+    pub fn draft(&self) -> &ConfigDraft {
+        &self.typed.draft
+    }
+
+    /// Adds things that the user should know afterwards.
+    pub fn note_all(&mut self, notes: impl IntoIterator<Item = impl Into<Hint>>) {
+        self.typed.note_all(notes);
+    }
+
+    /// The change before any answer. If there are no questions, this is the final change.
+    pub fn preview(&mut self) -> Result<PreparedEdit, EditError> {
+        let edit = self.typed.clone();
+        // The answers can take long, so the change after them needs a new plan.
+        self.typed.discard_plan();
+
+        apply(&decide(&self.facts, self.audience, None), edit)
+    }
+
+    /// The final change.
+    pub fn answer(&self, answers: &AddAnswers) -> Result<PreparedEdit, EditError> {
+        apply(&decide(&self.facts, self.audience, Some(answers)), self.typed.clone())
+    }
+}

@@ -1,0 +1,118 @@
+//! Writes a [decision](crate::add::decision) into the draft.
+
+use crate::EditError;
+use crate::add::decision::{AddDecision, DecidedEntry, ProxyDecision};
+use crate::add::notes;
+use crate::entries::{ConfigEntries, ConfigEntry, list_names};
+use crate::entry_parts::{EntryEdit, EntryHead, EntryOptions};
+use crate::file_edit::FileEdit;
+use crate::prepared::{NamedRecord, PreparedEdit};
+use crate::unlisted_names::UnlistedName;
+use dynflare_config::RecordSelector;
+use dynflare_core::record::{AccountRrSetKey, RrSetKey};
+use std::collections::BTreeMap;
+
+/// `edit` has the entries as the search for their accounts has written them.
+pub(super) fn apply(
+    decision: &AddDecision<'_>,
+    mut edit: PreparedEdit,
+) -> Result<PreparedEdit, EditError> {
+    change_typed_entries(&decision.entries, &mut edit)?;
+    add_further_entries(&decision.further, &mut edit)?;
+    notes::add(decision, &mut edit)?;
+    Ok(edit)
+}
+
+fn change_typed_entries(
+    decided_entries: &[DecidedEntry<'_>],
+    edit: &mut PreparedEdit,
+) -> Result<(), EditError> {
+    let settings = edit.draft.settings_without_secrets()?;
+    let entries = ConfigEntries::new(&settings);
+
+    let mut changes = BTreeMap::new();
+    for decided in decided_entries {
+        let hostname = decided.hostname;
+        let selector = RecordSelector {
+            account: Some(hostname.account.clone()),
+            name: hostname.name.to_string(),
+            types: hostname.planned_types(),
+        };
+
+        for entry in entries.find(&selector) {
+            let named = update_named_records(decided, &entry, edit);
+            let change = EntryEdit {
+                head: new_head(decided, &entry),
+                options: proxy_options(decided.proxy, &named),
+            };
+            if change.head.is_some() || !change.options.is_empty() {
+                changes.extend(entry.edits(change));
+            }
+        }
+    }
+
+    if changes.is_empty() { Ok(()) } else { edit.apply(&FileEdit::ChangeEntries(changes)) }
+}
+
+/// Makes the task update the decided types of an entry instead of the planned ones.
+fn update_named_records(
+    decided: &DecidedEntry<'_>,
+    entry: &ConfigEntry<'_>,
+    edit: &mut PreparedEdit,
+) -> NamedRecord {
+    let removed = entry.types.iter().filter_map(|rtype| edit.named.remove(&entry.key(*rtype)));
+    let mut named = removed.reduce(|first, _| first).unwrap_or_default();
+    named.turns_proxy_off |= decided.proxy == ProxyDecision::Declined;
+    named.has_matching_wildcard = decided.has_matching_wildcard;
+
+    for rtype in &decided.types {
+        edit.named.insert(entry.key(*rtype), named.clone());
+    }
+    named
+}
+
+/// The head for other types. It has the zone, which saves a request in each update check.
+fn new_head(decided: &DecidedEntry<'_>, entry: &ConfigEntry<'_>) -> Option<EntryHead> {
+    if decided.types == decided.hostname.planned_types() {
+        return None;
+    }
+
+    Some(EntryHead::Complete {
+        account: entry.record.account.clone(),
+        zone: entry.record.zone.clone().or_else(|| decided.hostname.zone.clone()),
+        types: decided.types.clone(),
+        name: entry.record.name().clone(),
+    })
+}
+
+/// A proxied record has no TTL of its own, so the entry loses the one that Dynflare has chosen.
+fn proxy_options(proxy: ProxyDecision, named: &NamedRecord) -> EntryOptions {
+    let mut options = EntryOptions::default();
+    if proxy == ProxyDecision::On {
+        options.push("proxied", "true");
+        if !named.has_option("ttl") {
+            options.push("ttl", "");
+        }
+    }
+    options
+}
+
+/// These entries get none of the typed options, so that their records stay as they are.
+fn add_further_entries(names: &[&UnlistedName], edit: &mut PreparedEdit) -> Result<(), EditError> {
+    if names.is_empty() {
+        return Ok(());
+    }
+
+    for unlisted in names {
+        for rtype in unlisted.types() {
+            let key = RrSetKey { name: unlisted.name.clone(), rtype };
+            let named = NamedRecord { is_new_entry: true, ..NamedRecord::default() };
+            edit.named.insert(AccountRrSetKey { account: unlisted.account.clone(), key }, named);
+        }
+        edit.apply(&FileEdit::AddEntry(unlisted.head(), unlisted.options()))?;
+    }
+
+    let added = edit.named.iter().filter(|(_, named)| named.is_new_entry);
+    edit.summary.replace_names(list_names(added.map(|(key, _)| &key.key.name)));
+    edit.draft.check_valid()
+}

@@ -1,0 +1,186 @@
+//! Decides what `add` writes, asks and says. This is a pure function of the facts, the audience and
+//! the answers so far, so the terminal and the web UI cannot disagree.
+//!
+//! It makes three decisions, each in its own module:
+//!
+//! * the record [`types`] of each typed hostname
+//! * whether a typed hostname needs Cloudflare's [`proxy`] to keep the address hidden
+//! * which other hostnames to [`offer`]
+
+mod offer;
+mod proxy;
+#[cfg(test)]
+mod tests;
+mod types;
+
+use crate::add::AddAudience;
+use crate::add::facts::{AddFacts, NewHostname, RecordFacts, UnreadZone};
+use crate::add::questions::{AddAnswers, AddQuestions};
+use crate::unlisted_names::UnlistedName;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::RecordType;
+use dynflare_report::nat::NatReport;
+use std::collections::{BTreeMap, BTreeSet};
+pub(super) use types::TypeLimit;
+
+/// The result.
+#[derive(Default)]
+pub(super) struct AddDecision<'f> {
+    /// The entries of the typed hostnames.
+    pub(super) entries: Vec<DecidedEntry<'f>>,
+    /// The offered hostnames that are added as well.
+    pub(super) further: Vec<&'f UnlistedName>,
+    pub(super) questions: AddQuestions,
+    pub(super) notes: Vec<AddNote<'f>>,
+}
+
+/// The entry of a typed hostname.
+pub(super) struct DecidedEntry<'f> {
+    pub(super) hostname: &'f NewHostname,
+    pub(super) types: Vec<RecordType>,
+    /// Why it only has one type, although it could have both.
+    pub(super) limit: Option<TypeLimit>,
+    pub(super) proxy: ProxyDecision,
+    /// Whether the hostname keeps every address that a wildcard gives it now. The user then need
+    /// not confirm that it leaves the wildcard.
+    pub(super) has_matching_wildcard: bool,
+}
+
+/// Whether a typed hostname uses Cloudflare's proxy.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ProxyDecision {
+    /// There is no question, so its options and its existing records decide.
+    AsTyped,
+    On,
+    Declined,
+}
+
+/// Something that the user must know. [`notes`](crate::add::notes) has the wording.
+pub(super) enum AddNote<'f> {
+    /// These hostnames only get one type.
+    OneType(TypeLimit, Vec<&'f NewHostname>),
+    /// These hostnames of a script make a hidden address public.
+    RevealedAddress(Vec<&'f DomainName>),
+    UnreadZone(&'f UnreadZone),
+    /// These hostnames have one of our addresses, and are not added.
+    Unlisted(Vec<&'f UnlistedName>),
+    /// The connection may keep visitors from reaching the A records.
+    Connection(&'f NatReport),
+}
+
+/// `answers` is `None` until the user has answered the questions of an earlier decision. New
+/// hostnames then keep a hidden address hidden, and no offered hostname is added.
+pub(super) fn decide<'f>(
+    facts: &'f AddFacts,
+    audience: AddAudience,
+    answers: Option<&AddAnswers>,
+) -> AddDecision<'f> {
+    let mut decision = AddDecision::default();
+
+    for hostname in &facts.hostnames {
+        let mut entry = DecidedEntry::new(hostname);
+        entry.limit_to(types::choose(hostname, facts, audience));
+        decision.entries.push(entry);
+    }
+
+    match audience {
+        AddAudience::Person => {
+            proxy::ask(&mut decision, facts, answers);
+            offer::ask(&mut decision, facts, answers);
+            decision.note_matching_wildcards(facts);
+        }
+        AddAudience::Script => {
+            proxy::warn(&mut decision, facts);
+            decision.notes.push(AddNote::Unlisted(facts.unlisted.iter().collect()));
+        }
+    }
+
+    decision.note_limited_types();
+    decision.note_unread_zones(facts);
+    decision.note_connection(facts);
+    decision
+}
+
+impl<'f> AddDecision<'f> {
+    /// `*.example.org` is often an alias of `example.org`, so the addresses of a wildcard are only
+    /// known from the listing of its zone.
+    fn note_matching_wildcards(&mut self, facts: &AddFacts) {
+        let mut desired: BTreeMap<&DomainName, BTreeSet<_>> = BTreeMap::new();
+        for entry in &self.entries {
+            let addresses = entry.records().flat_map(|record| record.desired.iter().copied());
+            desired.entry(&entry.hostname.name).or_default().extend(addresses);
+        }
+
+        for entry in &mut self.entries {
+            let name = &entry.hostname.name;
+            let Some(zone) = facts.zone_of(entry.hostname) else { continue };
+            let before = zone.listing.wildcard_addresses(name);
+            entry.has_matching_wildcard = !before.is_empty() && before.is_subset(&desired[name]);
+        }
+    }
+
+    fn note_limited_types(&mut self) {
+        let mut by_limit: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for entry in &self.entries {
+            if let Some(limit) = entry.limit {
+                by_limit.entry(limit).or_default().push(entry.hostname);
+            }
+        }
+
+        for (limit, hostnames) in by_limit {
+            self.notes.push(AddNote::OneType(limit, hostnames));
+        }
+    }
+
+    /// A failed listing only matters if it could have led to a question or a warning.
+    fn note_unread_zones(&mut self, facts: &'f AddFacts) {
+        let mut needed = BTreeSet::new();
+        for entry in &self.entries {
+            if entry.hostname.is_first_in_zone || entry.may_reveal_address() {
+                needed.extend(&entry.hostname.zone);
+            }
+        }
+
+        let unread = facts.unread_zones.iter().filter(|unread| needed.contains(&unread.zone));
+        self.notes.extend(unread.map(AddNote::UnreadZone));
+    }
+
+    /// A user who has chosen all types is assumed to know the connection.
+    fn note_connection(&mut self, facts: &'f AddFacts) {
+        let publishes_ipv4 = self.entries.iter().any(|entry| entry.types.contains(&RecordType::A));
+        if let Some(nat) = &facts.nat
+            && publishes_ipv4
+            && facts.has_hostname_without_types()
+        {
+            self.notes.push(AddNote::Connection(nat));
+        }
+    }
+}
+
+impl<'f> DecidedEntry<'f> {
+    fn new(hostname: &'f NewHostname) -> Self {
+        Self {
+            hostname,
+            types: hostname.planned_types(),
+            limit: None,
+            proxy: ProxyDecision::AsTyped,
+            has_matching_wildcard: false,
+        }
+    }
+
+    fn limit_to(&mut self, limit: Option<TypeLimit>) {
+        if let Some(limit) = limit {
+            self.types = vec![limit.kept_type()];
+            self.limit = Some(limit);
+        }
+    }
+
+    /// The planned records of the types that it keeps.
+    fn records(&self) -> impl Iterator<Item = &RecordFacts> {
+        self.types.iter().filter_map(|rtype| self.hostname.records.get(rtype))
+    }
+
+    fn may_reveal_address(&self) -> bool {
+        self.records().any(|record| record.may_reveal_address(self.hostname))
+    }
+}

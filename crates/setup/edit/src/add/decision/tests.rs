@@ -1,0 +1,4 @@
+//! Tests of the decision. They need no provider and no terminal, because [`home`] simulates both.
+
+mod home;
+mod tables;

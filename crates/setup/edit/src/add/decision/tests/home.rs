@@ -1,0 +1,166 @@
+//! A home with zones at Cloudflare. It gives the facts for typed hostnames, and updates its records
+//! as a decision says. [`home_zones`] explains the notation.
+
+use crate::add::decision::{AddDecision, ProxyDecision};
+use crate::add::facts::{
+    AddFacts, FirstUpdate, NewHostname, RecordContent, RecordFacts, TypeRequest, ZoneFacts,
+};
+use crate::file_edit::tests::draft;
+use crate::name_answer::ADDRESS_TYPES;
+use crate::own_addresses::OwnAddresses;
+use crate::unlisted_names;
+use crate::zone_listing::ZoneListing;
+use dynflare_config::Settings;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
+use dynflare_core::saved_state::SavedState;
+use dynflare_testkit::cloudflare::FakeRecord;
+use dynflare_testkit::home_zones::{self, ZONES, full_name, value, zone_of};
+use futures_util::FutureExt as _;
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::sync::{Arc, LazyLock};
+
+const ACCOUNT: &str = "cloudflare";
+
+static SETTINGS: LazyLock<Arc<Settings>> = LazyLock::new(|| {
+    draft("version = 1\nrecords = []\n").settings_without_secrets().expect("valid settings")
+});
+
+pub(super) struct Home {
+    pub(super) records: Vec<FakeRecord>,
+    pub(super) has_ipv6: bool,
+}
+
+impl Home {
+    pub(super) fn new(records: &str) -> Self {
+        Self { records: home_zones::parse(records), has_ipv6: true }
+    }
+
+    /// The facts for the first hostnames of an account, whose labels are separated by spaces.
+    pub(super) fn facts(&self, typed: &str) -> AddFacts {
+        let hostnames = typed.split(' ').map(|label| self.hostname(label)).collect_vec();
+
+        let mut addresses = OwnAddresses::default();
+        for record in hostnames.iter().flat_map(|hostname| hostname.records.values()) {
+            addresses.current.extend(&record.desired);
+            if record.content == RecordContent::OtherAddress && !record.desired.is_empty() {
+                addresses.previous.extend(&record.existing);
+            }
+        }
+
+        let listings = [self.listing(ZONES[0])];
+        let state = SavedState::default();
+        let search = unlisted_names::find(&listings, &mut addresses, &SETTINGS, &state);
+        let mut unlisted = search.now_or_never().expect("all addresses are known");
+        unlisted.retain(|other| hostnames.iter().all(|typed| typed.name != other.name));
+
+        let zones = listings.into_iter().map(ZoneFacts::from).collect();
+        AddFacts { hostnames, zones, unlisted, addresses, ..AddFacts::default() }
+    }
+
+    /// Updates the decided entries after both addresses have changed.
+    pub(super) fn change_addresses(&mut self, decision: &AddDecision<'_>) {
+        for entry in &decision.entries {
+            self.update(&entry.hostname.name, &entry.types, entry.proxy == ProxyDecision::On);
+        }
+        for further in &decision.further {
+            self.update(&further.name, &further.types(), false);
+        }
+    }
+
+    /// A new record inherits the proxy from the other record of its hostname.
+    fn update(&mut self, name: &DomainName, types: &[RecordType], gets_proxy: bool) {
+        let proxied = gets_proxy || self.is_proxied(name.as_str());
+        for rtype in types {
+            let content = match rtype {
+                RecordType::A => value("44"),
+                _ if self.has_ipv6 => value("66"),
+                _ => continue,
+            };
+
+            self.records.retain(|old| old.name != name.as_str() || old.rtype != rtype.as_str());
+            let record = FakeRecord::new(rtype.as_str(), name.as_str(), content);
+            self.records.push(FakeRecord { proxied, ..record });
+        }
+    }
+
+    fn is_proxied(&self, name: &str) -> bool {
+        self.records.iter().any(|record| record.name == name && record.proxied)
+    }
+
+    fn hostname(&self, label: &str) -> NewHostname {
+        let name = full_name(label);
+        NewHostname {
+            account: ACCOUNT.to_owned(),
+            name: parse_name(&name),
+            zone: zone_of(&name).map(parse_name),
+            is_first_in_zone: true,
+            type_request: TypeRequest::Automatic,
+            has_proxy_option: false,
+            records: ADDRESS_TYPES.map(|rtype| (rtype, self.record_facts(&name, rtype))).into(),
+            label: name,
+        }
+    }
+
+    fn record_facts(&self, name: &str, rtype: RecordType) -> RecordFacts {
+        let own = self.records.iter().filter(|one| one.name == name && one.rtype == rtype.as_str());
+        let existing: BTreeSet<_> = own.map(|record| parse_address(&record.content)).collect();
+        let desired: BTreeSet<_> = match rtype {
+            RecordType::A => [parse_address(value("4"))].into(),
+            _ if self.has_ipv6 => [parse_address(value("6"))].into(),
+            _ => BTreeSet::new(),
+        };
+
+        let content = if existing.is_empty() {
+            RecordContent::Nothing
+        } else if existing.is_disjoint(&desired) {
+            RecordContent::OtherAddress
+        } else {
+            RecordContent::OwnAddress
+        };
+        let is_created = existing.is_empty() && !desired.is_empty();
+        let first_update = if is_created && !self.is_proxied(name) {
+            FirstUpdate::CreatesDirectRecord
+        } else {
+            FirstUpdate::Other
+        };
+
+        RecordFacts {
+            content,
+            existing,
+            desired,
+            has_public_address: true,
+            is_local: false,
+            first_update,
+        }
+    }
+
+    fn listing(&self, zone: &str) -> ZoneListing {
+        let mut names: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for fake in self.records.iter().filter(|record| zone_of(&record.name) == Some(zone)) {
+            let name = parse_name(&fake.name);
+            let rtype = fake.rtype.parse().expect("a type");
+            let attributes = RecordAttributes {
+                ttl: Some(fake.ttl),
+                proxied: Some(fake.proxied),
+                ..RecordAttributes::default()
+            };
+
+            let key = RrSetKey { name: name.clone(), rtype };
+            let record =
+                Record { id: String::new(), key, content: fake.content.clone(), attributes };
+            names.entry(name).or_default().push(record);
+        }
+        ZoneListing { account: ACCOUNT.to_owned(), zone: parse_name(zone), zone_id: None, names }
+    }
+}
+
+fn parse_name(name: &str) -> DomainName {
+    DomainName::parse(name).expect(name)
+}
+
+fn parse_address(text: &str) -> IpAddr {
+    text.parse().expect(text)
+}

@@ -1,0 +1,156 @@
+//! What `add` knows about the new hostnames, their zones and this machine. [`gather`] collects it,
+//! and the [`decision`] depends on nothing else.
+//!
+//! [`gather`]: crate::add::gather
+//! [`decision`]: crate::add::decision
+
+use crate::own_addresses::OwnAddresses;
+use crate::unlisted_names::UnlistedName;
+use crate::zone_listing::ZoneListing;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_report::nat::NatReport;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+/// The facts. They are empty if the task adds no hostname with an address.
+#[derive(Default)]
+pub(super) struct AddFacts {
+    pub(super) hostnames: Vec<NewHostname>,
+    pub(super) zones: Vec<ZoneFacts>,
+    pub(super) unread_zones: Vec<UnreadZone>,
+    /// The other hostnames with one of our addresses, in the zones that were not in use before.
+    pub(super) unlisted: Vec<UnlistedName>,
+    pub(super) addresses: OwnAddresses,
+    /// How IPv4 is connected, if that is known.
+    pub(super) nat: Option<NatReport>,
+    /// Whether CGNAT or a VPN gives other connections the same address.
+    pub(super) is_address_shared: bool,
+    /// Whether the user has left out IPv6 for all hostnames that are already configured.
+    pub(super) others_have_only_ipv4: bool,
+}
+
+/// A hostname that gets a new entry with an A record, an AAAA record or both.
+pub(super) struct NewHostname {
+    pub(super) account: String,
+    pub(super) name: DomainName,
+    /// The name in messages. It has the account if the name is in several.
+    pub(super) label: String,
+    pub(super) zone: Option<DomainName>,
+    /// Whether the account has no hostname in this zone yet.
+    pub(super) is_first_in_zone: bool,
+    pub(super) type_request: TypeRequest,
+    /// Whether the user has decided about the proxy with the option `proxied`.
+    pub(super) has_proxy_option: bool,
+    /// The records that were planned. An automatic entry lacks AAAA if the other hostnames only
+    /// have IPv4, and this one has no AAAA record either.
+    pub(super) records: BTreeMap<RecordType, RecordFacts>,
+}
+
+/// Who chooses the record types of a hostname.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum TypeRequest {
+    /// The user has named them.
+    Given,
+    /// The user has named none, but the provider or the option `host_id` leaves no choice.
+    Implied,
+    /// Dynflare chooses between A, AAAA and both.
+    Automatic,
+}
+
+/// One type of a new hostname.
+pub(super) struct RecordFacts {
+    pub(super) content: RecordContent,
+    /// The addresses that the provider lists for it.
+    pub(super) existing: BTreeSet<IpAddr>,
+    /// The addresses that it would get. There are none if the machine lacks this IP version.
+    pub(super) desired: BTreeSet<IpAddr>,
+    /// Whether they come from the default route, and not from a source or an uplink of its own.
+    pub(super) has_public_address: bool,
+    /// Whether they only work in the local network.
+    pub(super) is_local: bool,
+    pub(super) first_update: FirstUpdate,
+}
+
+/// What a record contains now.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum RecordContent {
+    Unknown,
+    Nothing,
+    OwnAddress,
+    OtherAddress,
+}
+
+/// What the first update check would do with a record.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FirstUpdate {
+    CreatesDirectRecord,
+    /// It would fail, because the IP lookup services do not answer or do not agree.
+    FindsNoAddress,
+    Other,
+}
+
+/// A zone that was listed.
+pub(super) struct ZoneFacts {
+    pub(super) listing: ZoneListing,
+    /// The addresses of its hostnames with Cloudflare's proxy.
+    pub(super) proxied: BTreeSet<IpAddr>,
+    /// The addresses of its other hostnames, which everyone can look up.
+    pub(super) direct: BTreeSet<IpAddr>,
+}
+
+/// A zone that could not be listed.
+pub(super) struct UnreadZone {
+    pub(super) zone: DomainName,
+    /// The provider's error, without secrets.
+    pub(super) cause: String,
+}
+
+impl AddFacts {
+    /// The zone of a hostname, if it was listed.
+    pub(super) fn zone_of(&self, hostname: &NewHostname) -> Option<&ZoneFacts> {
+        self.zones.iter().find(|ZoneFacts { listing, .. }| {
+            listing.account == hostname.account && hostname.zone.as_ref() == Some(&listing.zone)
+        })
+    }
+
+    /// Whether the user has left the types of any hostname to Dynflare.
+    pub(super) fn has_hostname_without_types(&self) -> bool {
+        self.hostnames.iter().any(|hostname| hostname.type_request != TypeRequest::Given)
+    }
+}
+
+impl NewHostname {
+    pub(super) fn key(&self, rtype: RecordType) -> AccountRrSetKey {
+        let key = RrSetKey { name: self.name.clone(), rtype };
+        AccountRrSetKey { account: self.account.clone(), key }
+    }
+
+    pub(super) fn planned_types(&self) -> Vec<RecordType> {
+        self.records.keys().copied().collect()
+    }
+
+    pub(super) fn content(&self, rtype: RecordType) -> RecordContent {
+        self.records.get(&rtype).map_or(RecordContent::Unknown, |record| record.content)
+    }
+
+    pub(super) fn first_update(&self, rtype: RecordType) -> Option<FirstUpdate> {
+        self.records.get(&rtype).map(|record| record.first_update)
+    }
+}
+
+impl From<ZoneListing> for ZoneFacts {
+    fn from(listing: ZoneListing) -> Self {
+        Self { proxied: listing.addresses(true), direct: listing.addresses(false), listing }
+    }
+}
+
+impl RecordFacts {
+    /// Whether it publishes a public address without the proxy, although the user has not asked for
+    /// that.
+    pub(super) fn may_reveal_address(&self, hostname: &NewHostname) -> bool {
+        self.first_update == FirstUpdate::CreatesDirectRecord
+            && !self.is_local
+            && !hostname.has_proxy_option
+    }
+}

@@ -1,0 +1,252 @@
+//! Collects the [facts](crate::add::facts) about the new hostnames. Nothing is decided here, and
+//! nothing is changed.
+
+use crate::add::account_search::with_parents;
+use crate::add::candidates::{address_types, has_only_ipv4};
+use crate::add::facts::{
+    AddFacts, FirstUpdate, NewHostname, RecordContent, RecordFacts, TypeRequest, UnreadZone,
+    ZoneFacts,
+};
+use crate::add::{AddAudience, AddOptions};
+use crate::entries::{ConfigEntries, ConfigEntry};
+use crate::name_answer::read_from_dns;
+use crate::name_change::events_by_key;
+use crate::nat_warning::{self, NatCheck};
+use crate::own_addresses::{OwnAddresses, has_public_address};
+use crate::prepared::{NamedRecord, PreparedEdit};
+use crate::zone_listing::{self, ListingError, ZoneListing};
+use crate::{EditError, lookup, unlisted_names};
+use dynflare_config::{RecordSelector, Settings};
+use dynflare_core::dns_finding::has_only_local_addresses;
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::RecordChange;
+use dynflare_core::record::{AccountRrSetKey, contains_content};
+use dynflare_engine::event::{ExistingValues, RecordEvent, RecordOutcome};
+use dynflare_messages::explanation::fault_cause;
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::time::Duration;
+
+/// What the name servers return for the records of providers that cannot list them.
+type DnsAnswers = BTreeMap<AccountRrSetKey, ExistingValues>;
+
+/// Where the facts come from.
+pub(super) struct FactSources<'s> {
+    /// The draft, with an entry for each typed hostname.
+    pub(super) edit: &'s PreparedEdit,
+    /// The planned updates of these entries.
+    pub(super) events: &'s [RecordEvent],
+    pub(super) options: &'s AddOptions,
+    pub(super) settings: &'s Settings,
+    /// The settings without the new hostnames.
+    pub(super) before: &'s Settings,
+}
+
+impl FactSources<'_> {
+    pub(super) async fn gather(&self, nat_check: Option<NatCheck>) -> Result<AddFacts, EditError> {
+        let used_domains = UsedDomains::of(self.before);
+        let hostnames = self.new_hostnames(&used_domains).await;
+        let (listings, errors) = self.list_zones(&hostnames).await;
+        let nat = match nat_check {
+            Some(check) => check.finish(self.events).await,
+            None => None,
+        };
+
+        // The user has already decided about the other hostnames of a zone that is in use.
+        let (in_use, searched): (Vec<_>, Vec<_>) = listings
+            .into_iter()
+            .partition(|listing| used_domains.contains(&listing.account, &listing.zone));
+        let state = self.edit.saved_state()?;
+        let mut addresses = OwnAddresses::of_round(self.events);
+        let unlisted = unlisted_names::find(&searched, &mut addresses, self.settings, &state).await;
+
+        Ok(AddFacts {
+            hostnames,
+            zones: in_use.into_iter().chain(searched).map(ZoneFacts::from).collect(),
+            unread_zones: errors.into_iter().map(|error| self.unread_zone(error)).collect(),
+            unlisted,
+            addresses,
+            is_address_shared: nat_warning::is_address_shared(nat.as_ref(), self.events),
+            nat,
+            others_have_only_ipv4: has_only_ipv4(self.before),
+        })
+    }
+
+    async fn new_hostnames(&self, used_domains: &UsedDomains) -> Vec<NewHostname> {
+        let entries = self.new_entries();
+        let in_dns = self.ask_name_servers(&entries).await;
+        let events = events_by_key(self.events);
+
+        let mut hostnames = Vec::new();
+        for (entry, named) in entries {
+            let account = &entry.record.account;
+            let planned = entry.types.iter().filter_map(|rtype| events.get(&entry.key(*rtype)));
+            let zone = planned.clone().find_map(|event| event.zone.clone());
+            let is_zone_used =
+                zone.as_ref().is_none_or(|zone| used_domains.contains(account, zone));
+
+            hostnames.push(NewHostname {
+                account: account.clone(),
+                name: entry.record.name().clone(),
+                label: entry.label.clone(),
+                zone,
+                is_first_in_zone: !is_zone_used
+                    && planned.clone().any(|event| has_public_address(event)),
+                type_request: self.type_request(&entry, named),
+                has_proxy_option: named.has_option("proxied"),
+                records: planned
+                    .map(|event| (event.key.rtype, record_facts(event, &in_dns)))
+                    .collect(),
+            });
+        }
+
+        // An entry that starts paused has no planned records.
+        hostnames.retain(|hostname| !hostname.records.is_empty());
+        hostnames
+    }
+
+    /// The entries with addresses that this task has written, in the order of the file.
+    fn new_entries(&self) -> Vec<(ConfigEntry<'_>, &NamedRecord)> {
+        let all = ConfigEntries::new(self.settings);
+        let names = self.settings.records.iter().map(|record| record.name().as_str()).unique();
+
+        let mut entries = Vec::new();
+        for entry in names.flat_map(|name| all.find(&RecordSelector::for_addresses(None, name))) {
+            if let Some(named) = self.edit.named.get(&entry.record.account_rrset_key())
+                && named.is_new_entry
+            {
+                entries.push((entry, named));
+            }
+        }
+        entries
+    }
+
+    fn type_request(&self, entry: &ConfigEntry<'_>, named: &NamedRecord) -> TypeRequest {
+        let provider = self.edit.draft.provider_of(&entry.record.account);
+        let has_one_type = provider.is_some_and(|info| address_types(info).len() == 1);
+
+        if !named.has_automatic_types {
+            TypeRequest::Given
+        } else if has_one_type || named.has_option("host_id") {
+            TypeRequest::Implied
+        } else {
+            TypeRequest::Automatic
+        }
+    }
+
+    /// Only a person's choice between two planned types depends on these answers.
+    async fn ask_name_servers(&self, entries: &[(ConfigEntry<'_>, &NamedRecord)]) -> DnsAnswers {
+        if self.options.audience == AddAudience::Script {
+            return DnsAnswers::new();
+        }
+
+        let mut records = Vec::new();
+        for (entry, named) in entries {
+            if named.has_automatic_types && entry.types.len() > 1 {
+                records.extend(entry.selected.iter().copied());
+            }
+        }
+        let places = lookup::places(records, self.settings, &self.edit.draft.adapters);
+        read_from_dns(&places, self.settings).await
+    }
+
+    /// Lists the zones that get their first hostname, or a record that could reveal the address.
+    async fn list_zones(&self, hostnames: &[NewHostname]) -> (Vec<ZoneListing>, Vec<ListingError>) {
+        let mut keys = BTreeSet::new();
+        for hostname in hostnames {
+            for (rtype, record) in &hostname.records {
+                if hostname.is_first_in_zone || record.may_reveal_address(hostname) {
+                    keys.insert(hostname.key(*rtype));
+                }
+            }
+        }
+        let mut events = self.events.to_vec();
+        events.retain(|event| keys.contains(&event.account_rrset_key()));
+
+        let adapters = &self.edit.draft.adapters;
+        let results = zone_listing::list_zones(&events, self.settings, adapters, self.time_limit());
+        results.await.into_iter().partition_result()
+    }
+
+    fn time_limit(&self) -> Duration {
+        match self.options.audience {
+            AddAudience::Person => zone_listing::TIME_FOR_QUESTIONS,
+            AddAudience::Script => zone_listing::TIME_FOR_NOTES,
+        }
+    }
+
+    fn unread_zone(&self, ListingError { zone, fault }: ListingError) -> UnreadZone {
+        UnreadZone { zone, cause: fault_cause(&fault, &self.settings.cleaner()) }
+    }
+}
+
+/// The domains in which an account already has a hostname.
+struct UsedDomains(BTreeSet<(String, DomainName)>);
+
+impl UsedDomains {
+    fn of(settings: &Settings) -> Self {
+        let mut domains = BTreeSet::new();
+        for record in settings.all_records().filter(|record| record.key().rtype.is_address()) {
+            domains
+                .extend(with_parents(record.name()).map(|domain| (record.account.clone(), domain)));
+        }
+        Self(domains)
+    }
+
+    fn contains(&self, account: &str, zone: &DomainName) -> bool {
+        self.0.contains(&(account.to_owned(), zone.clone()))
+    }
+}
+
+fn record_facts(event: &RecordEvent, in_dns: &DnsAnswers) -> RecordFacts {
+    let listed = event.existing.as_ref();
+    let known = if event.provider.is_write_only() {
+        in_dns.get(&event.account_rrset_key())
+    } else {
+        listed
+    };
+
+    RecordFacts {
+        content: known.map_or(RecordContent::Unknown, |set| content(event, &set.values)),
+        existing: listed.map(|set| parse_addresses(&set.values)).unwrap_or_default(),
+        desired: parse_addresses(event.desired_values()),
+        has_public_address: has_public_address(event),
+        is_local: has_only_local_addresses(event.desired_values()),
+        first_update: first_update(event),
+    }
+}
+
+fn content(event: &RecordEvent, values: &[String]) -> RecordContent {
+    let is_published = |value: &String| contains_content(event.key.rtype, values, value);
+
+    if values.is_empty() {
+        RecordContent::Nothing
+    // A record with another address of this machine also stays unchanged.
+    } else if event.outcome.is_unchanged() || event.desired_values().iter().any(is_published) {
+        RecordContent::OwnAddress
+    } else {
+        RecordContent::OtherAddress
+    }
+}
+
+fn first_update(event: &RecordEvent) -> FirstUpdate {
+    let steps = match &event.outcome {
+        RecordOutcome::Pending(steps, _) => steps.changes(),
+        RecordOutcome::NotAgreed(_) => return FirstUpdate::FindsNoAddress,
+        _ => return FirstUpdate::Other,
+    };
+
+    for step in steps {
+        if let RecordChange::Create { attributes, .. } = step
+            && attributes.proxied != Some(true)
+        {
+            return FirstUpdate::CreatesDirectRecord;
+        }
+    }
+    FirstUpdate::Other
+}
+
+fn parse_addresses(values: &[String]) -> BTreeSet<IpAddr> {
+    values.iter().filter_map(|value| value.parse().ok()).collect()
+}
