@@ -7,7 +7,7 @@ use dynflare_engine::round::{DetectionHistory, DetectionPath, DetectionSetup};
 use dynflare_net::ConnectionRoute;
 use dynflare_net::Network;
 use dynflare_report::detection::DetectionReport;
-use dynflare_report::nat::{NatObservation, NatReport, Reachability};
+use dynflare_report::nat::{self, NatObservation, NatReport, Reachability};
 use dynflare_source::interface;
 use dynflare_source::router::RouterReport;
 use dynflare_source::router::events::RouterEventMode;
@@ -64,6 +64,10 @@ pub async fn detect_nat(detections: &[DetectionReport], router: Option<IpAddr>) 
         let mut connection = NatObservation { family, router, local_addresses, public }.judge();
         if report.detour.is_some() && public.is_some() {
             connection.reachability = Reachability::VpnOrProxy;
+        }
+        if connection.reachability == Reachability::CarrierGrade {
+            let ipv6 = interface::default_interface_addresses(Family::V6).await;
+            connection.has_ipv6 = ipv6.iter().any(|(address, _)| nat::is_global(*address));
         }
         reports.push(connection);
     }

@@ -167,7 +167,7 @@ pub fn detection(detection: &DetectionReport, cleaner: &Cleaner) -> Value {
 
 /// Formats how this machine is connected for one address family.
 pub fn nat(report: &NatReport) -> Value {
-    let NatReport { observation, reachability } = report;
+    let NatReport { observation, reachability, .. } = report;
     json!({
         "family": observation.family.as_str(),
         "standing": reachability.as_str(),

@@ -4,9 +4,15 @@
 //! The router's answer is unreliable as an address, but useful as a hint. If it reports a private
 //! or shared address, there is another address translation in front of it (RFC 1918, RFC 6598).
 
+use dynflare_config::{Origin, RecordSettings};
 use dynflare_core::address::{Family, Prefix};
+use dynflare_core::record::RecordType;
+use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::shell::quote;
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
+
+const CGNAT_ADVICE: &str = "ask your Internet provider for a public IPv4 address, or use a tunnel";
 
 /// The known addresses of one family.
 #[derive(Clone, Debug)]
@@ -56,6 +62,8 @@ pub struct NatReport {
     pub observation: NatObservation,
     /// The result.
     pub reachability: Reachability,
+    /// Whether visitors could reach this machine over IPv6 instead. Only set behind CGNAT.
+    pub has_ipv6: bool,
 }
 
 /// The scope in which an address can be used.
@@ -81,6 +89,11 @@ fn address_scope(address: IpAddr) -> AddressScope {
     }
 }
 
+/// Whether an address can be reached from the Internet.
+pub fn is_global(address: IpAddr) -> bool {
+    address_scope(address) == AddressScope::Global
+}
+
 fn ipv4_scope(address: Ipv4Addr) -> AddressScope {
     let [first, second, third, fourth] = address.octets();
     if address.is_private() {
@@ -100,7 +113,7 @@ impl NatObservation {
     /// Determines how this machine is connected.
     pub fn judge(self) -> NatReport {
         let reachability = self.reachability();
-        NatReport { observation: self, reachability }
+        NatReport { observation: self, reachability, has_ipv6: false }
     }
 
     fn reachability(&self) -> Reachability {
@@ -197,10 +210,11 @@ impl NatReport {
                 "forward the ports on both routers, or switch one of them to bridge mode; if the \
                  outer one belongs to your Internet provider, ask for a public address"
             }
-            Reachability::CarrierGrade => {
-                "ask your Internet provider for a public IPv4 address, publish AAAA records, or \
-                 use a tunnel"
+            Reachability::CarrierGrade if self.has_ipv6 => {
+                "ask your Internet provider for a public IPv4 address, or use a tunnel; to publish \
+                 only IPv6 for a hostname, run `dynflare set NAME type=AAAA`"
             }
+            Reachability::CarrierGrade => CGNAT_ADVICE,
             Reachability::NoPublicAddress => {
                 "ask your Internet provider for a public IPv4 address; if you have two routers, \
                  forward the port on both instead"
@@ -213,6 +227,30 @@ impl NatReport {
                 "check for a firewall, or whether your Internet provider supports this IP version"
             }
         })
+    }
+
+    /// The same for a hostname with this A record. Behind CGNAT, it says how to switch that
+    /// hostname to IPv6.
+    pub fn advice_for(&self, record: Option<&RecordSettings>) -> Option<Hint> {
+        let can_switch = self.reachability == Reachability::CarrierGrade && self.has_ipv6;
+        let Some(record) = record.filter(|record| can_switch && record.service.is_none()) else {
+            return self.advice().map(Hint::from);
+        };
+
+        let name = record.name();
+        let goal = format!("to publish only IPv6 for {name}");
+        let step = match record.location.origin() {
+            Origin::File { .. } | Origin::Default => Hint::command(
+                format!("{goal}, run `dynflare set {} type=AAAA`", quote(name.as_str())),
+                HintAction::set(name, "type", "AAAA"),
+            )
+            .with_advice(format!("you can also publish only IPv6 for {name}")),
+            Origin::Variable(_) | Origin::Argument(_) => Hint::from(format!(
+                "{goal}, write it as `{}`, and delete its A record at the provider",
+                record.with_only_type(RecordType::Aaaa)
+            )),
+        };
+        Some(Hint::from(CGNAT_ADVICE).and(step))
     }
 
     /// The result in one line, without the address family.
@@ -379,8 +417,7 @@ mod tests {
             "IPv4: carrier-grade NAT (CGNAT): this machine cannot be reached from outside over \
              IPv4, because the Internet provider assigned the shared address 100.64.9.2"
         );
-        let advice = "ask your Internet provider for a public IPv4 address, publish AAAA records, \
-                      or use a tunnel";
+        let advice = "ask your Internet provider for a public IPv4 address, or use a tunnel";
         assert_eq!(report.advice(), Some(advice));
         assert_eq!(report.reachability.is_reachable(), Some(false));
     }

@@ -1,6 +1,7 @@
 //! Judges the connection: whether a name with the public address leads to this machine.
 
 use crate::findings::{Finding, FindingSubject};
+use dynflare_config::RecordSettings;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
@@ -14,15 +15,21 @@ use dynflare_report::nat::{NatReport, Reachability};
 ///
 /// `report` has all that the router says. `established` lacks an answer that the user has not asked
 /// for, and an empty one. Working homes give these answers too, so they only lead to a note.
-pub fn judge_reachability(established: &NatReport, report: &NatReport) -> Option<Finding> {
+/// `record` is the A record that the advice names.
+pub fn judge_reachability(
+    established: &NatReport,
+    report: &NatReport,
+    record: Option<&RecordSettings>,
+) -> Option<Finding> {
     // The update works, but the name does not lead to this machine.
     if established.is_obstructed() {
         let warning = Finding::warning(FindingSubject::Connection, established.to_string());
-        return Some(warning.hint(established.advice()?));
+        return Some(warning.hint(established.advice_for(record)?));
     }
     if report.is_obstructed() {
         let note = Finding::prominent_note(FindingSubject::Connection, report.to_string());
-        return Some(note.hint(format!("if visitors cannot connect, {}", report.advice()?)));
+        let advice = report.advice_for(record)?;
+        return Some(note.hint(format!("if visitors cannot connect, {advice}")));
     }
 
     let finding = |level| Finding::new(level, FindingSubject::Connection, report.to_string());
@@ -78,7 +85,7 @@ mod tests {
         let judge = |router, local_address| {
             let [established, complete] =
                 ["", router].map(|router| report(router, local_address, "203.0.113.5"));
-            let finding = judge_reachability(&established, &complete).expect("a finding");
+            let finding = judge_reachability(&established, &complete, None).expect("a finding");
             (finding.problem.level, finding.is_prominent)
         };
         for router in ["0.0.0.0", "100.64.9.2", "192.168.1.2", "198.51.100.9"] {
@@ -102,7 +109,7 @@ mod tests {
             ("", "", "", None),
         ] {
             let report = report(router, local_address, public);
-            let found = judge_reachability(&report, &report);
+            let found = judge_reachability(&report, &report, None);
             let lacks_hint = found.as_ref().is_some_and(|finding| {
                 finding.problem.level > ProblemLevel::Ok
                     && finding.problem.explanation.hint.is_none()

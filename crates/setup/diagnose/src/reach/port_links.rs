@@ -20,14 +20,14 @@ pub(super) fn judge(
     port: &PortFacts,
 ) -> [LinkOutcome; 4] {
     [
-        judge_connection(target, port),
+        judge_connection(target, facts, port),
         judge_listener(target, port),
         judge_outside(target, facts, port),
         judge_inside(target, facts, port),
     ]
 }
 
-fn judge_connection(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
+fn judge_connection(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
     let address = port.address;
     if port.is_private {
         return LinkOutcome::not_tested(format!(
@@ -57,7 +57,8 @@ fn judge_connection(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
             LinkOutcome::not_tested(nat.description()).with_hint(nat.advice().unwrap_or_default())
         }
         Some((nat, _)) if nat.is_obstructed() => {
-            LinkOutcome::broken(nat.description(), nat.advice().unwrap_or_default())
+            let advice = nat.advice_for(facts.record.as_ref()).unwrap_or_default();
+            LinkOutcome::broken(nat.description(), advice)
         }
         Some((_, Reachability::Translated)) => {
             LinkOutcome::not_tested("the router does not report its public IP address")

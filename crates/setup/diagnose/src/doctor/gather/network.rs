@@ -59,11 +59,15 @@ pub(super) async fn check_network(
 
     let established = detect_nat(&reports, router.requested).await;
     let complete = detect_nat(&reports, router.reported).await;
+    let record = settings.records.iter().find(|record| {
+        record.key().rtype.family() == Some(Family::V4)
+            && record.option_keys().all(|key| key != "source")
+    });
     for (established, complete) in established.iter().zip(&complete) {
         if let Some(report) = default_report(&reports, complete.observation.family)
             && report.detour.is_none()
         {
-            results.findings.extend(connection::judge_reachability(established, complete));
+            results.findings.extend(connection::judge_reachability(established, complete, record));
         }
     }
     results
