@@ -21,7 +21,13 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
         return Some(format!("{text}; the command line overrides {}", cleaner.clean(entry)));
     }
 
-    let Some(service) = &record.entry.service else { return Some(text) };
+    let Some(service) = &record.entry.service else {
+        return Some(if is_created_with_proxy(record) {
+            format!("{text} (proxied)")
+        } else {
+            text
+        });
+    };
     let service = cleaner.excerpt(service);
     if record.entry.has_ended {
         return Some(format!("{text}, because {service} no longer requests it"));
@@ -36,6 +42,13 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
         return Some(format!("{text} for {service}, proxied like {wildcard}{certificate}"));
     }
     Some(format!("{text} for {service}"))
+}
+
+/// The proxy only forwards websites, so the user must know that a new record has it.
+fn is_created_with_proxy(record: &RecordEvent) -> bool {
+    let RecordOutcome::Changed(_, effect) = &record.outcome else { return false };
+    let is_new = record.existing.as_ref().is_none_or(|set| set.values.is_empty());
+    is_new && !effect.added.is_empty() && record.is_proxied() == Some(true)
 }
 
 fn plain_outcome(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
