@@ -1,6 +1,7 @@
 """Talks with a program at a terminal: waits for each text, sends each answer; prints what the terminal was sent.
 
-Arguments: a JSON list of [text to wait for, answer], then the program. An answer "^C" is that key. Writes one JSON value:
+Arguments: a JSON list of [text to wait for, answer], then the program. An answer "^C" is that key. If the first text is
+"*", each of the other texts gets its answer whenever the output ends with it, in any order and any number of times. Writes one JSON value:
 what was shown, the exit code, and whether the terminal shows again what is typed."""
 import fcntl
 import json
@@ -43,6 +44,13 @@ def more():
     return bool(piece)
 
 
+if steps and steps[0][0] == "*":
+    while more():
+        for text, answer in steps[1:]:
+            if shown.endswith(text.encode()):
+                os.write(mine, answer.encode() + b"\r")
+                break
+    steps = []
 for text, answer in steps:
     while shown.find(text.encode(), seen) < 0:
         if not more():

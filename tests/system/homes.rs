@@ -9,6 +9,7 @@
 
 mod aliases;
 mod bad_days;
+mod cgnat;
 mod clock;
 mod home;
 mod lost_ipv6;

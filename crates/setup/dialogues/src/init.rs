@@ -71,7 +71,8 @@ pub struct Args {
     /// Overwrite existing files
     #[arg(long)]
     pub force: bool,
-    /// Do not ask before replacing the IP address of an existing record
+    /// Do not ask before replacing the IP address of an existing record, and skip the offer of
+    /// other hostnames
     #[arg(short, long)]
     pub yes: bool,
     /// Answer the questions in a browser; prints a link that works once
@@ -194,7 +195,8 @@ async fn offer_service(terminal: &TerminalSession<'_>) -> Result<Exit, EditError
 async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit, EditError> {
     let draft = new_draft(terminal)?;
     let mut options = add_options(arguments)?;
-    options.tests_writing = !terminal.is_dry_run();
+    options.is_dry_run = terminal.is_dry_run();
+    options.tests_writing = !options.is_dry_run;
     let start = given_start(arguments, terminal)?;
     if terminal.is_interactive {
         terminal.say(INTRODUCTION);
@@ -371,6 +373,7 @@ fn add_options(arguments: &Args) -> Result<AddOptions, EditError> {
         provider: arguments.provider.as_deref().map(credentials::provider_argument).transpose()?,
         base_url: arguments.base_url.clone(),
         types: types.map_err(|reason| EditError::in_argument("--type", &reason))?,
+        is_limited_to_zone: arguments.zone.is_some(),
         accepts_untested: true,
         ..AddOptions::default()
     })

@@ -241,6 +241,7 @@ async fn prepare_addition(
     draft.prefer_saved_credentials();
     let mut options = add.to_options(&draft)?;
     options.audience = terminal.audience(add.yes);
+    options.is_dry_run = terminal.is_dry_run();
     options.needs_new_account = answers.needs_new_account;
     options.account = answers.credentials.take();
     if let Some(records) = answers.records.take() {

@@ -4,7 +4,7 @@ mod review;
 mod zone_questions;
 
 use crate::prompt::{self, PromptError};
-use dynflare_command::options::{Invocation, StepMode};
+use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::Environment;
@@ -71,7 +71,9 @@ impl<'t> TerminalSession<'t> {
 
     /// Whether a person or a script runs the command. It `is_confirmed` by the option `--yes`.
     pub(crate) fn audience(&self, is_confirmed: bool) -> AddAudience {
-        if self.has_person && !is_confirmed { AddAudience::Person } else { AddAudience::Script }
+        let is_script =
+            !self.has_person || is_confirmed || self.output.format == OutputFormat::Json;
+        if is_script { AddAudience::Script } else { AddAudience::Person }
     }
 
     /// Whether the command only shows its steps.

@@ -9,6 +9,7 @@
 
 mod account_search;
 mod addition;
+mod aliases;
 mod apply;
 mod candidates;
 mod decision;
@@ -21,6 +22,7 @@ mod new_entry;
 mod notes;
 pub mod questions;
 mod trial;
+mod zone_access;
 
 use crate::accounts::{self, NewAccount};
 use crate::draft::ConfigDraft;
@@ -33,7 +35,7 @@ use crate::summary::TaskSummary;
 use crate::{EditError, write_test};
 use account_search::AccountSearch;
 pub use addition::Addition;
-use decision::AddDecision;
+use decision::{AddDecision, decide};
 use dynflare_config::Settings;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
@@ -41,12 +43,10 @@ use dynflare_engine::event::RecordEvent;
 use dynflare_net::debug_log;
 use dynflare_net::suggest::quoted_list;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
-use facts::AddFacts;
 use gather::FactSources;
 use itertools::Itertools as _;
 pub use missing_account::{AccountRefusal, MissingAccount, similar_name, suggest_provider};
 use new_entry::{NewEntry, SortedRequests, sort_requests};
-use questions::AddQuestions;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Who adds hostnames.
@@ -83,12 +83,16 @@ pub struct AddOptions {
     pub needs_new_account: bool,
     /// The zone of the names that do not contain one.
     pub zone: Option<DomainName>,
+    /// Whether the user has named a zone, so that no other one is searched for hostnames.
+    pub is_limited_to_zone: bool,
     /// A, AAAA or both. Without them, the other names and the addresses of this machine decide.
     pub types: Option<Vec<RecordType>>,
     /// Whether a name is also added if its provider does not answer.
     pub accepts_untested: bool,
     /// Whether a new account must show now that it can write, because the task updates no records.
     pub tests_writing: bool,
+    /// Whether nothing may be written, not even for a test.
+    pub is_dry_run: bool,
     /// Whether the entries may differ from what was typed.
     pub audience: AddAudience,
     /// Whether the names leave the account that they have.
@@ -125,8 +129,7 @@ pub enum AddError {
 
 /// Prepares the new entries. A name that the account has already only gets the given options.
 pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Addition, AddError> {
-    let audience = options.audience;
-    let mut edit = PreparedEdit::of_kind(TaskKind::Add, draft);
+    let mut edit = PreparedEdit::of_kind(TaskKind::Add, draft.clone());
     let before = edit.draft.settings_without_secrets()?;
     let accounts = accounts::all(&edit.draft)?;
     let requests = sort_requests(&mut edit, options, &accounts, &before)?;
@@ -135,29 +138,46 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Additio
     let nat_check = needs_nat_check(&requests.new, options).then(|| NatCheck::start(&before));
     Box::pin(write_typed_entries(&mut edit, requests, options, &accounts, &before)).await?;
 
-    if !needs_facts(&edit, options) {
-        let questions = AddQuestions::default();
-        return Ok(Addition { audience, questions, typed: edit, facts: AddFacts::default() });
+    if edit.summary.is_empty() {
+        // Only aliases were typed, and all were left out, so a new account is not needed either.
+        let notes = edit.notes;
+        edit = PreparedEdit::of_kind(TaskKind::Add, draft);
+        edit.notes = notes;
     }
+
+    let mut addition = Addition::new(edit, options);
+    if needs_facts(&addition.typed, options) {
+        Box::pin(examine(&mut addition, options, nat_check, &before)).await?;
+    }
+    Ok(addition)
+}
+
+/// Gathers the facts, and makes the first decision, which gives the questions.
+async fn examine(
+    addition: &mut Addition,
+    options: &AddOptions,
+    nat_check: Option<NatCheck>,
+    before: &Settings,
+) -> Result<(), AddError> {
+    let edit = &mut addition.typed;
     let settings = edit.round_settings()?;
     let events = edit.plan_in_advance(&settings).await?;
-    let sources =
-        FactSources { edit: &edit, events: &events, options, settings: &settings, before: &before };
-    let facts = Box::pin(sources.gather(nat_check)).await?;
+    let sources = FactSources { edit, events: &events, options, settings: &settings, before };
+    addition.facts = Box::pin(sources.gather(nat_check)).await?;
 
-    let decision = decision::decide(&facts, audience, None);
+    let decision = decide(&addition.facts, options.audience, None).map_err(EditError::from)?;
 
     // The setup leaves the first update to the service, so it must find these problems now.
-    if audience == AddAudience::Script && options.accepts_untested {
+    if options.audience == AddAudience::Script && options.accepts_untested {
         edit.warnings.extend(followed_name::alias_warnings(&events));
     }
     if options.tests_writing {
         let events = without_dropped_types(events, &decision);
-        Box::pin(test_new_account(&mut edit, &events, &settings)).await?;
+        Box::pin(test_new_account(edit, &events, &settings)).await?;
     }
 
-    let questions = decision.questions;
-    Ok(Addition { audience, questions, typed: edit, facts })
+    addition.questions = decision.questions;
+    Ok(())
 }
 
 /// A script that names all types gets no advice about the connection.
@@ -181,7 +201,9 @@ async fn write_typed_entries(
     AccountSearch { options, accounts, before, pending: new }.run(edit).await?;
 
     let added = [names_with_entry(edit, &new_names), further_types].concat();
-    summarize(edit, &added, &existing, options, accounts.len());
+    if !added.is_empty() || !existing.is_empty() {
+        summarize(edit, &added, &existing, options, accounts.len());
+    }
     options::change(edit, &existing, RemovalKind::DeleteRecords)?;
     note_other_accounts(edit, before);
     Ok(())
@@ -213,10 +235,14 @@ fn without_dropped_types(
     events
 }
 
-/// The names without the aliases that were left out.
-fn names_with_entry(edit: &PreparedEdit, names: &[DomainName]) -> Vec<String> {
-    let added: BTreeSet<_> = edit.named.keys().map(|key| &key.key.name).collect();
-    names.iter().filter(|name| added.contains(name)).map(ToString::to_string).collect()
+/// The typed names that have got an entry. An alias is left out, or replaced with its target.
+fn names_with_entry(edit: &PreparedEdit, typed: &[DomainName]) -> Vec<String> {
+    let mut entry_names = BTreeMap::new();
+    for (key, named) in &edit.named {
+        let name = &key.key.name;
+        entry_names.insert(named.typed_alias.as_ref().unwrap_or(name), name);
+    }
+    typed.iter().filter_map(|name| entry_names.get(name)).map(ToString::to_string).collect()
 }
 
 /// Fails if the new account cannot write. `events` are its planned updates.

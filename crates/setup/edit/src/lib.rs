@@ -26,6 +26,7 @@ pub mod entries;
 mod entry_parts;
 pub mod file_edit;
 mod forgetting;
+mod further_zones;
 pub mod later_checks;
 pub mod login;
 pub mod long_ttl;

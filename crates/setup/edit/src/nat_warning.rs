@@ -4,9 +4,10 @@
 //! This module asks the router for its address while a name is added, and warns about that.
 
 use dynflare_command::detection::{ask_router_briefly, detect_nat};
-use dynflare_config::Settings;
+use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;
+use dynflare_messages::hint::Hint;
 use dynflare_net::local_address::is_in_local_network;
 use dynflare_report::nat::{NatReport, Reachability};
 use dynflare_round_setup as round_setup;
@@ -44,14 +45,15 @@ impl NatCheck {
     }
 }
 
-/// The warning for a new name with an A record.
-pub(super) fn warning(nat: &NatReport) -> Option<String> {
+/// The warning for a new hostname with this A record.
+pub(super) fn warning(nat: &NatReport, record: Option<&RecordSettings>) -> Option<Hint> {
     // The round itself reports a VPN.
     if !nat.is_obstructed() || nat.reachability == Reachability::VpnOrProxy {
         return None;
     }
-    let advice = nat.advice()?;
-    Some(format!("visitors may not reach the hostname over IPv4: {}; {advice}", nat.description()))
+
+    let warning = format!("visitors may not reach the hostname over IPv4: {}", nat.description());
+    Some(Hint::from(warning).and(nat.advice_for(record)?))
 }
 
 /// Whether CGNAT or a VPN gives other connections the same address. A second router does not.

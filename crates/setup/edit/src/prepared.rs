@@ -94,6 +94,8 @@ pub(super) struct NamedRecord {
     pub(super) is_new_entry: bool,
     /// Whether the user has named no types for that entry.
     pub(super) has_automatic_types: bool,
+    /// The alias that the user has typed instead of its hostname.
+    pub(super) typed_alias: Option<DomainName>,
     /// Whether its hostname keeps all addresses that it has from a wildcard.
     pub(super) has_matching_wildcard: bool,
     /// Whether only its provider suggests that the account has this name.

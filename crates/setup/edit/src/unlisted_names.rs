@@ -7,6 +7,7 @@
 pub(crate) mod notes;
 
 use crate::entry_parts::{EntryHead, EntryOptions};
+use crate::further_zones;
 use crate::name_answer::ADDRESS_TYPES;
 use crate::own_addresses::OwnAddresses;
 use crate::zone_listing::{TIME_FOR_NOTES, ZoneListing, has_proxy, list_zones};
@@ -32,7 +33,7 @@ pub(crate) const MAX_OFFERED: usize = 50;
 #[derive(Clone)]
 pub(crate) struct UnlistedName {
     pub(crate) account: String,
-    zone: DomainName,
+    pub(crate) zone: DomainName,
     zone_id: Option<String>,
     pub(crate) name: DomainName,
     pub(crate) is_proxied: bool,
@@ -71,8 +72,8 @@ impl UnlistedName {
     }
 }
 
-/// The notes of `doctor` about the zones of these planned records. A zone that cannot be read in
-/// time adds no names.
+/// The notes of `doctor` about the zones of these planned records, and the further zones of their
+/// accounts. A zone that cannot be read in time adds no names.
 pub async fn diagnose(
     events: &[RecordEvent],
     history: &[HistoryEvent],
@@ -86,8 +87,11 @@ pub async fn diagnose(
     }
     addresses.note_history(events, history);
 
-    let results = list_zones(events, settings, adapters, TIME_FOR_NOTES).await;
-    let listings = results.into_iter().flatten().collect_vec();
+    let (results, further) = tokio::join!(
+        list_zones(events, settings, adapters, TIME_FOR_NOTES),
+        further_zones::search(events, settings, adapters, TIME_FOR_NOTES),
+    );
+    let listings = results.into_iter().flatten().chain(further.listings).collect_vec();
     let names = find(&listings, &mut addresses, settings, state).await;
     notes::describe(&names, settings)
 }

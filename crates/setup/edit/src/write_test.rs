@@ -5,7 +5,7 @@
 
 use crate::EditError;
 use crate::entries::list_names;
-use crate::lookup::{self, LookupResult};
+use crate::lookup::{self, LookupResult, RecordPlace};
 use dynflare_config::Settings;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -188,6 +188,11 @@ fn inactive_zone_notes(zones: &[ZonePermissions], events: &[&RecordEvent]) -> Ve
         }
     }
     notes
+}
+
+/// Writes one record with the value that it has, and returns why that has failed.
+pub(super) async fn find_fault(place: RecordPlace) -> Option<Fault> {
+    rewrite(lookup::records(&[place]).await.remove(0)).await.err()
 }
 
 /// Writes a record with the value that it has. Returns `false` if that is not possible.

@@ -8,7 +8,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordType};
 use dynflare_engine::event::RecordEvent;
-use dynflare_provider::{Adapter, RecordFilter};
+use dynflare_provider::{Adapter, RecordAdapter, RecordFilter};
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
@@ -94,7 +94,6 @@ pub(crate) async fn list_zones(
     time_limit: Duration,
 ) -> Vec<Result<ZoneListing, ListingError>> {
     let deadline = Instant::now() + time_limit;
-    let too_slow = || Fault::new(FaultClass::Unavailable, "the provider did not answer in time");
 
     let mut requests = Vec::new();
     for (zone, record) in one_record_per_zone(events, settings) {
@@ -107,6 +106,27 @@ pub(crate) async fn list_zones(
 
     let results: Vec<_> = stream::iter(requests).buffered(PARALLEL_REQUESTS).collect().await;
     results.into_iter().flatten().collect()
+}
+
+/// The fault of a request that has missed the time limit.
+pub(crate) fn too_slow() -> Fault {
+    Fault::new(FaultClass::Unavailable, "the provider did not answer in time")
+}
+
+/// Lists a zone that has no configured record.
+pub(crate) async fn list_named(
+    account: &str,
+    provider: &dyn RecordAdapter,
+    zone: &DomainName,
+) -> Result<ZoneListing, Fault> {
+    let found = provider.find_zone(Some(zone), zone).await?;
+    let mut names: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for listed in provider.list_records(&found, RecordFilter::All).await? {
+        if ANSWERING_TYPES.contains(&listed.key.rtype) {
+            names.entry(listed.key.name.clone()).or_default().push(listed);
+        }
+    }
+    Ok(ZoneListing { account: account.to_owned(), zone: zone.clone(), zone_id: None, names })
 }
 
 fn one_record_per_zone<'a>(

@@ -73,10 +73,18 @@ pub async fn answer(
     match add::prepare(draft.clone(), &options).await {
         Ok(addition) => Ok(addition),
         Err(AddError::NoAccount(missing)) => match options.account {
-            Some(account) => Err(ask_for_correction(account, &missing, page, kept)),
+            Some(account) if missing.has_rejected_credentials() => {
+                Err(credentials_page(page, account.info, &missing.error().problems(), &html! {}))
+            }
+            Some(account) => Err(ask_for_correction(account, &missing.error(), page, kept)),
             None => Err(ask_for_account(&draft, &options, &missing, page).await),
         },
-        Err(AddError::Other(error)) => Err(names_page(page, &error.problems())),
+        Err(AddError::Other(error)) => match options.account {
+            Some(account) if form.has("has_credentials") => {
+                Err(ask_for_correction(account, &error, page, kept))
+            }
+            _ => Err(names_page(page, &error.problems())),
+        },
     }
 }
 
@@ -107,23 +115,20 @@ fn read_account(page: &FormPage, provider: &str) -> Result<NewAccount, ServerRes
     Ok(NewAccount { info, values })
 }
 
-/// The page after a new account has turned out to be unable to update a name.
+/// The page after a hostname was refused, although the credentials of its new account were not.
 fn ask_for_correction(
     account: NewAccount,
-    missing: &MissingAccount,
+    error: &EditError,
     page: &FormPage,
     kept: &mut Option<KeptAccount>,
 ) -> ServerResponse {
     let info = account.info;
-    let mut notes = html! {};
-    if !missing.has_rejected_credentials() {
-        *kept = Some(KeptAccount::new(account, page));
-        notes = html! {
-            p { "If you only correct the hostname, you do not \
-                 need to enter the credentials again." }
-        };
-    }
-    credentials_page(page, info, &missing.error().problems(), &notes)
+    *kept = Some(KeptAccount::new(account, page));
+
+    let notes = html! {
+        p { "If you only correct the hostname, you do not need to enter the credentials again." }
+    };
+    credentials_page(page, info, &error.problems(), &notes)
 }
 
 /// The page that asks for a provider or its credentials, because no account can update a name.

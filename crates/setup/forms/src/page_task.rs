@@ -54,9 +54,10 @@ impl PageTask {
     }
 
     /// Replaces the change with the one for the user's answers to those questions.
-    pub(super) fn apply_answers(&mut self, form: &FormData) -> Result<(), EditError> {
+    pub(super) async fn apply_answers(&mut self, form: &FormData) -> Result<(), EditError> {
         let Some(addition) = self.addition.take() else { return Ok(()) };
-        self.edit = addition.answer(&zone_fields::read_answers(&addition.questions, form))?;
+        let answers = zone_fields::read_answers(&addition.questions, form);
+        self.edit = addition.answer(answers).await?;
         self.confirmation = summary_sentence(&self.edit);
         Ok(())
     }

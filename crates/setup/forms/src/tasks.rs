@@ -278,7 +278,7 @@ impl TaskPages {
 
         let has_choices = task.zone_questions().is_some();
         if has_choices {
-            task.apply_answers(&page.form)?;
+            task.apply_answers(&page.form).await?;
         }
 
         for (index, concern) in shown.concerns.iter().enumerate() {

@@ -11,6 +11,12 @@ use maud::{Markup, html};
 /// The checkbox that adds an offered hostname. Its value is that hostname.
 const OFFERED_FIELD: &str = "also";
 
+/// The radio buttons that an offer without a default needs. Without this field, the checkboxes
+/// count.
+const SELECTION_FIELD: &str = "update";
+const ALL_OFFERED: &str = "all";
+const ONLY_TICKED: &str = "ticked";
+
 /// The checkbox that turns on the proxy. Its value is the new hostname.
 const PROXY_FIELD: &str = "use_proxy";
 
@@ -25,9 +31,11 @@ pub fn render(edit: &PreparedEdit, questions: Option<&AddQuestions>, page: &Form
 
 /// The answers in a submitted form.
 pub fn read_answers(questions: &AddQuestions, form: &FormData) -> AddAnswers {
+    let takes_all = form.has_value(SELECTION_FIELD, ALL_OFFERED);
+
     let mut answers = AddAnswers::default();
     for name in questions.offered.iter().map(OfferedName::name) {
-        if form.has_value(OFFERED_FIELD, name.as_str()) {
+        if takes_all || form.has_value(OFFERED_FIELD, name.as_str()) {
             answers.selected.insert(name.clone());
         }
     }
@@ -61,7 +69,10 @@ fn question_fields(questions: &AddQuestions, page: &FormPage) -> Markup {
 
     html! {
         @if !questions.proxies.is_empty() { (proxy_fields(questions, &answers)) }
-        @if !questions.offered.is_empty() { (offered_fields(questions, &answers)) }
+        @if !questions.offered.is_empty() {
+            (offered_fields(questions, &answers))
+            @if questions.offer_default.is_none() { (selection_fields(&page.form)) }
+        }
     }
 }
 
@@ -91,6 +102,24 @@ fn offered_fields(questions: &AddQuestions, answers: &AddAnswers) -> Markup {
                     @let name = offered.name();
                     @let is_checked = answers.selected.contains(name);
                     (choice("checkbox", OFFERED_FIELD, name.as_str(), is_checked, &offered.label()))
+                }
+            }
+        }
+    }
+}
+
+/// Neither button is selected at first, so the browser does not send the form without a decision.
+fn selection_fields(form: &FormData) -> Markup {
+    html! {
+        fieldset.hostnames {
+            legend { "Which of these should follow your IP address?" }
+            @for (value, text) in
+                [(ALL_OFFERED, "Update all"), (ONLY_TICKED, "Update only the ticked ones")]
+            {
+                label.choice {
+                    input type="radio" name=(SELECTION_FIELD) value=(value) required
+                        checked[form.has_value(SELECTION_FIELD, value)];
+                    span { (text) }
                 }
             }
         }

@@ -35,6 +35,7 @@ pub mod moto;
 pub mod nameserver;
 pub mod nsupdate_info;
 pub mod openssl;
+pub mod ordinary_homes;
 pub mod pebble;
 pub mod port;
 pub mod postgres;

@@ -11,8 +11,9 @@ use dynflare_testkit::requirements::installed;
 use itertools::Itertools;
 
 const OFFER: &str = "Update them too? [Y/n, or numbers]: ";
+pub(super) const OPEN_OFFER: &str = "Update them too? [y/n, or numbers]: ";
 
-async fn at_terminal(records: &str) -> Option<ZoneOwner> {
+pub(super) async fn at_terminal(records: &str) -> Option<ZoneOwner> {
     if installed(&["/usr/bin/python3"]) { Some(ZoneOwner::new(records).await) } else { None }
 }
 
@@ -24,6 +25,57 @@ async fn numbers_select_hostnames_which_get_none_of_the_typed_options() {
 
     owner.change_addresses().await;
     assert_eq!(owner.zone(), "@=44+ a=44,66 b=4 c=44 example.org=44");
+}
+
+#[dynflare_testkit::test]
+async fn enter_repeats_an_offer_without_a_default_and_a_laptop_takes_nothing_along() {
+    let Some(owner) = at_terminal("@=4 mail=4").await else { return };
+    let shown =
+        owner.talk("add laptop.example.org", &[(OPEN_OFFER, ""), (OPEN_OFFER, "n")], 0).await;
+    assert!(shown.contains("also point to your IP address (203.0.113.7)"), "{shown}");
+    assert!(
+        shown.contains("add cloudflare:example.org:A:@ cloudflare:example.org:A:mail"),
+        "{shown}"
+    );
+
+    owner.change_addresses().await;
+    assert_eq!(owner.zone(), "@=4 laptop=44,66 mail=4");
+}
+
+#[dynflare_testkit::test]
+async fn the_quick_start_shows_the_questions_as_they_appear() {
+    let Some(owner) = at_terminal("@=4+ cloud=4+").await else { return };
+    let steps = [(OPEN_OFFER, "y"), ("Bypass it for home.", "")];
+    let shown = owner.talk(&owner.init_line("home.example.org"), &steps, 0).await;
+
+    let guide = include_str!("../../../../docs/guide/start.md");
+    let example = guide.split("```").find(|block| block.contains(OPEN_OFFER)).expect("an example");
+    let questions = example.split_whitespace().skip(1).join(" ");
+    assert!(shown.contains(&questions), "{shown}");
+}
+
+#[dynflare_testkit::test]
+async fn the_web_ui_requires_a_choice_and_names_the_hostnames_that_were_left_out() {
+    let owner = ZoneOwner::new("@=4 mail=4").await;
+    let (_daemon, mut visitor, first) = owner.open_web_ui().await;
+
+    let offer = visitor.submit(&first, "/add", "guided=true&names=home.example.org").await;
+    assert_eq!(offer.body.matches(" required>").count(), 2, "{}", offer.body);
+    assert!(!default_answers(&offer).contains("update="));
+
+    let answers = format!("{}&update=ticked&also=mail.example.org", default_answers(&offer));
+    let result = visitor.submit(&offer, "/confirm", &answers).await;
+    result.shows(&["Added home.example.org and mail.example.org", "Add this hostname"]);
+}
+
+#[dynflare_testkit::test]
+async fn the_result_says_that_the_proxy_is_on_and_how_to_turn_it_off() {
+    let Some(owner) = at_terminal("@=4+").await else { return };
+    owner.talk("add example.org", &[], 0).await;
+
+    let shown = owner.talk("add nas.example.org --type A", &[("Bypass it for nas.", "")], 0).await;
+    assert!(shown.contains("created 203.0.113.7 (proxied)"), "{shown}");
+    assert!(shown.contains("set nas.example.org proxied=false"), "{shown}");
 }
 
 #[dynflare_testkit::test]
@@ -50,7 +102,8 @@ async fn the_hint_for_several_hostnames_says_which_one_its_command_changes() {
 #[dynflare_testkit::test]
 async fn a_later_hostname_keeps_its_ipv6_and_gets_no_second_offer() {
     let Some(owner) = at_terminal("@=4 a=4,6 b=6 c=4").await else { return };
-    let shown = owner.talk("add example.org", &[("default: 1 3]: ", "n")], 0).await;
+    let shown = owner.talk("add example.org", &[(OPEN_OFFER, "n")], 0).await;
+    assert!(shown.contains("b.example.org and c.example.org also have your IP address"), "{shown}");
     assert!(shown.contains("to add IPv6, run"), "{shown}");
     owner.talk("add a.example.org b.example.org new.example.org", &[], 0).await;
 
@@ -105,7 +158,10 @@ async fn hostnames_with_the_replaced_address_only_change_after_a_tick_and_a_prev
     let (_daemon, mut visitor, first) = owner.open_web_ui().await;
 
     let offer = visitor.submit(&first, "/add", "guided=true&types=A&names=example.org").await;
-    offer.shows(&["mail.example.org (now points to 198.51.100.4)"]);
+    offer.shows(&[
+        "These hostnames point to the address that you are replacing (198.51.100.4)",
+        "mail.example.org (now points to 198.51.100.4)",
+    ]);
     let ticked =
         format!("{}&also=www.example.org&also=forged.example.org", default_answers(&offer));
     let preview = visitor.submit(&offer, "/confirm", &ticked).await;
@@ -209,5 +265,7 @@ async fn nothing_is_preselected_behind_carrier_grade_nat() {
     assert!(preview().contains("cloudflare:example.com:A:mail"));
 
     home.lab.ip(LabHost::HOME, "addr add 100.64.0.5/24 dev lan0");
-    assert!(!preview().contains("cloudflare:example.com:A:mail"));
+    let shown = preview();
+    assert!(shown.contains("cloudflare:example.com:A:@"), "{shown}");
+    assert!(!shown.contains("cloudflare:example.com:A:mail"), "{shown}");
 }

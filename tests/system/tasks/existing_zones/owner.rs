@@ -19,6 +19,9 @@ const AFTER_INPUT: [&str; 3] = [
     "import os, select, sys; select.select([0], [], []); os.execv(sys.argv[1], sys.argv[1:])",
 ];
 
+/// The first step that makes `conversation.py` treat the others as rules.
+const ANY_ORDER: &str = "*";
+
 const INIT_QUESTIONS: [(&str, &str); 2] = [("Enter to skip): ", ""); 2];
 
 #[derive(Clone, Copy, Debug)]
@@ -30,6 +33,7 @@ pub(super) enum AddingMethod {
     InitWithoutTerminal,
     InitWithPipedAnswers,
     AddWithYes,
+    AddWithJson,
     PostsToSetup,
     PostsToWebUi,
 }
@@ -126,7 +130,8 @@ impl ZoneOwner {
         (daemon, visitor, page)
     }
 
-    /// Adds hostnames, and accepts every default. A terminal must ask exactly these `questions`.
+    /// Adds hostnames. A terminal must ask exactly these `questions`. In a form, the user accepts
+    /// every default, and says yes if there is none.
     pub(super) async fn add(&self, method: AddingMethod, labels: &str, questions: &[(&str, &str)]) {
         let names = labels.split(' ').map(full_name).join(",");
         let init = self.init_line(&names);
@@ -134,8 +139,8 @@ impl ZoneOwner {
         match method {
             AddingMethod::Init => drop(self.talk(&init, questions, 0).await),
             AddingMethod::Add => drop(self.talk(&format!("add {names}"), questions, 0).await),
-            AddingMethod::BrowserSetup => self.save_setup(&init, default_answers).await,
-            AddingMethod::WebUi => self.add_in_web_ui(&names, default_answers).await,
+            AddingMethod::BrowserSetup => self.save_setup(&init, yes_without_default).await,
+            AddingMethod::WebUi => self.add_in_web_ui(&names, yes_without_default).await,
             AddingMethod::InitWithoutTerminal => drop(self.run(&init).await.exits(0)),
             AddingMethod::InitWithPipedAnswers => {
                 let talk =
@@ -145,9 +150,19 @@ impl ZoneOwner {
             AddingMethod::AddWithYes => {
                 drop(self.talk(&format!("add {names} --yes"), &[], 0).await);
             }
+            AddingMethod::AddWithJson => {
+                drop(self.talk(&format!("add {names} --json"), &[], 0).await);
+            }
             AddingMethod::PostsToSetup => self.save_setup(&init, only_id).await,
             AddingMethod::PostsToWebUi => self.add_in_web_ui(&names, only_id).await,
         }
+    }
+
+    /// `init --browser`, whose arguments have neither hostnames nor a token.
+    pub(super) async fn start_setup_without_answers(&self) -> BrowserSetup {
+        let token = format!("--token-file {}", self.path("token"));
+        let line = self.init_line("--browser").replace(&token, "");
+        BrowserSetup::from_command(dynflare(self.words(&line))).await
     }
 
     async fn save_setup(&self, init: &str, answers: fn(&Response) -> String) {
@@ -161,16 +176,30 @@ impl ZoneOwner {
         let (mut daemon, mut visitor, first) = self.open_web_ui().await;
         let mut page =
             visitor.submit(&first, "/add", &format!("{}&names={names}", answers(&first))).await;
-        if page.body.contains("action=\"confirm\"") {
+        while page.body.contains("action=\"confirm\"") {
             page = visitor.submit(&page, "/confirm", &answers(&page)).await;
         }
         page.shows(&["Added "]);
         daemon.kill();
     }
 
+    /// The machine keeps its IP versions.
     pub(super) async fn change_addresses(&self) {
-        self.lab.folder.file("addresses", "203.0.113.8\n2001:db8:2::7\n");
+        let mut addresses = fs::read_to_string(self.path("addresses")).expect("the addresses");
+        for (old, new) in [("4", "44"), ("6", "66")] {
+            addresses = addresses.replace(home_zones::value(old), home_zones::value(new));
+        }
+        self.lab.folder.file("addresses", &addresses);
         self.run("update").await.exits(0);
+    }
+
+    /// Answers each of these questions at a terminal whenever it comes. Returns what the terminal
+    /// has shown, and the exit code.
+    pub(super) async fn answer_any(&self, line: &str, rules: &[(&str, &str)]) -> (String, i64) {
+        let steps = [&[(ANY_ORDER, "")], rules].concat();
+        let (shown, code, _) =
+            talk_through(&[], "dumb", &self.words(line), &steps).await.expect("Python");
+        (shown.split_whitespace().join(" "), code)
     }
 
     pub(super) fn records(&self) -> Vec<FakeRecord> {
@@ -193,6 +222,12 @@ pub(super) fn default_answers(page: &Response) -> String {
     tags.filter(|tag| tag.contains("type=\"hidden\"") || tag.ends_with(" checked"))
         .filter_map(|tag| Some(format!("{}={}", attribute(tag, "name")?, attribute(tag, "value")?)))
         .join("&")
+}
+
+/// The same, but the user chooses "Update all" if the form requires a choice.
+fn yes_without_default(page: &Response) -> String {
+    let choice = if page.body.contains("value=\"all\" required") { "&update=all" } else { "" };
+    default_answers(page) + choice
 }
 
 /// What a script sends, which only knows how to confirm a question.

@@ -1,5 +1,6 @@
-//! Tables of existing zones. The user accepts every default, and then both addresses change. They
-//! show that each way of adding hostnames follows the decision, whose own tests have more zones.
+//! Tables of existing zones. The user accepts every default, says yes if there is none, and then
+//! both addresses change. The tables show that each way of adding hostnames follows the decision,
+//! whose own tests have more zones.
 //!
 //! The columns are the zone, the typed hostnames, the questions at a terminal, and the zone at the
 //! end. [`dynflare_testkit::home_zones`] explains the notation.
@@ -13,20 +14,18 @@ const FOR_PEOPLE: &str = r"
 @=4+ www=4+                    | @ new  | Y/n proxy | @=44+ new=44+,66+ www=44+
 @=4+,6+ mail=4                 | @ vpn  | Y/n       | @=44+,66+ mail=44 vpn=44,66
 *=4+ mail=4                    | mail a | Y/n proxy | *=44+ a=44+,66+ mail=44
-*=>@+ @=4+                   | nas    | y/N proxy | *=>@+ @=4+ nas=44+,66+
-*=>@ @=4+ mail=4             | nas    | y/N proxy | *=>@ @=4+ mail=4 nas=44+,66+
-*=>@ @=4                     | nas    | y/N       | *=>@ @=4 nas=44,66
-home=4                         | home   |           | home=44
+*=>@+ @=4+                     | nas    | y/n proxy | *=>@+ @=44+ nas=44+,66+
+*=>@ @=4                       | nas    | y/n       | *=>@ @=44 nas=44,66
 home=6                         | home   |           | home=66
-@=4 www=>@                   | www @  |           | @=44 www=>@
+@=4 www=>@                     | www @  |           | @=44 www=>@
+@=4 mail=4 www=>@              | www    | Y/n       | @=44 mail=44 www=>@
 app=TUNNEL+ nas=LAN shop=VPS+  | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS+
-@=4 mail=4                     | laptop | y/N       | @=4 laptop=44,66 mail=4
-@=4 laptop=6                   | laptop | y/N       | @=4 laptop=66
-@=4,6 a=4,6 b=4,6 c=4,6 d=4,6 e=4,6 f=4,6 g=4+,6+ | @ | Y/n | @=44,66 a=44,66 b=44,66 c=44,66 d=44,66 e=44,66 f=44,66 g=44+,66+
+@=4 @.net=4,6 mail=4           | @      | y/n       | @=44 @.net=44,66 mail=44
+@=6+                           | new    | y/n proxy | @=66+ new=66+
 ";
 
 const FOR_SCRIPTS: &str = r"
-@=4+ home=6+ www=4+            | @ home new |       | @=44+,66+ home=44+,66+ new=44,66 www=4+
+@=4+ @.net=4+ home=6+ www=4+   | @ home new |       | @=44+,66+ @.net=4+ home=44+,66+ new=44,66 www=4+
 ";
 
 async fn check(table: &str, method: AddingMethod) {
@@ -37,8 +36,7 @@ async fn check(table: &str, method: AddingMethod) {
     for row in table.lines().filter(|row| !row.is_empty()) {
         let (zone, typed, questions, expected) =
             row.split('|').map(str::trim).collect_tuple().expect("four columns");
-        let questions =
-            questions.split_whitespace().map(|short| (question(short), "")).collect_vec();
+        let questions = questions.split_whitespace().map(step).collect_vec();
         let owner = ZoneOwner::new(zone).await;
 
         owner.add(method, typed, &questions).await;
@@ -51,11 +49,12 @@ async fn check(table: &str, method: AddingMethod) {
     }
 }
 
-fn question(short: &str) -> &'static str {
+/// A question with its answer.
+fn step(short: &str) -> (&'static str, &'static str) {
     match short {
-        "Y/n" => "Update them too? [Y/n, or numbers]: ",
-        "y/N" => "Update them too? [y/N, or numbers]: ",
-        "proxy" => "and make the address public? [y/N]: ",
+        "Y/n" => ("Update them too? [Y/n, or numbers]: ", ""),
+        "y/n" => ("Update them too? [y/n, or numbers]: ", "y"),
+        "proxy" => ("and make the address public? [y/N]: ", ""),
         _ => panic!("unknown question {short}"),
     }
 }
@@ -86,6 +85,7 @@ async fn scripts_get_exactly_the_hostnames_that_they_name() {
         AddingMethod::InitWithoutTerminal,
         AddingMethod::InitWithPipedAnswers,
         AddingMethod::AddWithYes,
+        AddingMethod::AddWithJson,
         AddingMethod::PostsToSetup,
         AddingMethod::PostsToWebUi,
     ] {

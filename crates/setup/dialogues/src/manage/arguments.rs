@@ -34,7 +34,8 @@ pub struct AddArgs {
     /// Move hostnames that are already configured to another account or provider
     #[arg(long = "move")]
     pub moves_names: bool,
-    /// Do not ask before replacing the IP address of an existing record
+    /// Do not ask before replacing the IP address of an existing record, and skip the offer of
+    /// other hostnames
     #[arg(short, long)]
     pub yes: bool,
 }

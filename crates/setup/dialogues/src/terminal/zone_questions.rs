@@ -5,9 +5,10 @@ use crate::terminal::TerminalSession;
 use dynflare_core::name::DomainName;
 use dynflare_edit::EditError;
 use dynflare_edit::add::Addition;
-use dynflare_edit::add::questions::{AddAnswers, AddQuestions, PROXY_EXPLANATION, ProxyQuestion};
+use dynflare_edit::add::questions::{
+    AddAnswers, AddQuestions, OfferDefault, PROXY_EXPLANATION, ProxyQuestion,
+};
 use dynflare_edit::prepared::PreparedEdit;
-use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 impl TerminalSession<'_> {
@@ -37,7 +38,7 @@ impl TerminalSession<'_> {
                 without_proxy: self.ask_about_proxy(&questions.proxies).await?,
             }
         };
-        addition.answer(&answers)
+        self.wait("checking the selected hostnames", addition.answer(answers)).await
     }
 
     /// Returns the hostnames that the user selects.
@@ -50,36 +51,32 @@ impl TerminalSession<'_> {
             return Ok(BTreeSet::new());
         }
 
-        self.say(questions.offer_introduction());
-        let mut preselected = BTreeSet::new();
+        self.say(&questions.offer_introduction());
         for (number, hostname) in (1..).zip(offered) {
             self.say(&format!("{number:3} {}", hostname.label()));
-            if hostname.is_preselected {
-                preselected.insert(number);
-            }
         }
 
-        let numbers = self.ask_for_numbers(preselected, offered.len()).await?;
+        let numbers = self.ask_for_numbers(questions.offer_default, offered.len()).await?;
         Ok(numbers.iter().map(|number| offered[number - 1].name().clone()).collect())
     }
 
+    /// Without a default, an empty answer is invalid, so the question is repeated.
     async fn ask_for_numbers(
         &self,
-        preselected: BTreeSet<usize>,
+        default: Option<OfferDefault>,
         count: usize,
     ) -> Result<BTreeSet<usize>, EditError> {
-        let answers = match preselected.len() {
-            0 => "y/N, or numbers".to_owned(),
-            all if all == count => "Y/n, or numbers".to_owned(),
-            _ => format!("y/n, or numbers; default: {}", preselected.iter().join(" ")),
+        let (choices, default_answer) = match default {
+            Some(OfferDefault::All) => ("Y/n", "y"),
+            Some(OfferDefault::Nothing) => ("y/N", "n"),
+            None => ("y/n", ""),
         };
 
         loop {
-            let answer = prompt::line(&format!("Update them too? [{answers}]: ")).await?;
-            if answer.is_empty() {
-                return Ok(preselected);
-            }
-            if let Some(numbers) = parse_selection(&answer, count) {
+            let typed =
+                prompt::line(&format!("Update them too? [{choices}, or numbers]: ")).await?;
+            let answer = if typed.is_empty() { default_answer } else { &typed };
+            if let Some(numbers) = parse_selection(answer, count) {
                 return Ok(numbers);
             }
             self.say("Enter y for all, n for none, or the numbers to update, such as `1 3-5`.");

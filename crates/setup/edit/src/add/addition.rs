@@ -1,11 +1,11 @@
 //! New hostnames whose questions are still open.
 
 use crate::EditError;
-use crate::add::AddAudience;
 use crate::add::apply::apply;
 use crate::add::decision::decide;
 use crate::add::facts::AddFacts;
 use crate::add::questions::{AddAnswers, AddQuestions};
+use crate::add::{AddAudience, AddOptions, zone_access};
 use crate::draft::ConfigDraft;
 use crate::prepared::PreparedEdit;
 use dynflare_messages::hint::Hint;
@@ -20,9 +20,21 @@ pub struct Addition {
     /// The typed hostnames with their accounts. Each decision is applied to a new copy of this.
     pub(super) typed: PreparedEdit,
     pub(super) facts: AddFacts,
+    is_dry_run: bool,
 }
 
 impl Addition {
+    /// An addition without facts, which keeps the typed entries as they are.
+    pub(super) fn new(typed: PreparedEdit, options: &AddOptions) -> Self {
+        Self {
+            audience: options.audience,
+            questions: AddQuestions::default(),
+            typed,
+            facts: AddFacts::default(),
+            is_dry_run: options.is_dry_run,
+        }
+    }
+
     /// The configuration with the typed hostnames.
     pub fn draft(&self) -> &ConfigDraft {
         &self.typed.draft
@@ -39,11 +51,18 @@ impl Addition {
         // The answers can take long, so the change after them needs a new plan.
         self.typed.discard_plan();
 
-        apply(&decide(&self.facts, self.audience, None), edit)
+        apply(&decide(&self.facts, self.audience, None)?, edit)
     }
 
-    /// The final change.
-    pub fn answer(&self, answers: &AddAnswers) -> Result<PreparedEdit, EditError> {
-        apply(&decide(&self.facts, self.audience, Some(answers)), self.typed.clone())
+    /// The final change. It leaves out the selected hostnames of a further zone that cannot be
+    /// written.
+    pub async fn answer(&self, mut answers: AddAnswers) -> Result<PreparedEdit, EditError> {
+        let mut edit = self.typed.clone();
+        if !self.is_dry_run {
+            Box::pin(zone_access::deselect_unwritable(&mut answers, &self.facts, &mut edit))
+                .await?;
+        }
+
+        apply(&decide(&self.facts, self.audience, Some(&answers))?, edit)
     }
 }

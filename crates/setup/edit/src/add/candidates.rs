@@ -15,6 +15,7 @@ use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 /// A new entry with the zone and the types that it would have in an account.
+#[derive(Clone)]
 pub(super) struct EntryCandidate {
     pub(super) entry: NewEntry,
     /// The zone, if the entry must contain it.

@@ -14,7 +14,9 @@ mod tests;
 mod types;
 
 use crate::add::AddAudience;
-use crate::add::facts::{AddFacts, NewHostname, RecordFacts, UnreadZone};
+use crate::add::facts::{
+    AddFacts, ListingSubject, NewHostname, RecordContent, RecordFacts, UnreadZone,
+};
 use crate::add::questions::{AddAnswers, AddQuestions};
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
@@ -57,15 +59,33 @@ pub(super) enum ProxyDecision {
 
 /// Something that the user must know. [`notes`](crate::add::notes) has the wording.
 pub(super) enum AddNote<'f> {
+    /// The second hostname is added instead of the first, which is its alias.
+    ReplacedAlias(&'f DomainName, &'f DomainName),
     /// These hostnames only get one type.
-    OneType(TypeLimit, Vec<&'f NewHostname>),
+    OneType {
+        limit: TypeLimit,
+        hostnames: Vec<&'f NewHostname>,
+        /// Whether the other type would work too, as far as the facts show.
+        can_add_other: bool,
+    },
+    /// This hostname has got the proxy, which the user has not typed.
+    ProxyTurnedOn(&'f NewHostname),
     /// These hostnames of a script make a hidden address public.
     RevealedAddress(Vec<&'f DomainName>),
     UnreadZone(&'f UnreadZone),
     /// These hostnames have one of our addresses, and are not added.
     Unlisted(Vec<&'f UnlistedName>),
-    /// The connection may keep visitors from reaching the A records.
-    Connection(&'f NatReport),
+    /// The connection may keep visitors from reaching the A record of this hostname.
+    Connection(&'f NatReport, &'f NewHostname),
+}
+
+/// A typed alias whose target is not added, because it may belong to another machine.
+#[derive(Debug)]
+pub(super) struct RefusedAlias {
+    pub(super) alias: DomainName,
+    pub(super) target: DomainName,
+    /// Whether the target certainly lacks our address, which may also be unknown.
+    pub(super) leads_elsewhere: bool,
 }
 
 /// `answers` is `None` until the user has answered the questions of an earlier decision. New
@@ -74,10 +94,15 @@ pub(super) fn decide<'f>(
     facts: &'f AddFacts,
     audience: AddAudience,
     answers: Option<&AddAnswers>,
-) -> AddDecision<'f> {
+) -> Result<AddDecision<'f>, RefusedAlias> {
     let mut decision = AddDecision::default();
 
     for hostname in &facts.hostnames {
+        if let Some(alias) = &hostname.typed_alias {
+            check_alias_target(alias, hostname)?;
+            decision.notes.push(AddNote::ReplacedAlias(alias, &hostname.name));
+        }
+
         let mut entry = DecidedEntry::new(hostname);
         entry.limit_to(types::choose(hostname, facts, audience));
         decision.entries.push(entry);
@@ -86,6 +111,13 @@ pub(super) fn decide<'f>(
     match audience {
         AddAudience::Person => {
             proxy::ask(&mut decision, facts, answers);
+            for entry in decision.entries.iter_mut().filter(|entry| entry.is_proxied()) {
+                entry.limit_to(types::choose_for_proxy(entry.hostname, facts));
+            }
+            if answers.is_some() {
+                proxy::note_result(&mut decision);
+            }
+
             offer::ask(&mut decision, facts, answers);
             decision.note_matching_wildcards(facts);
         }
@@ -95,10 +127,21 @@ pub(super) fn decide<'f>(
         }
     }
 
-    decision.note_limited_types();
+    decision.note_limited_types(facts);
     decision.note_unread_zones(facts);
     decision.note_connection(facts);
-    decision
+    Ok(decision)
+}
+
+/// The user has not typed the target, so it may only be added if that changes nothing now.
+fn check_alias_target(alias: &DomainName, target: &NewHostname) -> Result<(), RefusedAlias> {
+    let records = || target.records.values();
+    if records().any(|record| record.content == RecordContent::OwnAddress) {
+        return Ok(());
+    }
+
+    let leads_elsewhere = records().any(|record| !record.desired.is_empty());
+    Err(RefusedAlias { alias: alias.clone(), target: target.name.clone(), leads_elsewhere })
 }
 
 impl<'f> AddDecision<'f> {
@@ -119,7 +162,7 @@ impl<'f> AddDecision<'f> {
         }
     }
 
-    fn note_limited_types(&mut self) {
+    fn note_limited_types(&mut self, facts: &AddFacts) {
         let mut by_limit: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for entry in &self.entries {
             if let Some(limit) = entry.limit {
@@ -128,7 +171,12 @@ impl<'f> AddDecision<'f> {
         }
 
         for (limit, hostnames) in by_limit {
-            self.notes.push(AddNote::OneType(limit, hostnames));
+            // The advice names the first hostname. Behind CGNAT, it would add a dead A record, or
+            // contradict the note about the connection.
+            let has_all_addresses =
+                hostnames[0].records.values().all(|record| !record.desired.is_empty());
+            let can_add_other = has_all_addresses && !facts.is_behind_cgnat();
+            self.notes.push(AddNote::OneType { limit, hostnames, can_add_other });
         }
     }
 
@@ -141,18 +189,25 @@ impl<'f> AddDecision<'f> {
             }
         }
 
-        let unread = facts.unread_zones.iter().filter(|unread| needed.contains(&unread.zone));
-        self.notes.extend(unread.map(AddNote::UnreadZone));
+        for unread in &facts.unread_zones {
+            if !matches!(&unread.subject, ListingSubject::TypedZone(zone) if !needed.contains(zone))
+            {
+                self.notes.push(AddNote::UnreadZone(unread));
+            }
+        }
     }
 
     /// A user who has chosen all types is assumed to know the connection.
     fn note_connection(&mut self, facts: &'f AddFacts) {
-        let publishes_ipv4 = self.entries.iter().any(|entry| entry.types.contains(&RecordType::A));
-        if let Some(nat) = &facts.nat
-            && publishes_ipv4
-            && facts.has_hostname_without_types()
-        {
-            self.notes.push(AddNote::Connection(nat));
+        let Some(nat) = &facts.nat else { return };
+        if !facts.has_hostname_without_types() {
+            return;
+        }
+
+        // A dead A record does the most harm to a proxied hostname, so the advice names that one.
+        let with_ipv4 = self.entries.iter().filter(|entry| entry.types.contains(&RecordType::A));
+        if let Some(entry) = with_ipv4.min_by_key(|entry| !entry.is_proxied()) {
+            self.notes.push(AddNote::Connection(nat, entry.hostname));
         }
     }
 }
@@ -173,6 +228,10 @@ impl<'f> DecidedEntry<'f> {
             self.types = vec![limit.kept_type()];
             self.limit = Some(limit);
         }
+    }
+
+    fn is_proxied(&self) -> bool {
+        self.hostname.is_proxied || self.proxy == ProxyDecision::On
     }
 
     /// The planned records of the types that it keeps.

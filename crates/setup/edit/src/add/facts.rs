@@ -8,8 +8,8 @@ use crate::own_addresses::OwnAddresses;
 use crate::unlisted_names::UnlistedName;
 use crate::zone_listing::ZoneListing;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-use dynflare_report::nat::NatReport;
+use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
+use dynflare_report::nat::{NatReport, Reachability};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
@@ -36,12 +36,16 @@ pub(super) struct NewHostname {
     pub(super) name: DomainName,
     /// The name in messages. It has the account if the name is in several.
     pub(super) label: String,
+    /// The alias that the user has typed instead of this hostname.
+    pub(super) typed_alias: Option<DomainName>,
     pub(super) zone: Option<DomainName>,
     /// Whether the account has no hostname in this zone yet.
     pub(super) is_first_in_zone: bool,
     pub(super) type_request: TypeRequest,
     /// Whether the user has decided about the proxy with the option `proxied`.
     pub(super) has_proxy_option: bool,
+    /// Whether it has Cloudflare's proxy without a question: by that option, or as before.
+    pub(super) is_proxied: bool,
     /// The records that were planned. An automatic entry lacks AAAA if the other hostnames only
     /// have IPv4, and this one has no AAAA record either.
     pub(super) records: BTreeMap<RecordType, RecordFacts>,
@@ -97,13 +101,24 @@ pub(super) struct ZoneFacts {
     pub(super) proxied: BTreeSet<IpAddr>,
     /// The addresses of its other hostnames, which everyone can look up.
     pub(super) direct: BTreeSet<IpAddr>,
+    /// The addresses of its proxied hostnames without an A record.
+    pub(super) proxied_without_ipv4: BTreeSet<IpAddr>,
 }
 
-/// A zone that could not be listed.
+/// A listing that has failed.
 pub(super) struct UnreadZone {
-    pub(super) zone: DomainName,
+    pub(super) subject: ListingSubject,
     /// The provider's error, without secrets.
     pub(super) cause: String,
+}
+
+/// What was to be listed.
+pub(super) enum ListingSubject {
+    /// The zone of a typed hostname.
+    TypedZone(DomainName),
+    FurtherZone(DomainName),
+    /// The names of the account's zones.
+    Account,
 }
 
 impl AddFacts {
@@ -112,6 +127,17 @@ impl AddFacts {
         self.zones.iter().find(|ZoneFacts { listing, .. }| {
             listing.account == hostname.account && hostname.zone.as_ref() == Some(&listing.zone)
         })
+    }
+
+    /// Whether the Internet provider seems to share our IPv4 address among its customers.
+    pub(super) fn is_behind_cgnat(&self) -> bool {
+        self.nat.as_ref().is_some_and(|nat| nat.reachability == Reachability::CarrierGrade)
+    }
+
+    /// Whether the listed zones have one of these addresses, and all of them only behind the proxy.
+    pub(super) fn hides_everywhere(&self, addresses: &BTreeSet<IpAddr>) -> bool {
+        self.zones.iter().any(|zone| !addresses.is_disjoint(&zone.proxied))
+            && self.zones.iter().all(|zone| addresses.is_disjoint(&zone.direct))
     }
 
     /// Whether the user has left the types of any hostname to Dynflare.
@@ -134,6 +160,11 @@ impl NewHostname {
         self.records.get(&rtype).map_or(RecordContent::Unknown, |record| record.content)
     }
 
+    /// Whether it has no address records of its own yet.
+    pub(super) fn is_new(&self) -> bool {
+        self.records.values().all(|record| record.content == RecordContent::Nothing)
+    }
+
     pub(super) fn first_update(&self, rtype: RecordType) -> Option<FirstUpdate> {
         self.records.get(&rtype).map(|record| record.first_update)
     }
@@ -141,7 +172,27 @@ impl NewHostname {
 
 impl From<ZoneListing> for ZoneFacts {
     fn from(listing: ZoneListing) -> Self {
-        Self { proxied: listing.addresses(true), direct: listing.addresses(false), listing }
+        let mut proxied_without_ipv4 = BTreeSet::new();
+        for records in listing.names.values() {
+            let is_proxied_ipv6 = |record: &Record| {
+                record.key.rtype == RecordType::Aaaa && record.attributes.proxied == Some(true)
+            };
+            if records.iter().all(is_proxied_ipv6) {
+                let addresses = records.iter().map(|record| record.content.parse::<IpAddr>());
+                proxied_without_ipv4.extend(addresses.flatten());
+            }
+        }
+
+        let proxied = listing.addresses(true);
+        let direct = listing.addresses(false);
+        Self { listing, proxied, direct, proxied_without_ipv4 }
+    }
+}
+
+impl ZoneFacts {
+    /// Whether any hostname has one of these addresses.
+    pub(super) fn has_any(&self, addresses: &BTreeSet<IpAddr>) -> bool {
+        !addresses.is_disjoint(&self.proxied) || !addresses.is_disjoint(&self.direct)
     }
 }
 

@@ -1,11 +1,11 @@
 //! A user may add `www.example.org`, although it is an alias (CNAME) of a name that Dynflare
 //! already updates. The alias needs no record of its own.
 //!
-//! This module recognizes that, so that the user is not asked for the credentials of another
-//! provider. If a person has typed both names, the alias is left out with a note.
+//! This module recognizes that in DNS, so that the user is not asked for the credentials of another
+//! provider. If a person has typed both names, the alias is left out with a note. For a provider
+//! that can list its records, [`aliases`](crate::add::aliases) does more.
 
 use crate::add::candidates::EntryCandidate;
-use crate::add::trial::AccountTrial;
 use crate::add::{AddAudience, AddOptions, NewEntry};
 use crate::name_answer::{MAX_ALIAS_CHAIN, look_up};
 use crate::prepared::PreparedEdit;
@@ -18,7 +18,7 @@ use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_engine::confirm::Confirmer;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_messages::problem::Problem;
-use dynflare_provider::{Adapter, alias_hint};
+use dynflare_provider::alias_hint;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -55,7 +55,7 @@ pub(super) async fn check_pending(
     aliases.retain(|_, target| configured.contains(target));
     if options.audience == AddAudience::Person {
         let needless = note_needless(&aliases, edit, options);
-        entries.retain(|entry| !is_new_address(entry) || !needless.contains(entry.name()));
+        entries.retain(|entry| !entry.is_new_address() || !needless.contains(entry.name()));
         aliases.retain(|name, _| !needless.contains(name));
     }
 
@@ -65,48 +65,34 @@ pub(super) async fn check_pending(
     Err(EditError::usage(&format!("cannot add {name}"), &cause, Some(&hint)))
 }
 
-impl AccountTrial<'_> {
-    /// Removes the candidates that are aliases of another typed hostname in this account. Returns
-    /// whether there are any.
-    pub(super) async fn leave_out_aliases(
-        &self,
-        edit: &mut PreparedEdit,
-        candidates: &mut Vec<EntryCandidate>,
-        adapter: Option<&Adapter>,
-        settings: &Settings,
-    ) -> bool {
-        if self.options.records.len() < 2 {
-            return false;
-        }
-
-        let aliases = self.read_aliases(candidates, adapter, settings).await;
-        let needless = note_needless(&aliases, edit, self.options);
-        candidates
-            .retain(|one| !is_new_address(&one.entry) || !needless.contains(one.entry.name()));
-        !needless.is_empty()
+/// Removes the candidates at a write-only provider that are aliases of another typed hostname.
+/// Returns whether there are any.
+pub(super) async fn leave_out_aliases(
+    candidates: &mut Vec<EntryCandidate>,
+    edit: &mut PreparedEdit,
+    options: &AddOptions,
+    settings: &Settings,
+) -> bool {
+    if options.records.len() < 2 {
+        return false;
     }
 
-    async fn read_aliases(
-        &self,
-        candidates: &[EntryCandidate],
-        adapter: Option<&Adapter>,
-        settings: &Settings,
-    ) -> Aliases {
-        let new = candidates.iter().filter(|candidate| is_new_address(&candidate.entry));
-        if matches!(adapter, Some(Adapter::Push(_))) {
-            let public = new.filter(|candidate| candidate.entry.record.is_compared_with_dns);
-            return aliases_in_dns(public.map(|one| one.entry.name()).collect(), settings).await;
-        }
-        if !self.info.types.contains(&RecordType::Cname) {
-            return Aliases::new();
-        }
+    let entries = candidates.iter().map(|candidate| &candidate.entry);
+    let public =
+        entries.filter(|entry| entry.is_new_address() && entry.record.is_compared_with_dns);
+    let aliases = aliases_in_dns(public.map(NewEntry::name).collect(), settings).await;
 
-        let places = new.map(|one| self.place(one, RecordType::Cname, adapter)).collect_vec();
-        let sets = lookup::records(&places).await.into_iter().flatten().flatten();
-        sets.flat_map(|set| set.records)
-            .filter_map(|alias| Some((alias.key.name, DomainName::parse(&alias.content).ok()?)))
-            .collect()
-    }
+    let needless = note_needless(&aliases, edit, options);
+    candidates.retain(|one| !one.entry.is_new_address() || !needless.contains(one.entry.name()));
+    !needless.is_empty()
+}
+
+/// The note about an alias that needs no entry.
+pub(super) fn left_out_note(name: &DomainName, target: &DomainName) -> String {
+    format!(
+        "{name} was left out, because it is an alias (CNAME) of {target}, and gets the same IP \
+         address"
+    )
 }
 
 /// The warnings for a script that saves aliases. `events` are the planned updates.
@@ -136,10 +122,7 @@ fn note_needless(
         let mut chain = successors(Some(target), |link| aliases.get(*link)).take(MAX_ALIAS_CHAIN);
         let end = chain.find(|link| !aliases.contains_key(*link));
         if end.is_some_and(|end| typed.contains(end.as_str())) {
-            edit.note(format!(
-                "{name} was left out, because it is an alias (CNAME) of {target}, and gets the \
-                 same IP address"
-            ));
+            edit.note(left_out_note(name, target));
             needless.insert(name.clone());
         }
     }
@@ -159,14 +142,10 @@ async fn aliases_in_dns(names: Vec<&DomainName>, settings: &Settings) -> Aliases
     aliases
 }
 
-fn is_new_address(entry: &NewEntry) -> bool {
-    entry.moved.is_empty() && entry.record.key().rtype.is_address()
-}
-
 /// A provider that the user has named is tried first, because some of them can update an alias.
 fn may_be_needless(entry: &NewEntry) -> bool {
     let awaits_provider = entry.provider.is_some() && entry.refusals.is_empty();
-    !awaits_provider && is_new_address(entry) && entry.record.is_compared_with_dns
+    !awaits_provider && entry.is_new_address() && entry.record.is_compared_with_dns
 }
 
 /// The target of an alias, unless it may come from a wildcard. Such a name can get its own record.

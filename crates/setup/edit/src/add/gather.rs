@@ -4,11 +4,12 @@
 use crate::add::account_search::with_parents;
 use crate::add::candidates::{address_types, has_only_ipv4};
 use crate::add::facts::{
-    AddFacts, FirstUpdate, NewHostname, RecordContent, RecordFacts, TypeRequest, UnreadZone,
-    ZoneFacts,
+    AddFacts, FirstUpdate, ListingSubject, NewHostname, RecordContent, RecordFacts, TypeRequest,
+    UnreadZone, ZoneFacts,
 };
 use crate::add::{AddAudience, AddOptions};
 use crate::entries::{ConfigEntries, ConfigEntry};
+use crate::further_zones::{self, FurtherZones};
 use crate::name_answer::read_from_dns;
 use crate::name_change::events_by_key;
 use crate::nat_warning::{self, NatCheck};
@@ -17,7 +18,9 @@ use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::zone_listing::{self, ListingError, ZoneListing};
 use crate::{EditError, lookup, unlisted_names};
 use dynflare_config::{RecordSelector, Settings};
+use dynflare_core::address::Family;
 use dynflare_core::dns_finding::has_only_local_addresses;
+use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
@@ -47,7 +50,9 @@ impl FactSources<'_> {
     pub(super) async fn gather(&self, nat_check: Option<NatCheck>) -> Result<AddFacts, EditError> {
         let used_domains = UsedDomains::of(self.before);
         let hostnames = self.new_hostnames(&used_domains).await;
-        let (listings, errors) = self.list_zones(&hostnames).await;
+        let ((mut listings, errors), mut further) =
+            tokio::join!(self.list_zones(&hostnames), self.search_further_zones());
+        listings.append(&mut further.listings);
         let nat = match nat_check {
             Some(check) => check.finish(self.events).await,
             None => None,
@@ -61,16 +66,22 @@ impl FactSources<'_> {
         let mut addresses = OwnAddresses::of_round(self.events);
         let unlisted = unlisted_names::find(&searched, &mut addresses, self.settings, &state).await;
 
-        Ok(AddFacts {
+        let mut facts = AddFacts {
             hostnames,
             zones: in_use.into_iter().chain(searched).map(ZoneFacts::from).collect(),
-            unread_zones: errors.into_iter().map(|error| self.unread_zone(error)).collect(),
+            unread_zones: self.unread_zones(errors, further),
             unlisted,
             addresses,
             is_address_shared: nat_warning::is_address_shared(nat.as_ref(), self.events),
             nat,
             others_have_only_ipv4: has_only_ipv4(self.before),
-        })
+        };
+
+        // Behind CGNAT, a proxied hostname needs IPv6, even if no other hostname has it.
+        if self.options.audience == AddAudience::Person && facts.is_behind_cgnat() {
+            facts.addresses.look_up(Family::V6, self.settings, &state).await;
+        }
+        Ok(facts)
     }
 
     async fn new_hostnames(&self, used_domains: &UsedDomains) -> Vec<NewHostname> {
@@ -85,16 +96,19 @@ impl FactSources<'_> {
             let zone = planned.clone().find_map(|event| event.zone.clone());
             let is_zone_used =
                 zone.as_ref().is_none_or(|zone| used_domains.contains(account, zone));
+            let has_proxy = planned.clone().any(|event| event.is_proxied() == Some(true));
 
             hostnames.push(NewHostname {
                 account: account.clone(),
                 name: entry.record.name().clone(),
                 label: entry.label.clone(),
+                typed_alias: named.typed_alias.clone(),
                 zone,
                 is_first_in_zone: !is_zone_used
                     && planned.clone().any(|event| has_public_address(event)),
                 type_request: self.type_request(&entry, named),
                 has_proxy_option: named.has_option("proxied"),
+                is_proxied: entry.record.attributes.proxied.unwrap_or(has_proxy),
                 records: planned
                     .map(|event| (event.key.rtype, record_facts(event, &in_dns)))
                     .collect(),
@@ -151,14 +165,19 @@ impl FactSources<'_> {
         read_from_dns(&places, self.settings).await
     }
 
-    /// Lists the zones that get their first hostname, or a record that could reveal the address.
+    /// Lists the zones on which the offer, the proxy or the types of these hostnames depend.
     async fn list_zones(&self, hostnames: &[NewHostname]) -> (Vec<ZoneListing>, Vec<ListingError>) {
         let mut keys = BTreeSet::new();
         for hostname in hostnames {
-            for (rtype, record) in &hostname.records {
-                if hostname.is_first_in_zone || record.may_reveal_address(hostname) {
-                    keys.insert(hostname.key(*rtype));
-                }
+            let may_reveal_address =
+                hostname.records.values().any(|record| record.may_reveal_address(hostname));
+            let may_lose_ipv4 = self.options.audience == AddAudience::Person
+                && hostname.type_request == TypeRequest::Automatic
+                && hostname.is_proxied
+                && hostname.is_new();
+
+            if hostname.is_first_in_zone || may_reveal_address || may_lose_ipv4 {
+                keys.extend(hostname.planned_types().into_iter().map(|rtype| hostname.key(rtype)));
             }
         }
         let mut events = self.events.to_vec();
@@ -169,6 +188,21 @@ impl FactSources<'_> {
         results.await.into_iter().partition_result()
     }
 
+    /// A person is offered the hostnames of further zones once, with an account's first hostname.
+    async fn search_further_zones(&self) -> FurtherZones {
+        if self.options.audience == AddAudience::Script || self.options.is_limited_to_zone {
+            return FurtherZones::default();
+        }
+
+        let configured = self.before.all_records().filter(|one| one.key().rtype.is_address());
+        let used_accounts: BTreeSet<_> = configured.map(|record| &record.account).collect();
+        let mut events = self.events.to_vec();
+        events.retain(|event| !used_accounts.contains(&event.account));
+
+        let adapters = &self.edit.draft.adapters;
+        further_zones::search(&events, self.settings, adapters, self.time_limit()).await
+    }
+
     fn time_limit(&self) -> Duration {
         match self.options.audience {
             AddAudience::Person => zone_listing::TIME_FOR_QUESTIONS,
@@ -176,8 +210,23 @@ impl FactSources<'_> {
         }
     }
 
-    fn unread_zone(&self, ListingError { zone, fault }: ListingError) -> UnreadZone {
-        UnreadZone { zone, cause: fault_cause(&fault, &self.settings.cleaner()) }
+    fn unread_zones(&self, typed: Vec<ListingError>, further: FurtherZones) -> Vec<UnreadZone> {
+        let cleaner = self.settings.cleaner();
+        let mut unread = Vec::new();
+        let mut add = |subject, fault: Fault| {
+            unread.push(UnreadZone { subject, cause: fault_cause(&fault, &cleaner) });
+        };
+
+        for ListingError { zone, fault } in typed {
+            add(ListingSubject::TypedZone(zone), fault);
+        }
+        for ListingError { zone, fault } in further.errors {
+            add(ListingSubject::FurtherZone(zone), fault);
+        }
+        for fault in further.account_faults {
+            add(ListingSubject::Account, fault);
+        }
+        unread
     }
 }
 

@@ -29,6 +29,8 @@ pub(super) struct NewEntry {
     /// The account that the user has named.
     pub(super) account: Option<String>,
     pub(super) provider: Option<&'static ProviderInfo>,
+    /// The alias that the user has typed instead of this hostname.
+    pub(super) typed_alias: Option<DomainName>,
     /// The records in another account, if they are moved.
     pub(super) moved: Vec<RecordSettings>,
     pub(super) refusals: Vec<AccountRefusal>,
@@ -192,6 +194,7 @@ impl NewEntry {
             types,
             account,
             provider,
+            typed_alias: None,
             moved: Vec::new(),
             refusals: Vec::new(),
         })
@@ -216,6 +219,11 @@ impl NewEntry {
 
     pub(super) fn name(&self) -> &DomainName {
         self.record.name()
+    }
+
+    /// Whether it is a further A or AAAA entry, and not one that moves.
+    pub(super) fn is_new_address(&self) -> bool {
+        self.moved.is_empty() && self.record.key().rtype.is_address()
     }
 
     pub(super) fn was_refused_by(&self, account: &str) -> bool {

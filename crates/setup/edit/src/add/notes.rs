@@ -1,7 +1,8 @@
 //! The wording of the notes and warnings of a [decision](crate::add::decision).
 
-use crate::add::decision::{AddDecision, AddNote, TypeLimit};
-use crate::add::facts::{NewHostname, UnreadZone};
+use crate::add::aliases;
+use crate::add::decision::{AddDecision, AddNote, RefusedAlias, TypeLimit};
+use crate::add::facts::{ListingSubject, NewHostname, UnreadZone};
 use crate::entries::list_names;
 use crate::long_ttl::{LongTtl, MAX_USUAL_TTL};
 use crate::prepared::PreparedEdit;
@@ -9,6 +10,7 @@ use crate::unlisted_names::{self, UnlistedName};
 use crate::{EditError, nat_warning};
 use dynflare_config::RecordSelector;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::RecordType;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::quote;
@@ -21,7 +23,14 @@ pub(super) fn add(decision: &AddDecision<'_>, edit: &mut PreparedEdit) -> Result
 
     for note in &decision.notes {
         match note {
-            AddNote::OneType(limit, hostnames) => edit.note_all(one_type(*limit, hostnames)),
+            AddNote::ReplacedAlias(alias, target) => edit.note(format!(
+                "{alias} is an alias (CNAME) of {target}, so Dynflare updates that hostname \
+                 instead, and both follow your IP address"
+            )),
+            AddNote::OneType { limit, hostnames, can_add_other } => {
+                edit.note_all(one_type(*limit, hostnames, *can_add_other));
+            }
+            AddNote::ProxyTurnedOn(hostname) => edit.note(proxy_turned_on(&hostname.label)),
             AddNote::RevealedAddress(names) => edit.warnings.push(revealed_address(names)),
             AddNote::UnreadZone(unread) => edit.warnings.push(unread_zone(unread)),
             AddNote::Unlisted(names) => {
@@ -30,7 +39,11 @@ pub(super) fn add(decision: &AddDecision<'_>, edit: &mut PreparedEdit) -> Result
                     edit.note(Hint::from(note.message).and(note.hint));
                 }
             }
-            AddNote::Connection(nat) => edit.note_all(nat_warning::warning(nat)),
+            AddNote::Connection(nat, hostname) => {
+                let key = hostname.key(RecordType::A);
+                let record = settings.records.iter().find(|one| one.account_rrset_key() == key);
+                edit.note_all(nat_warning::warning(nat, record));
+            }
         }
     }
 
@@ -38,7 +51,17 @@ pub(super) fn add(decision: &AddDecision<'_>, edit: &mut PreparedEdit) -> Result
     Ok(())
 }
 
-fn one_type(limit: TypeLimit, hostnames: &[&NewHostname]) -> Option<Hint> {
+impl From<RefusedAlias> for EditError {
+    fn from(RefusedAlias { alias, target, leads_elsewhere }: RefusedAlias) -> Self {
+        if leads_elsewhere {
+            aliases::other_address_error(&alias, &target)
+        } else {
+            aliases::unknown_address_error(&alias, &target)
+        }
+    }
+}
+
+fn one_type(limit: TypeLimit, hostnames: &[&NewHostname], can_add_other: bool) -> Option<Hint> {
     let first = &hostnames.first()?.label;
     let family = limit.kept_type().family()?;
     let names = list_names(hostnames.iter().map(|hostname| &hostname.label));
@@ -47,9 +70,11 @@ fn one_type(limit: TypeLimit, hostnames: &[&NewHostname]) -> Option<Hint> {
         TypeLimit::AsBefore(_) => "as before",
         TypeLimit::LikeOtherNames => "as for your other hostnames",
         TypeLimit::BrokenIpv6 => "because IPv6 does not work here",
+        TypeLimit::BehindCgnat => "because visitors cannot reach you over IPv4 behind CGNAT",
+        TypeLimit::LikeProxiedName => "as for another of your proxied hostnames",
     };
     let note = Hint::from(format!("only {family} is published for {names}, {reason}"));
-    if limit == TypeLimit::BrokenIpv6 {
+    if !can_add_other {
         return Some(note);
     }
 
@@ -62,6 +87,15 @@ fn one_type(limit: TypeLimit, hostnames: &[&NewHostname]) -> Option<Hint> {
     Some(note.and_command(command, HintAction::set(first, "type", "A+AAAA")))
 }
 
+fn proxy_turned_on(label: &str) -> Hint {
+    let note = format!(
+        "{label} uses Cloudflare's proxy, which hides your IP address, but only forwards websites \
+         on the usual ports"
+    );
+    let command = format!("to turn it off, run `dynflare set {} proxied=false`", quote(label));
+    Hint::from(note).and_command(command, HintAction::set(label, "proxied", "false"))
+}
+
 fn revealed_address(names: &[&DomainName]) -> Problem {
     let title = format!(
         "{} will make your IP address public, which Cloudflare's proxy hides for your other \
@@ -72,13 +106,20 @@ fn revealed_address(names: &[&DomainName]) -> Problem {
     Problem::warning(title).with_hint(hint)
 }
 
-fn unread_zone(UnreadZone { zone, cause }: &UnreadZone) -> Problem {
-    Problem::warning(format!("cannot list the other hostnames of {zone}"))
-        .with_cause(cause)
-        .with_hint(
+fn unread_zone(UnreadZone { subject, cause }: &UnreadZone) -> Problem {
+    let later = "run `dynflare doctor` later, to see whether other hostnames have your IP address";
+    let (title, hint) = match subject {
+        ListingSubject::TypedZone(zone) => (
+            format!("cannot list the other hostnames of {zone}"),
             "check at Cloudflare whether you need to add any of them, and whether your new \
              hostname needs the proxy to keep your IP address hidden",
-        )
+        ),
+        ListingSubject::FurtherZone(zone) => {
+            (format!("cannot list the hostnames of {zone}"), later)
+        }
+        ListingSubject::Account => ("cannot list your other domains".to_owned(), later),
+    };
+    Problem::warning(title).with_cause(cause).with_hint(hint)
 }
 
 /// A selected hostname keeps its TTL, so the user must know if that delays each change.

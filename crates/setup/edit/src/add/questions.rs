@@ -1,6 +1,7 @@
 //! What a person decides after typing a hostname whose zone already has other hostnames. The
 //! terminal and the web UI ask the same questions.
 
+use crate::entries::list_names;
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
 use dynflare_net::idn::to_unicode;
@@ -9,15 +10,27 @@ use std::collections::BTreeSet;
 
 /// What the user must know to decide about the proxy.
 pub const PROXY_EXPLANATION: &str = "Cloudflare's proxy hides your IP address. It works for \
-                                     websites, but not for VPN, SSH, mail or games.";
+                                     websites on the usual ports, but not for VPN, SSH, mail or \
+                                     games.";
 
 /// The questions.
 #[derive(Clone, Default)]
 pub struct AddQuestions {
     /// The other hostnames that Dynflare could update.
     pub offered: Vec<OfferedName>,
+    /// `None` if the user must decide about them.
+    pub offer_default: Option<OfferDefault>,
     /// The new hostnames that would reveal a hidden address.
     pub proxies: Vec<ProxyQuestion>,
+}
+
+/// Which offered hostnames are added if the user just continues.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum OfferDefault {
+    /// They are all preselected.
+    All,
+    /// None of them is preselected.
+    Nothing,
 }
 
 /// The answers. Names that no question contains are ignored.
@@ -58,14 +71,29 @@ impl AddQuestions {
         AddAnswers { selected, ..AddAnswers::default() }
     }
 
-    /// The text above the offered hostnames.
-    pub fn offer_introduction(&self) -> &'static str {
-        if self.offered.iter().all(|offered| offered.unlisted.previous.is_empty()) {
-            "These hostnames also have your IP address. Leave out any that another device updates."
-        } else {
-            "These hostnames have your IP address, or the one that you are replacing. Leave out \
-             any that belong to another device."
+    /// The text above the offered hostnames. It says which addresses they have.
+    pub fn offer_introduction(&self) -> String {
+        let names = || self.offered.iter().map(|offered| &offered.unlisted);
+        let current = list_names(names().flat_map(|name| &name.current));
+        let previous = list_names(names().flat_map(|name| &name.previous));
+
+        if names().all(|name| name.previous.is_empty()) {
+            return format!(
+                "These hostnames also point to your IP address ({current}), and would break when it \
+                 changes. Leave out any that another device updates, or that should not follow this \
+                 machine."
+            );
         }
+
+        let start = if names().all(|name| name.current.is_empty()) {
+            String::new()
+        } else {
+            format!("your IP address ({current}), or to ")
+        };
+        format!(
+            "These hostnames point to {start}the address that you are replacing ({previous}). If \
+             that is a server which you still run, leave out the hostnames that should stay there."
+        )
     }
 }
 

@@ -80,7 +80,7 @@ impl AccountTrial<'_> {
             }
         };
         let results = self.read_and_adapt(edit, &mut candidates, adapter.as_ref(), &settings);
-        let mut results = Box::pin(results).await.into_iter();
+        let mut results = Box::pin(results).await?.into_iter();
 
         let mut untested = Vec::new();
         let mut with_zone_ttl = Vec::new();
@@ -111,15 +111,15 @@ impl AccountTrial<'_> {
         Ok(rest)
     }
 
-    /// Reads the records of the candidates. For a person, needless aliases are removed from them,
-    /// and existing AAAA records are included.
+    /// Reads the records of the candidates. For a person, aliases are resolved, and existing
+    /// AAAA records are included.
     async fn read_and_adapt(
         &self,
         edit: &mut PreparedEdit,
         candidates: &mut Vec<EntryCandidate>,
         adapter: Option<&Adapter>,
         settings: &Settings,
-    ) -> Vec<LookupResult> {
+    ) -> Result<Vec<LookupResult>, EditError> {
         let results = self.read_records(candidates, adapter).await;
 
         // Some providers refuse to read the addresses of an alias.
@@ -128,15 +128,15 @@ impl AccountTrial<'_> {
             Err(fault) => fault.class == FaultClass::Invalid,
         };
         if self.options.audience == AddAudience::Script || !results.iter().any(is_answer) {
-            return results;
+            return Ok(results);
         }
 
-        let has_fewer_names = self.leave_out_aliases(edit, candidates, adapter, settings).await;
+        let has_other_names = self.resolve_aliases(edit, candidates, adapter, settings).await?;
         let has_more_types = self.include_existing_ipv6(candidates, adapter, settings).await;
-        if has_fewer_names || has_more_types {
-            return self.read_records(candidates, adapter).await;
+        if has_other_names || has_more_types {
+            return Ok(self.read_records(candidates, adapter).await);
         }
-        results
+        Ok(results)
     }
 
     /// Reads the records of the candidates. Credentials that may only change records cannot look up
@@ -360,6 +360,7 @@ impl AccountTrial<'_> {
         let mut named = NamedRecord {
             is_new_entry: true,
             has_automatic_types: entry.types.is_none(),
+            typed_alias: entry.typed_alias.clone(),
             is_account_guessed: self.kind == TrialKind::Guessed,
             ..NamedRecord::default()
         };

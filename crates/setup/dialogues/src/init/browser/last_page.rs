@@ -80,7 +80,8 @@ impl LastPage<'_> {
 
     async fn save(&self, addition: &Addition, page: &FormPage) -> Result<SetupResult, EditError> {
         let form = &page.form;
-        let mut edit = addition.answer(&zone_fields::read_answers(&addition.questions, form))?;
+        let mut edit =
+            addition.answer(zone_fields::read_answers(&addition.questions, form)).await?;
         if form.has("shorten_ttl") {
             edit.shorten_ttls()?;
         }

@@ -34,6 +34,13 @@ pub(super) fn ask(decision: &mut AddDecision<'_>, facts: &AddFacts, answers: Opt
     }
 }
 
+/// Says which hostnames have got the proxy, because it does not forward every port.
+pub(super) fn note_result(decision: &mut AddDecision<'_>) {
+    let proxied = decision.entries.iter().filter(|entry| entry.proxy == ProxyDecision::On);
+    let hostnames = proxied.map(|entry| entry.hostname).unique_by(|hostname| &hostname.name);
+    decision.notes.extend(hostnames.map(AddNote::ProxyTurnedOn));
+}
+
 /// Adds the warning for a script.
 pub(super) fn warn<'f>(decision: &mut AddDecision<'f>, facts: &AddFacts) {
     let mut names = Vec::new();
@@ -73,12 +80,17 @@ fn new_direct_hostnames<'a, 'f>(
     found
 }
 
-/// Whether the connection to which the entry leads only appears behind the proxy.
+/// Whether the connection to which the entry leads only appears behind the proxy: in its own zone,
+/// or else in the other ones.
 fn is_address_hidden(entry: &DecidedEntry<'_>, zone: &ZoneFacts, facts: &AddFacts) -> bool {
     let mut revealing = entry.records().filter(|record| record.may_reveal_address(entry.hostname));
     revealing.any(|record| {
         let own = addresses_of_connection(record, facts);
-        !own.is_disjoint(&zone.proxied) && own.is_disjoint(&zone.direct)
+        if zone.has_any(&own) {
+            own.is_disjoint(&zone.direct)
+        } else {
+            facts.hides_everywhere(&own)
+        }
     })
 }
 

@@ -1,8 +1,14 @@
 //! Chooses between A, AAAA and both. A hostname gets both types, unless a [`TypeLimit`] applies.
+//!
+//! Behind CGNAT, an A record leads nowhere. Browsers then fall back to IPv6, but Cloudflare's proxy
+//! does not, so such a record breaks a proxied site for everyone. However, 1:1 NAT looks like CGNAT
+//! and works. An existing A record is therefore always updated, and only a new one is left out.
 
 use crate::add::AddAudience;
 use crate::add::facts::{AddFacts, FirstUpdate, NewHostname, RecordContent, TypeRequest};
 use dynflare_core::record::RecordType;
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 
 /// Why a hostname only gets one type.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -15,6 +21,11 @@ pub(in crate::add) enum TypeLimit {
     /// The IPv6 address cannot be found, which every update check would report as a failure. In
     /// contrast, a machine that certainly has none just skips the AAAA record until it gets one.
     BrokenIpv6,
+    /// A new A record would lead nowhere.
+    BehindCgnat,
+    /// Another proxied hostname only has our IPv6 address, and the zone has our IPv4 address
+    /// nowhere. The user probably knows about a CGNAT that the router does not report.
+    LikeProxiedName,
 }
 
 impl TypeLimit {
@@ -22,6 +33,7 @@ impl TypeLimit {
         match self {
             Self::AsBefore(rtype) => rtype,
             Self::LikeOtherNames | Self::BrokenIpv6 => RecordType::A,
+            Self::BehindCgnat | Self::LikeProxiedName => RecordType::Aaaa,
         }
     }
 }
@@ -34,7 +46,7 @@ pub(super) fn choose(
 ) -> Option<TypeLimit> {
     if hostname.type_request == TypeRequest::Automatic {
         if audience == AddAudience::Person
-            && let Some(limit) = for_existing_records(hostname)
+            && let Some(limit) = for_existing_records(hostname, facts)
         {
             return Some(limit);
         }
@@ -51,14 +63,55 @@ pub(super) fn choose(
     None
 }
 
-fn for_existing_records(hostname: &NewHostname) -> Option<TypeLimit> {
-    use RecordContent::{Nothing, OwnAddress};
+/// The limit for a hostname that a person adds with the proxy. It replaces that of [`choose`].
+pub(super) fn choose_for_proxy(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimit> {
+    let zone = facts.zone_of(hostname)?;
+    let is_new = !zone.listing.names.contains_key(&hostname.name);
+    if !is_new || hostname.type_request != TypeRequest::Automatic {
+        return None;
+    }
+
+    // If the zone already has our IPv4 address, that address presumably works.
+    let ipv4 = &hostname.records.get(&RecordType::A)?.desired;
+    let ipv6 = public_ipv6(hostname, facts);
+    if ipv4.is_empty() || ipv6.is_empty() || zone.has_any(ipv4) {
+        return None;
+    }
+
+    if facts.is_behind_cgnat() {
+        Some(TypeLimit::BehindCgnat)
+    } else if facts.zones.iter().any(|zone| !zone.proxied_without_ipv4.is_disjoint(&ipv6)) {
+        Some(TypeLimit::LikeProxiedName)
+    } else {
+        None
+    }
+}
+
+fn for_existing_records(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimit> {
+    use RecordContent::{Nothing, OtherAddress, OwnAddress};
+
+    let ipv6 = public_ipv6(hostname, facts);
+    let needs_ipv6 = facts.is_behind_cgnat() && !ipv6.is_empty();
+    // An AAAA record would not help the proxy, and must not reveal an address that the proxy hides.
+    let can_gain_ipv6 = !hostname.is_proxied && !facts.hides_everywhere(&ipv6);
 
     match (hostname.content(RecordType::A), hostname.content(RecordType::Aaaa)) {
+        // Duck DNS gives each new hostname an A record, so this need not be the user's choice.
+        (OwnAddress, Nothing) if needs_ipv6 && can_gain_ipv6 => None,
         (OwnAddress, Nothing) => Some(TypeLimit::AsBefore(RecordType::A)),
         (Nothing, OwnAddress) => Some(TypeLimit::AsBefore(RecordType::Aaaa)),
+        (Nothing, OtherAddress) if needs_ipv6 => Some(TypeLimit::BehindCgnat),
         _ => None,
     }
+}
+
+/// The machine's IPv6 addresses. There are none for a hostname with a source of its own, because
+/// the facts about the default connection do not apply to it.
+fn public_ipv6(hostname: &NewHostname, facts: &AddFacts) -> BTreeSet<IpAddr> {
+    if !hostname.records.values().all(|record| record.has_public_address) {
+        return BTreeSet::new();
+    }
+    facts.addresses.current.iter().copied().filter(IpAddr::is_ipv6).collect()
 }
 
 /// If the IPv4 address is unknown too, the machine is probably just offline.

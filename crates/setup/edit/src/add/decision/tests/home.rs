@@ -11,9 +11,11 @@ use crate::own_addresses::OwnAddresses;
 use crate::unlisted_names;
 use crate::zone_listing::ZoneListing;
 use dynflare_config::Settings;
+use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
+use dynflare_report::nat::{NatObservation, NatReport};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::home_zones::{self, ZONES, full_name, value, zone_of};
 use futures_util::FutureExt as _;
@@ -31,11 +33,12 @@ static SETTINGS: LazyLock<Arc<Settings>> = LazyLock::new(|| {
 pub(super) struct Home {
     pub(super) records: Vec<FakeRecord>,
     pub(super) has_ipv6: bool,
+    pub(super) is_behind_cgnat: bool,
 }
 
 impl Home {
     pub(super) fn new(records: &str) -> Self {
-        Self { records: home_zones::parse(records), has_ipv6: true }
+        Self { records: home_zones::parse(records), has_ipv6: true, is_behind_cgnat: false }
     }
 
     /// The facts for the first hostnames of an account, whose labels are separated by spaces.
@@ -50,14 +53,22 @@ impl Home {
             }
         }
 
-        let listings = [self.listing(ZONES[0])];
+        let listings = ZONES.map(|zone| self.listing(zone));
         let state = SavedState::default();
         let search = unlisted_names::find(&listings, &mut addresses, &SETTINGS, &state);
         let mut unlisted = search.now_or_never().expect("all addresses are known");
         unlisted.retain(|other| hostnames.iter().all(|typed| typed.name != other.name));
 
         let zones = listings.into_iter().map(ZoneFacts::from).collect();
-        AddFacts { hostnames, zones, unlisted, addresses, ..AddFacts::default() }
+        AddFacts {
+            hostnames,
+            zones,
+            unlisted,
+            addresses,
+            nat: self.is_behind_cgnat.then(carrier_grade_nat),
+            is_address_shared: self.is_behind_cgnat,
+            ..AddFacts::default()
+        }
     }
 
     /// Updates the decided entries after both addresses have changed.
@@ -72,6 +83,9 @@ impl Home {
 
     /// A new record inherits the proxy from the other record of its hostname.
     fn update(&mut self, name: &DomainName, types: &[RecordType], gets_proxy: bool) {
+        let is_alias = |one: &FakeRecord| one.name == name.as_str() && one.rtype == "CNAME";
+        assert!(!self.records.iter().any(is_alias), "the entry of the alias {name} would fail");
+
         let proxied = gets_proxy || self.is_proxied(name.as_str());
         for rtype in types {
             let content = match rtype {
@@ -90,9 +104,15 @@ impl Home {
         self.records.iter().any(|record| record.name == name && record.proxied)
     }
 
+    /// An alias is replaced with its target, as in the search for the account.
     fn hostname(&self, label: &str) -> NewHostname {
-        let name = full_name(label);
+        let typed = full_name(label);
+        let alias = self.records.iter().find(|one| one.name == typed && one.rtype == "CNAME");
+        let name = alias.map_or(&typed, |alias| &alias.content).clone();
+
         NewHostname {
+            typed_alias: alias.map(|_| parse_name(&typed)),
+            is_proxied: self.is_proxied(&name),
             account: ACCOUNT.to_owned(),
             name: parse_name(&name),
             zone: zone_of(&name).map(parse_name),
@@ -155,6 +175,16 @@ impl Home {
         }
         ZoneListing { account: ACCOUNT.to_owned(), zone: parse_name(zone), zone_id: None, names }
     }
+}
+
+fn carrier_grade_nat() -> NatReport {
+    let observation = NatObservation {
+        family: Family::V4,
+        router: Some(parse_address("100.64.9.2")),
+        local_addresses: Vec::new(),
+        public: Some(parse_address(value("4"))),
+    };
+    observation.judge()
 }
 
 fn parse_name(name: &str) -> DomainName {

@@ -1,12 +1,14 @@
-//! Tables of existing zones. The user accepts every default, and then both addresses change.
+//! Tables of existing zones. The user accepts every default, says yes if there is none, and then
+//! both addresses change.
 //!
 //! The columns are the zone, the typed hostnames, the questions, and the zone at the end.
 
 use crate::add::AddAudience;
 use crate::add::decision::tests::home::Home;
 use crate::add::decision::{AddNote, decide};
-use crate::add::questions::AddQuestions;
-use dynflare_testkit::home_zones::describe;
+use crate::add::questions::{AddQuestions, OfferDefault};
+use crate::unlisted_names::MAX_OFFERED;
+use dynflare_testkit::home_zones::{describe, parse};
 use itertools::Itertools as _;
 
 const FOR_PEOPLE: &str = r"
@@ -14,32 +16,62 @@ const FOR_PEOPLE: &str = r"
 @=4+ www=4+                    | @ new  | Y/n proxy | @=44+ new=44+,66+ www=44+
 @=4+,6+ mail=4                 | @ vpn  | Y/n       | @=44+,66+ mail=44 vpn=44,66
 *=4+ mail=4                    | mail a | Y/n proxy | *=44+ a=44+,66+ mail=44
-*=>@+ @=4+                     | nas    | y/N proxy | *=>@+ @=4+ nas=44+,66+
-*=>@ @=4+ mail=4               | nas    | y/N proxy | *=>@ @=4+ mail=4 nas=44+,66+
-*=>@ @=4                       | nas    | y/N       | *=>@ @=4 nas=44,66
+*=>@+ @=4+                     | nas    | y/n proxy | *=>@+ @=44+ nas=44+,66+
+*=>@ @=4+ mail=4               | nas    | y/n proxy | *=>@ @=44+ mail=44 nas=44+,66+
+*=>@ @=4                       | nas    | y/n       | *=>@ @=44 nas=44,66
 home=4                         | home   |           | home=44
 home=6                         | home   |           | home=66
 app=TUNNEL+ nas=LAN shop=VPS+  | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS+
-@=4 mail=4                     | laptop | y/N       | @=4 laptop=44,66 mail=4
-@=4 laptop=6                   | laptop | y/N       | @=4 laptop=66
+@=4 mail=4                     | home   | y/n       | @=44 home=44,66 mail=44
+@=4 mail=4 nas=6               | @      | y/n       | @=44 mail=44 nas=66
+@=OLD4 mail=OLD4 shop=VPS      | @      | y/n       | @=44,66 mail=44 shop=VPS
+@=4 mail=4 www=>@              | www    | Y/n       | @=44 mail=44 www=>@
+@.net=4 www=>@.net             | www    |           | @.net=44 www=>@.net
+@=4 @.net=4                    | @      | y/n       | @=44 @.net=44
+@.net=4+                       | vpn    | y/n proxy | @.net=44+ vpn=44+,66+
+@=6+                           | new    | y/n proxy | @=66+ new=66+
+@=6+ mail=4+                   | new    | y/n proxy | @=66+ mail=44+ new=44+,66+
+home=OLD6                      | home   |           | home=44,66
 @=4,6 a=4,6 b=4,6 c=4+,6+      | @      | Y/n       | @=44,66 a=44,66 b=44,66 c=44+,66+
+";
+
+const BEHIND_CGNAT: &str = r"
+                               | home   |           | home=44,66
+home=4                         | home   |           | home=44,66
+home=4+                        | home   |           | home=44+
+home=4 www=6+                  | home   | y/N       | home=44 www=6+
+home=4,6                       | home   |           | home=44,66
+home=OLD4,6                    | home   |           | home=44,66
+home=OLD6+                     | home   |           | home=66+
+@=4 mail=4                     | @      | y/N       | @=44,66 mail=4
+*=VPS+                         | new    | proxy     | *=VPS+ new=66+
+@=4+                           | new    | y/N proxy | @=4+ new=44+,66+
+";
+
+const BEHIND_CGNAT_WITHOUT_IPV6: &str = r"
+home=4                         | home   |           | home=44
+*=VPS+                         | new    | proxy     | *=VPS+ new=44+
 ";
 
 const FOR_SCRIPTS: &str = r"
 @=4+ home=6+ www=4+            | @ home new |       | @=44+,66+ home=44+,66+ new=44,66 www=4+
 ";
 
-fn check(table: &str, audience: AddAudience) {
+fn check(table: &str, audience: AddAudience, connection: &Home) {
     for row in table.lines().filter(|row| !row.is_empty()) {
         let (zone, typed, expected_questions, expected_zone) =
             row.split('|').map(str::trim).collect_tuple().expect("four columns");
-        let mut home = Home::new(zone);
+        let mut home = Home { records: parse(zone), ..*connection };
         let facts = home.facts(typed);
 
-        let questions = decide(&facts, audience, None).questions;
+        let questions = decide(&facts, audience, None).expect(row).questions;
         assert_eq!(short_form(&questions), expected_questions, "{row}");
 
-        home.change_addresses(&decide(&facts, audience, Some(&questions.preselected_answers())));
+        let mut answers = questions.preselected_answers();
+        if questions.offer_default.is_none() {
+            answers.selected.extend(questions.offered.iter().map(|one| one.name().clone()));
+        }
+        home.change_addresses(&decide(&facts, audience, Some(&answers)).expect(row));
         assert_eq!(describe(&home.records), expected_zone, "{row}");
     }
 }
@@ -47,8 +79,11 @@ fn check(table: &str, audience: AddAudience) {
 fn short_form(questions: &AddQuestions) -> String {
     let mut words = Vec::new();
     if !questions.offered.is_empty() {
-        let is_all = questions.offered.iter().all(|offered| offered.is_preselected);
-        words.push(if is_all { "Y/n" } else { "y/N" });
+        words.push(match questions.offer_default {
+            Some(OfferDefault::All) => "Y/n",
+            Some(OfferDefault::Nothing) => "y/N",
+            None => "y/n",
+        });
     }
     words.extend(questions.proxies.iter().map(|_| "proxy"));
     words.join(" ")
@@ -56,19 +91,63 @@ fn short_form(questions: &AddQuestions) -> String {
 
 #[test]
 fn a_person_keeps_what_works_and_what_is_hidden() {
-    check(FOR_PEOPLE, AddAudience::Person);
+    check(FOR_PEOPLE, AddAudience::Person, &Home::new(""));
+}
+
+#[test]
+fn behind_cgnat_a_hostname_gets_ipv6_and_no_dead_a_record() {
+    let home = Home { is_behind_cgnat: true, ..Home::new("") };
+    check(BEHIND_CGNAT, AddAudience::Person, &home);
+    check(BEHIND_CGNAT_WITHOUT_IPV6, AddAudience::Person, &Home { has_ipv6: false, ..home });
 }
 
 #[test]
 fn a_script_gets_exactly_the_hostnames_that_it_names() {
-    check(FOR_SCRIPTS, AddAudience::Script);
+    for is_behind_cgnat in [false, true] {
+        check(FOR_SCRIPTS, AddAudience::Script, &Home { is_behind_cgnat, ..Home::new("") });
+    }
+}
+
+#[test]
+fn an_alias_is_refused_unless_its_target_has_our_address() {
+    for zone in ["@=VPS www=>@", "@=OLD4 www=>@", "www=>@"] {
+        let facts = Home::new(zone).facts("www");
+        let refused = decide(&facts, AddAudience::Person, None).err().expect(zone);
+        assert_eq!(refused.target.as_str(), "example.org");
+    }
+}
+
+#[test]
+fn the_limit_of_the_offer_applies_to_each_zone() {
+    let many = (0..=MAX_OFFERED).map(|number| format!("host{number}.net=4")).join(" ");
+    let facts = Home::new(&format!("mail=4 {many}")).facts("home");
+    let decision = decide(&facts, AddAudience::Person, None).expect("accepted");
+
+    let offered = decision.questions.offered.iter().map(|one| one.name().as_str()).collect_vec();
+    assert_eq!(offered, ["mail.example.org"]);
+    let is_about_the_others =
+        |note: &AddNote<'_>| matches!(note, AddNote::Unlisted(names) if names.len() == 51);
+    assert!(decision.notes.iter().any(is_about_the_others));
+}
+
+#[test]
+fn ipv6_is_only_advised_on_a_machine_that_has_it() {
+    for has_ipv6 in [false, true] {
+        let facts = Home { has_ipv6, ..Home::new("home=4") }.facts("home");
+        let notes = decide(&facts, AddAudience::Person, None).expect("accepted").notes;
+        let advice = notes.iter().find_map(|note| match note {
+            AddNote::OneType { can_add_other, .. } => Some(*can_add_other),
+            _ => None,
+        });
+        assert_eq!(advice, Some(has_ipv6));
+    }
 }
 
 #[test]
 fn a_hostname_only_leaves_a_wildcard_silently_if_it_keeps_all_addresses() {
     for (zone, expected) in [("*=>@ @=4", true), ("*=>@ @=VPS", false), ("*=>@ @=LAN,6", false)] {
         let facts = Home::new(zone).facts("nas");
-        let decision = decide(&facts, AddAudience::Person, None);
+        let decision = decide(&facts, AddAudience::Person, None).expect("accepted");
         assert_eq!(decision.entries[0].has_matching_wildcard, expected, "{zone}");
     }
 }
@@ -76,6 +155,6 @@ fn a_hostname_only_leaves_a_wildcard_silently_if_it_keeps_all_addresses() {
 #[test]
 fn a_script_is_warned_about_a_revealed_address() {
     let facts = Home::new("@=4+").facts("vpn");
-    let notes = decide(&facts, AddAudience::Script, None).notes;
+    let notes = decide(&facts, AddAudience::Script, None).expect("accepted").notes;
     assert!(notes.iter().any(|note| matches!(note, AddNote::RevealedAddress(_))));
 }

@@ -1,0 +1,55 @@
+//! The user types a hostname that is an alias (CNAME).
+
+use super::answers::at_terminal;
+use super::owner::{ZoneOwner, default_answers};
+use crate::support::lab::TOKEN;
+
+#[dynflare_testkit::test]
+async fn the_end_of_a_chain_is_added_in_its_own_zone_and_further_aliases_are_left_out() {
+    let Some(owner) = at_terminal("@.net=4 home=>@.net www=>home").await else { return };
+
+    let shown = owner.talk(&owner.init_line("www.example.org"), &[], 0).await;
+    assert!(shown.contains("www.example.org is an alias (CNAME) of example.net, so"), "{shown}");
+    let config = owner.config();
+    assert!(config.contains("records = [\"cloudflare:example.net:A:@\"]"), "{config}");
+
+    let shown = owner.talk("add home.example.org", &[], 0).await;
+    assert!(shown.contains("home.example.org was left out"), "{shown}");
+    assert_eq!(owner.config(), config);
+}
+
+#[dynflare_testkit::test]
+async fn an_alias_that_leads_elsewhere_is_refused_with_both_ways_out_and_never_saved() {
+    for (zone, way_out) in [
+        ("@=VPS www=>@", "use example.org instead"),
+        ("www=TUNNEL+", "if abc.cfargotunnel.com is your own hostname"),
+        ("home=>www www=>home", "is your own hostname"),
+    ] {
+        let Some(owner) = at_terminal(zone).await else { return };
+        let before = owner.config();
+
+        for line in ["add www.example.org".to_owned(), owner.init_line("www.example.org")] {
+            let (shown, code) = owner.answer_any(&line, &[]).await;
+            assert!(
+                shown.contains(way_out) && shown.contains("delete its CNAME record"),
+                "{shown}"
+            );
+            assert_eq!((code, owner.config(), owner.zone()), (1, before.clone(), zone.to_owned()));
+        }
+    }
+}
+
+#[dynflare_testkit::test]
+async fn the_browser_keeps_the_token_after_a_refused_alias() {
+    let owner = ZoneOwner::new("@=VPS www=>@").await;
+    let mut setup = owner.start_setup_without_answers().await;
+    let first = setup.open().await;
+
+    let account = "guided=true&provider=cloudflare&has_credentials=true";
+    let fields = format!("{account}&names=www.example.org&token={TOKEN}");
+    let refusal = setup.visitor.submit(&first, "/add", &fields).await;
+    refusal.shows(&["use example.org instead", "do not need to enter the credentials again"]);
+
+    let fields = format!("{}&names=example.org", default_answers(&refusal));
+    setup.visitor.submit(&refusal, "/add", &fields).await.shows(&["Check and save"]);
+}
