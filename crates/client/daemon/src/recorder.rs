@@ -7,7 +7,7 @@ mod waits;
 use crate::clock::DaemonClock;
 use crate::record_tracker::{RecordTracker, paused_status};
 use crate::translate;
-use crate::trigger::TriggerKind;
+use crate::trigger::{TriggerKind, sentinel};
 use dynflare_config::calendar::Schedule;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::decision::PUBLICATION_TIME;
@@ -129,6 +129,8 @@ impl Recorder {
             Schedule::Every(interval) => Some(interval.as_secs()),
             Schedule::Times(_) | Schedule::EventsOnly => None,
         };
+        self.daemon.sentinel_interval =
+            sentinel::longest_pause(settings).map(|pause| pause.as_secs());
         self.paused =
             settings.paused.iter().map(|record| paused_status(record, state, now)).collect();
         let mut old: Vec<Option<RecordTracker>> = self.records.drain(..).map(Some).collect();

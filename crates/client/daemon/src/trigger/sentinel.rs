@@ -329,6 +329,36 @@ fn unlimited_source(pool: &Setting<Vec<Source>>, privacy: AddressDisclosure) -> 
     is_allowed.then(|| row.source())
 }
 
+/// The longest time between two questions. It exceeds the setting `sentinel` if there are too few
+/// operators to take turns. `None` if no source is asked.
+pub fn longest_pause(settings: &Settings) -> Option<Duration> {
+    let interval = settings.general.sentinel.value?;
+    let privacy = settings.general.privacy.value;
+    if unlimited_source(&settings.pool, privacy).is_some() {
+        return Some(interval);
+    }
+    pause_among(sources(&settings.pool, privacy), interval)
+}
+
+fn pause_among(mut asked: Vec<Source>, interval: Duration) -> Option<Duration> {
+    asked.retain(is_suitable);
+    if asked.iter().any(|source| !source.is_built_in()) {
+        return Some(interval);
+    }
+
+    // After each operator has had its turn, the first one must rest before it is asked again.
+    let pause = |operators: usize, rest: Duration| {
+        let others = u32::try_from(operators.checked_sub(1)?).unwrap_or(u32::MAX);
+        Some(rest.saturating_sub(interval.saturating_mul(others)).max(interval))
+    };
+    let operators = asked.iter().unique_by(|source| &source.operator).count();
+    let over_udp = asked.iter().filter(|source| uses_udp(source));
+    let udp_operators = over_udp.unique_by(|source| &source.operator).count();
+
+    let udp_pause = pause(udp_operators, MIN_UDP_INTERVAL).filter(|_| udp_operators > 1);
+    pause(operators, MIN_INTERVAL).into_iter().chain(udp_pause).min()
+}
+
 /// A note if the user has set `sentinel`, but no source may be asked that often.
 pub fn ineffective_setting_note(settings: &Settings) -> Option<ConfigNotice> {
     let Setting { value: Some(interval), origin } = &settings.general.sentinel else { return None };
@@ -394,6 +424,36 @@ mod tests {
     fn usual() -> Vec<Source> {
         let pool = Setting { value: Source::default_pool(), origin: Origin::Default };
         sources(&pool, AddressDisclosure::Open)
+    }
+
+    #[dynflare_testkit::test(start_paused)]
+    async fn the_longest_pause_is_the_one_between_real_questions() {
+        let interval = Duration::from_secs(30);
+        let over_tls = |count| {
+            let sources = Source::default_pool().into_iter().filter(|source| cost(source) == 3);
+            sources.unique_by(|source| source.operator.clone()).take(count).collect_vec()
+        };
+
+        for (sources, expected) in [
+            (usual(), Some(30)),
+            (over_tls(1), Some(300)),
+            (over_tls(3), Some(240)),
+            (vec![], None),
+        ] {
+            let expected = expected.map(Duration::from_secs);
+            assert_eq!(pause_among(sources.clone(), interval), expected);
+
+            let sentinel = sentinel(sources);
+            let mut questions = Vec::new();
+            for _ in 0..40 {
+                if sentinel.choose(&line(Family::V4)).is_some() {
+                    questions.push(Instant::now());
+                }
+                tokio::time::advance(interval).await;
+            }
+            let pauses = questions.into_iter().tuple_windows().map(|(first, next)| next - first);
+            assert_eq!(pauses.max(), expected);
+        }
     }
 
     #[dynflare_testkit::test(start_paused)]
