@@ -12,10 +12,10 @@ const flags = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-ru
 
   const commands = {
     // Opens an address in a context of its own, with or without scripts, in a light or dark scheme.
-    async open({ url, script = true, scheme = "light", width = 1440, height = 900 }) {
+    async open({ url, script = true, scheme = "light", width = 1440, height = 900, touch = false }) {
       if (context) await context.close();
       context = await browser.newContext({ javaScriptEnabled: script, colorScheme: scheme, viewport: { width, height },
-        reducedMotion: "reduce", timezoneId: "UTC" });
+        hasTouch: touch, reducedMotion: "reduce", timezoneId: "UTC" });
       page = await context.newPage();
       complaints = [];
       page.on("console", (said) => { if (["error", "warning"].includes(said.type())) complaints.push(`${said.type()}: ${said.text()}`); });
@@ -41,6 +41,10 @@ const flags = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-ru
       return true;
     },
     async press({ key }) { await page.keyboard.press(key); return true; },
+    async hover({ selector }) { await page.hover(selector); return true; },
+    async tap({ selector }) { await page.tap(selector); return true; },
+    // Runs a script before those of each page that is loaded from now on.
+    async preload({ code }) { await page.addInitScript(code); return true; },
     async follow() { await Promise.all([page.waitForEvent("load", { timeout: 120000 }), page.keyboard.press("Enter")]); return true; },
     async back() { await page.goBack(); return true; },
     async reload() { await page.reload(); return true; },

@@ -82,7 +82,7 @@ impl Browser {
     }
 
     /// Opens a URL in a new window and returns status and headers. `how` may contain `script`,
-    /// `scheme` and `width`.
+    /// `scheme`, `width` and `touch`.
     pub async fn open(&mut self, url: &str, mut options: Value) -> Value {
         options["url"] = url.into();
         self.done("open", options).await
@@ -113,6 +113,21 @@ impl Browser {
     /// Presses a key.
     pub async fn press(&mut self, key: &str) {
         self.done("press", json!({ "key": key })).await;
+    }
+
+    /// Moves the mouse over the element that matches the selector.
+    pub async fn hover(&mut self, selector: &str) {
+        self.done("hover", json!({ "selector": selector })).await;
+    }
+
+    /// Touches the element that matches the selector. The window must be opened with `touch`.
+    pub async fn tap(&mut self, selector: &str) {
+        self.done("tap", json!({ "selector": selector })).await;
+    }
+
+    /// Runs JavaScript at the start of each further page in this window.
+    pub async fn preload(&mut self, code: &str) {
+        self.done("preload", json!({ "code": code })).await;
     }
 
     /// Presses Enter on a link or in a form, and waits until the next page is loaded.
