@@ -8,6 +8,8 @@ mod daemon_status;
 mod fixture;
 #[cfg(target_os = "linux")]
 mod forms;
+#[cfg(unix)]
+mod hidden_addresses;
 mod interaction;
 #[cfg(target_os = "linux")]
 mod port;
@@ -17,5 +19,6 @@ mod setup;
 mod slow_check;
 #[cfg(unix)]
 pub(crate) mod tasks;
+mod timeline;
 #[cfg(unix)]
 pub(crate) mod visitor;

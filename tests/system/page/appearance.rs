@@ -26,7 +26,7 @@ fn the_document_is_small_in_every_state() {
         };
         let page = frame.document(&status_page(content));
         std::fs::write(folder.join(format!("{name}.html")), &page).expect("the folder is writable");
-        assert!(page.len() < 40_000, "{name}: {} bytes", page.len());
+        assert!(page.len() < 60_000, "{name}: {} bytes", page.len());
     }
 }
 
@@ -86,14 +86,12 @@ async fn the_pictures_work_without_scripts_on_a_phone_and_in_the_dark() {
             assert_eq!(colours[0], colours[1], "with a majority, a failed service is grey");
 
             let expected = match name {
-                "no-names" | "first-day" => "",
-                "daily-changes" => "The IP address has changed 30 times.",
-                _ => {
-                    "The IPv4 address has changed 3 times. The IPv6 address has changed once. \
-                     Dynflare has reported 3 problems."
-                }
+                "no-names" => "",
+                "first-day" => "The IP address has not changed. No problems reported",
+                "daily-changes" => "The IP address has changed 30 times. No problems reported",
+                _ => "IPv4 has changed 3 times, and IPv6 once. 3 problems reported",
             };
-            assert_eq!(browser.text(".month .quiet").await.concat(), expected, "{name}");
+            assert_eq!(browser.text(".legend li").await.join(". "), expected, "{name}");
             assert_eq!(browser.reported_problems().await, json!([]));
         }
     }

@@ -17,7 +17,9 @@ async fn page_matches_status_and_updates_live() {
     browser.open(&format!("http://{at}/"), json!({})).await;
     browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
     browser.wait_until("document.title === 'Up to date · Dynflare'").await;
-    let text = browser.text("main").await.concat();
+    // The sentinel asks each of the five public services of this pool only every 5 minutes.
+    wait_for_text(&mut browser, "Watching your IP address every 3 minutes").await;
+    let text = browser.text("#overview, #records").await.concat();
     assert_eq!(text.matches("203.0.113.7").count(), 2, "the machine and the name: {text}");
 
     let said = daemon.asked(&["status", "--json"]).await.exits(0).stdout;
@@ -53,7 +55,7 @@ async fn page_matches_status_and_updates_live() {
     browser
         .wait_until("document.querySelector('#records tbody tr').innerText.includes('203.0.113.8')")
         .await;
-    wait_for_text(&mut browser, "The IP address has changed once.").await;
+    wait_for_text(&mut browser, "The IP address has changed once").await;
     assert_eq!(browser.evaluate("window.same").await, json!(true), "the page was not reloaded");
     assert_eq!(browser.reported_problems().await, json!([]));
     daemon.stop().await;

@@ -148,6 +148,7 @@ pub(crate) fn ordinary(now: u64) -> DaemonStatus {
         started: now - 9 * DAY - 3 * HOUR,
         at: now - 1,
         interval: Some(300),
+        sentinel_interval: Some(30),
         fine: Some(now - 42),
         healthy_until: now + 900,
         round: Some(RoundStatus {
@@ -163,6 +164,7 @@ pub(crate) fn ordinary(now: u64) -> DaemonStatus {
             record("home.example.org", "AAAA", "2001:db8:77:1:21f:5bff:fe3c:9d02", now),
             RecordStatus {
                 confirmation: Some(Confirmation::by_api()),
+                proxied: true,
                 ..record("www.example.org", "A", "203.0.113.77", now)
             },
             record("nas.example.org", "AAAA", "2001:db8:77:1::1234", now),

@@ -79,7 +79,8 @@ async fn without_scripts_the_page_shows_the_same_content_and_how_to_refresh_it()
     let Some(mut browser) = Browser::start() else { return };
     let stage = Stage::showing(troubled(now()), &past(now()));
     browser.open(&stage.url(), json!({})).await;
-    let parts = "#problems h3, .problem p:not(.quiet), #records tbody th, #overview code, .month p";
+    let parts =
+        "#problems h3, .problem p:not(.quiet), #records tbody th, #overview code, .legend li";
     let with_scripts = browser.text(parts).await;
     browser.open(&stage.url(), json!({ "script": false })).await;
     let without_scripts = browser.text(parts).await;
@@ -96,25 +97,29 @@ async fn all_controls_are_reachable_by_keyboard_with_a_visible_focus() {
     let stage = Stage::showing(troubled(now()), &past(now()));
     browser.open(&stage.url(), json!({})).await;
     let mut reached = Vec::new();
-    for _ in 0..20 {
+    for _ in 0..40 {
         browser.press("Tab").await;
         let code = "(() => { const e = document.activeElement, s = getComputedStyle(e), b = \
                     e.getBoundingClientRect(); return [e.innerText ?? '', s.outlineStyle !== \
                     'none' && parseFloat(s.outlineWidth) >= 2, b.width > 0 && b.left >= 0 && b.top \
-                    >= 0]; })()";
+                    >= 0, e.matches('body'), e.matches('.bars li')]; })()";
         let seen = browser.evaluate(code).await;
-        if seen[0].as_str().is_none_or(|text| text.len() > 100) {
+        if seen[3] == true {
             break;
         }
         assert_eq!((&seen[1], &seen[2]), (&json!(true), &json!(true)), "{seen}");
-        reached.push(seen[0].as_str().unwrap_or_default().to_owned());
+        let text = if seen[4] == true { Some("timeline") } else { seen[0].as_str() };
+        reached.push(text.unwrap_or_default().to_owned());
     }
+    reached.dedup();
     let expected = [
         "Skip to the content",
+        "Hide IP addresses",
         "Status",
         "History",
         "Diagnosis",
         "https://dash.cloudflare.com/profile/api-tokens",
+        "timeline",
     ];
     assert!(
         reached.len() == expected.len()

@@ -15,7 +15,6 @@ mod frame;
 mod history;
 mod icon;
 mod incidents;
-mod month;
 mod other_addresses;
 mod outage;
 mod overview;
@@ -25,6 +24,7 @@ mod records;
 mod route;
 #[cfg(test)]
 mod tests;
+mod timeline;
 mod vote;
 
 pub use buttons::PageButton;
@@ -63,7 +63,7 @@ pub struct PageContent<'a> {
     pub frame: &'a PageFrame,
 }
 
-/// The first page: the address, the problems and the names.
+/// The first page: the state, the problems, the timeline and the names.
 pub fn status_page(page: PageContent<'_>) -> PageBody {
     let problems = problems::find_problems(page);
     let has_no_file = page.status.config.path.is_none() && page.frame.is_for_owner();
@@ -85,9 +85,9 @@ pub fn status_page(page: PageContent<'_>) -> PageBody {
         (overview::render_overview(page, state, &problems))
         (problems::render_problems(page, &problems))
         @if state != OverallStatus::Starting {
+            (timeline::render_timeline(page))
             (records::render_names(page))
             (other_addresses::render_other_addresses(page))
-            (month::render_month(page))
         }
     };
     PageBody { has_problem: !problems.is_empty(), ..live_page(&state.title(), &main) }
@@ -109,14 +109,16 @@ pub fn name_page(page: PageContent<'_>, account: &str, name: &str) -> PageBody {
     let mut status = page.status.clone();
     status.records.retain(|record| is_of_name(&record.record));
     status.other_addresses.retain(|note| is_of_name(&note.record));
-    let of_name = PageContent { status: &status, ..page };
+    let events = page.events.iter().filter(|event| event.records().any(is_of_name));
+    let events: Vec<_> = events.cloned().collect();
+    let of_name = PageContent { status: &status, events: &events, ..page };
 
     let main = html! {
         h1 { (text(&to_unicode(name))) }
         (records::render_name(of_name, account))
         (problems::render_problems(of_name, &problems::find_record_problems(&status)))
         (other_addresses::render_other_addresses(of_name))
-        (history::render_recent_events(page, is_of_name))
+        (history::render_recent_events(of_name))
     };
     live_page(name, &main)
 }

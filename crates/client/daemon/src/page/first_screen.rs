@@ -17,8 +17,7 @@ pub(super) fn render_first_screen(page: PageContent<'_>) -> Markup {
             div.card.panel { (paragraph("to add one, run `dynflare add HOSTNAME`")) }
         }
         @if has_address {
-            section.card.overview #overview aria-labelledby="overview-title"
-                { (render_addresses(page)) }
+            div.card.overview #overview { (render_addresses(page)) }
         }
     }
 }

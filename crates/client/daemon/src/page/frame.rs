@@ -1,7 +1,7 @@
 //! What all pages have in common: the header, the navigation, the style, and the policy that
 //! prevents the browser from running anything else.
 
-use crate::page::icon::{favicon, logo};
+use crate::page::icon::{crossed_eye, favicon, logo};
 use crate::page::{PageRoute, text};
 use dynflare_net::encoding::to_base64;
 use dynflare_net::http_server::{IncomingRequest, ServerResponse, header_values};
@@ -14,8 +14,13 @@ use ring::digest;
 use std::sync::LazyLock;
 
 pub(super) const STYLE: &str = include_str!("style.css");
-pub(super) const SCRIPT: &str =
-    concat!(include_str!("forms.js"), include_str!("times.js"), include_str!("live.js"));
+pub(super) const SCRIPT: &str = concat!(
+    include_str!("hiding.js"),
+    include_str!("forms.js"),
+    include_str!("times.js"),
+    include_str!("timeline.js"),
+    include_str!("live.js")
+);
 
 /// The name of the form field with the token of the session.
 pub const TOKEN_FIELD: &str = "form_token";
@@ -126,6 +131,8 @@ impl PageFrame {
                     title { (body.title) " · Dynflare" }
                     link rel="icon" href=(favicon(!body.has_problem));
                     style { (PreEscaped(STYLE)) }
+                    // It runs before the body exists, so that no hidden address is ever drawn.
+                    @if self.viewer != PageViewer::Outsider { script { (PreEscaped(SCRIPT)) } }
                 }
                 body {
                     (self.render_header(body))
@@ -135,7 +142,6 @@ impl PageFrame {
                         }
                         (body.main)
                     }
-                    @if self.viewer != PageViewer::Outsider { script { (PreEscaped(SCRIPT)) } }
                 }
             }
         };
@@ -184,6 +190,11 @@ impl PageFrame {
                 @if let Some(offer) = &body.reload_offer {
                     p.live #live role="status" {}
                     noscript { p.live { (offer) } }
+                }
+                @if self.viewer != PageViewer::Outsider {
+                    button #hide-addresses type="button" role="switch" aria-checked="false" {
+                        (crossed_eye()) span { "Hide IP addresses" } i {}
+                    }
                 }
                 @if self.is_for_owner() {
                     (self.form(PageRoute::Logout, &html! { button.link { "Log out" } }))

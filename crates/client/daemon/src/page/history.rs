@@ -1,15 +1,15 @@
 //! The past in one list: the incidents, the addresses with their durations, and all other events.
 
-use crate::page::address_periods::{AddressPeriod, AddressTimeline};
-use crate::page::incidents::{HistoryIncident, IncidentState, ONE_CHECK, find_incidents};
+use crate::page::address_periods::{AddressPeriod, AddressTimeline, PeriodOrigin};
+use crate::page::incidents::{HistoryIncident, IncidentCause, ONE_CHECK, find_incidents};
 use crate::page::{PageContent, capitalize, prose, section, text, time, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_messages::duration::format_rounded_duration;
-use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 use maud::{Markup, html};
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::ptr;
@@ -37,7 +37,7 @@ impl<'a> Entry<'a> {
     fn start(&self) -> u64 {
         match self {
             Self::Address(period) => period.start,
-            Self::Incident(incident) => incident.since,
+            Self::Incident(incident) => incident.time.start,
             Self::Other(group) => group.at,
         }
     }
@@ -61,7 +61,7 @@ struct EventGroup<'a> {
 /// The complete page.
 pub(super) fn render_history(page: PageContent<'_>) -> Markup {
     let AddressTimeline { periods, other_events, .. } = AddressTimeline::new(page);
-    let incidents = find_incidents(page.events.iter(), page.status);
+    let incidents = find_incidents(page);
     let entries = merge_entries(incidents, periods, other_events);
 
     let items =
@@ -72,14 +72,9 @@ pub(super) fn render_history(page: PageContent<'_>) -> Markup {
     }
 }
 
-/// The last events of the records of a name.
-pub(super) fn render_recent_events(
-    page: PageContent<'_>,
-    is_of_name: impl Fn(&RecordIdentity) -> bool,
-) -> Markup {
-    let events = page.events.iter().filter(|event| event.records().any(&is_of_name)).collect_vec();
-    let incidents = find_incidents(events.iter().copied(), page.status);
-    let entries = merge_entries(incidents, Vec::new(), events);
+/// The last events of a page that only has those of one name.
+pub(super) fn render_recent_events(page: PageContent<'_>) -> Markup {
+    let entries = merge_entries(find_incidents(page), Vec::new(), page.events.iter().collect());
 
     let items = entries.iter().take(SHORT_LIST).map(|entry| render_entry(page, entry, ""));
     section("changes", "Recent events", &render_list(&items.collect_vec()))
@@ -112,7 +107,7 @@ fn merge_entries<'a>(
 fn render_list(items: &[Markup]) -> Markup {
     html! {
         @if items.is_empty() { p.quiet { "None so far" } } @else {
-            ol.timeline.card { @for item in items { (item) } }
+            ol.events.card { @for item in items { (item) } }
         }
     }
 }
@@ -152,38 +147,55 @@ fn render_period(page: PageContent<'_>, period: &AddressPeriod<'_>) -> Markup {
         span.duration {
             @if period.end.is_some() { "used for " (duration) } @else { (duration) " so far" }
         }
+        // Any other address that was replaced has its own entry.
+        @if let PeriodOrigin::FirstChange(old) | PeriodOrigin::Takeover(old) = period.origin {
+            " " span.quiet { "(replaced " (value(old)) ")" }
+        }
     }
 }
 
 fn render_incident(incident: &HistoryIncident<'_>) -> Markup {
-    let causes = incident.causes().take(MAX_DETAILS).collect_vec();
-    let short_causes = causes.iter().copied().map(without_reply).collect_vec();
+    let causes = main_causes(incident);
+    let has_reply = causes.iter().any(|cause| cause.short_text() != cause.text);
     let addresses = incident.changes().filter_map(HistoryEvent::new_address).unique().collect_vec();
 
+    // A temporary error can give way to another one without an event.
+    let has_later_cause =
+        causes.iter().any(|cause| cause.time.start.saturating_sub(incident.time.start) > ONE_CHECK);
+    let first_errors = causes.iter().map(IncidentCause::short_text).unique().join("; ");
+
     html! {
-        strong { (headline(incident)) }
-        " First error: " (prose(&short_causes.iter().unique().join("; "))) "."
+        strong { (incident.headline()) "." }
+        @if !has_later_cause && !causes.is_empty() { " First error: " (prose(&first_errors)) "." }
         (render_new_addresses(&addresses))
-        @if short_causes != causes {
+        @if has_later_cause {
+            ul.causes { @for cause in &causes { li { (render_cause(cause)) } } }
+        }
+        @if has_reply {
             details {
                 summary.quiet { "Server's reply" }
-                @for cause in causes { p { (prose(&capitalize(cause))) } }
+                @for cause in &causes { p { (prose(&capitalize(cause.text))) } }
             }
         }
     }
 }
 
-fn headline(incident: &HistoryIncident<'_>) -> String {
-    let (subject, is) = if incident.names().is_empty() {
-        ("The search for apps", "is")
-    } else {
-        ("Updates", "are")
-    };
+/// The causes that have lasted longest, oldest first.
+fn main_causes<'a>(incident: &HistoryIncident<'a>) -> Vec<IncidentCause<'a>> {
+    let mut causes = incident.causes();
+    causes.sort_by_key(|cause| Reverse(cause.seconds()));
+    causes.truncate(MAX_DETAILS);
+    causes.sort_by_key(|cause| cause.time.start);
+    causes
+}
 
-    match incident.state {
-        IncidentState::Ended => format!("{subject} failed for {}.", incident.duration()),
-        IncidentState::Lasts => format!("{subject} {is} still failing."),
-        IncidentState::EndUnknown => format!("{subject} failed."),
+fn render_cause(cause: &IncidentCause<'_>) -> Markup {
+    html! {
+        @match cause.seconds() {
+            0 => "Last error: ",
+            seconds => { "For " (format_rounded_duration(seconds)) ": " },
+        }
+        (prose(&cause.short_text())) "."
     }
 }
 
@@ -195,17 +207,6 @@ fn render_new_addresses(addresses: &[IpAddr]) -> Markup {
             (value(&address.to_string())) "."
         }
         @if !others.is_empty() { " And " (others.len()) " more." }
-    }
-}
-
-/// Removes a server's quoted reply from a cause such as `it is locked (HTTP 403 "go away")`.
-fn without_reply(cause: &str) -> String {
-    let Some((before, rest)) = cause.split_once('"') else { return cause.to_owned() };
-    let Some((_, after)) = rest.rsplit_once("\")") else { return cause.to_owned() };
-
-    match before.strip_suffix(" (") {
-        Some(without_bracket) => format!("{without_bracket}{after}"),
-        None => format!("{}){after}", before.trim_end_matches([' ', ','])),
     }
 }
 
@@ -249,7 +250,8 @@ fn describe(event: &HistoryEvent) -> String {
     }
 }
 
-fn format_names(names: &BTreeSet<&str>) -> String {
+/// The name, or the number of names.
+pub(super) fn format_names(names: &BTreeSet<&str>) -> String {
     match names.iter().at_most_one() {
         Ok(name) => name.map(|name| text(name)).unwrap_or_default(),
         Err(_) => pluralize(names.len(), "hostname"),

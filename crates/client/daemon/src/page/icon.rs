@@ -58,6 +58,25 @@ pub(super) fn logo() -> Markup {
     }
 }
 
+/// The cloud in the badge of a proxied hostname.
+pub(super) fn cloud() -> Markup {
+    html! {
+        svg viewBox="0 0 16 16" aria-hidden="true" {
+            path d="M4 13a3.5 3.5 0 0 1-.4-7 4.6 4.6 0 0 1 9 1A3 3 0 0 1 12.5 13z" {}
+        }
+    }
+}
+
+/// The crossed-out eye of the switch that hides the IP addresses.
+pub(super) fn crossed_eye() -> Markup {
+    html! {
+        svg viewBox="0 0 16 16" aria-hidden="true" {
+            path d="M1 8q2.5-4.5 7-4.5T15 8q-2.5 4.5-7 4.5T1 8zM2.5 14l11-12" {}
+            circle cx="8" cy="8" r="2" {}
+        }
+    }
+}
+
 /// The icon for the browser's tab.
 pub(super) fn favicon(is_fine: bool) -> &'static str {
     if is_fine {

@@ -1,17 +1,31 @@
-//! Finds the incidents in the events of single records.
+//! Finds the incidents in the events of single records. The timeline and the history both show
+//! these, so they agree.
 //!
 //! If the connection is down for a while and returns with another address, the history gets a
-//! failure, a change and a recovery for each record. To the user, all of that is one incident.
+//! failure, a change and a recovery for each record. To the user, all of that is one incident. If
+//! the provider rejects the token after that outage, the incident continues with a second cause.
 
-use dynflare_messages::record::RecordIdentity;
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare_report::status::{DaemonStatus, RecordCondition, RecordStatus};
+mod failures;
+
+use crate::page::PageContent;
+use dynflare_messages::duration::format_rounded_duration;
+use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::words::{failure_duration, group};
-use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use failures::{RecordFailure, find_failures};
+use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// How many seconds the events of one check can be apart.
 pub(super) const ONE_CHECK: u64 = 60;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum IncidentKind {
+    FailedUpdates,
+    /// A platform such as Docker does not answer.
+    FailedSearch,
+    /// No update fails, but DNS has other values, or the address is gone.
+    WrongRecords,
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum IncidentState {
@@ -22,137 +36,127 @@ pub(super) enum IncidentState {
     EndUnknown,
 }
 
-/// Failures that began together.
-pub(super) struct HistoryIncident<'a> {
-    /// The first failed check, in seconds since 1970-01-01 UTC.
-    pub(super) since: u64,
-    pub(super) state: IncidentState,
-    failures: Vec<Failure<'a>>,
+/// A cause, from its report until that of the next one.
+#[derive(Clone, Debug)]
+pub(super) struct IncidentCause<'a> {
+    pub(super) text: &'a str,
+    pub(super) time: Range<u64>,
 }
 
-/// The failure of one record, or of the search for apps.
-struct Failure<'a> {
-    since: u64,
-    state: IncidentState,
-    alarm: &'a HistoryEvent,
-    /// The new addresses that the record has received between its alarm and its recovery.
-    changes: Vec<&'a HistoryEvent>,
-    recovery: Option<&'a HistoryEvent>,
+impl IncidentCause<'_> {
+    pub(super) fn seconds(&self) -> u64 {
+        self.time.end.saturating_sub(self.time.start)
+    }
+
+    /// The text without a server's quoted reply, as in `it is locked (HTTP 403 "go away")`.
+    pub(super) fn short_text(&self) -> String {
+        let parts = self
+            .text
+            .split_once('"')
+            .and_then(|(before, rest)| rest.rsplit_once("\")").map(|(_, after)| (before, after)));
+        let Some((before, after)) = parts else { return self.text.to_owned() };
+
+        match before.strip_suffix(" (") {
+            Some(without_bracket) => format!("{without_bracket}{after}"),
+            None => format!("{}){after}", before.trim_end_matches([' ', ','])),
+        }
+    }
+}
+
+/// Failures that began together.
+pub(super) struct HistoryIncident<'a> {
+    /// From the first failed check to the last time at which a record is known to have failed, in
+    /// seconds since 1970-01-01 UTC.
+    pub(super) time: Range<u64>,
+    pub(super) state: IncidentState,
+    kind: IncidentKind,
+    failures: Vec<RecordFailure<'a>>,
 }
 
 impl<'a> HistoryIncident<'a> {
     pub(super) fn names(&self) -> BTreeSet<&'a str> {
-        let records = self.failures.iter().filter_map(|failure| failure.alarm.record.as_ref());
+        let records = self.failures.iter().filter_map(|failure| failure.record);
         records.map(|record| record.name.as_str()).collect()
     }
 
-    /// The different causes of the alarms. The history does not store later ones.
-    pub(super) fn causes(&self) -> impl Iterator<Item = &'a str> {
-        self.failures.iter().filter_map(|failure| failure.alarm.details.cause()).unique()
-    }
-
-    /// How long it has lasted, if it has ended.
-    pub(super) fn duration(&self) -> String {
-        let seconds =
-            |failure: &Failure<'_>| Some(failure.recovery?.at.saturating_sub(failure.since));
-        failure_duration(self.failures.iter().filter_map(seconds))
-    }
-
-    pub(super) fn changes(&self) -> impl Iterator<Item = &'a HistoryEvent> {
-        self.failures.iter().flat_map(|failure| &failure.changes).copied()
-    }
-
-    /// The events that need no entry of their own. That a record is skipped now does need one.
-    pub(super) fn events(&self) -> impl Iterator<Item = &'a HistoryEvent> {
-        let alarms = self.failures.iter().map(|failure| failure.alarm);
-        let recoveries = self.failures.iter().filter_map(|failure| failure.recovery);
-        let successes = recoveries.filter(|recovery| {
-            matches!(recovery.details, HistoryEventDetails::Recovered { skipped: false, .. })
-        });
-        alarms.chain(self.changes()).chain(successes)
-    }
-}
-
-/// The incidents in these events, which start with the oldest.
-pub(super) fn find_incidents<'a>(
-    events: impl Iterator<Item = &'a HistoryEvent>,
-    status: &DaemonStatus,
-) -> Vec<HistoryIncident<'a>> {
-    let mut failures = find_failures(events, status);
-    failures.sort_by_key(|failure| failure.since);
-
-    let kind = |failure: &Failure<'_>| (failure.state, failure.alarm.record.is_some());
-    let groups = group(failures.into_iter().map(|failure| (kind(&failure), failure)));
-    groups.into_iter().flat_map(|(_, failures)| join_failures(failures)).collect()
-}
-
-/// Pairs each alarm with the recovery that has the same record and start.
-fn find_failures<'a>(
-    events: impl Iterator<Item = &'a HistoryEvent>,
-    status: &DaemonStatus,
-) -> Vec<Failure<'a>> {
-    let records: BTreeMap<&RecordIdentity, &RecordStatus> =
-        status.records.iter().map(|record| (&record.record, record)).collect();
-
-    let mut failures = Vec::new();
-    for (record, events) in group(events.map(|event| (event.record.as_ref(), event))) {
-        // Each part starts with an alarm, except possibly the first one.
-        let parts = events.chunk_by(|_, next| !next.details.is_failing());
-        let mut own = parts.filter_map(read_failure).collect_vec();
-
-        if let Some(last) = own.last_mut().filter(|last| last.recovery.is_none()) {
-            let lasts = match record {
-                Some(record) => records
-                    .get(record)
-                    .is_some_and(|record| still_fails(record, last.alarm, status)),
-                None => status.failure().is_some(),
-            };
-            if lasts {
-                last.state = IncidentState::Lasts;
+    /// What has happened, and for how long: `Updates failed for 3 hours`.
+    pub(super) fn headline(&self) -> String {
+        let (past, present) = match self.kind {
+            IncidentKind::FailedUpdates => ("Updates failed", "Updates have been failing"),
+            IncidentKind::FailedSearch => {
+                ("The search for apps failed", "The search for apps has been failing")
             }
+            IncidentKind::WrongRecords => ("DNS was not up to date", "DNS has not been up to date"),
+        };
+        let seconds = |time: &Range<u64>| time.end.saturating_sub(time.start);
+
+        match self.state {
+            IncidentState::Ended => {
+                let durations = self.failures.iter().map(|failure| seconds(&failure.time));
+                format!("{past} for {}", failure_duration(durations))
+            }
+            IncidentState::Lasts => {
+                format!("{present} for {}", format_rounded_duration(seconds(&self.time)))
+            }
+            IncidentState::EndUnknown => past.to_owned(),
         }
-        failures.extend(own);
     }
-    failures
+
+    /// The known causes, oldest first. Records with the same cause share it.
+    pub(super) fn causes(&self) -> Vec<IncidentCause<'a>> {
+        // The position keeps a cause apart from its return after another one.
+        let numbered = self.failures.iter().flat_map(|failure| failure.causes.iter().enumerate());
+        let groups = group(numbered.map(|(position, cause)| ((position, cause.text), &cause.time)));
+
+        let mut causes = Vec::new();
+        for ((_, text), times) in groups {
+            let start = times.iter().map(|time| time.start).min().unwrap_or_default();
+            let end = times.iter().map(|time| time.end).max().unwrap_or_default();
+            causes.push(IncidentCause { text, time: start..end });
+        }
+        causes.sort_by_key(|cause| cause.time.start);
+        causes
+    }
+
+    /// The events that need no entry of their own.
+    pub(super) fn events(&self) -> impl Iterator<Item = &'a HistoryEvent> {
+        self.failures.iter().flat_map(|failure| &failure.events).copied()
+    }
+
+    /// The new addresses that records have received between their alarm and their recovery.
+    pub(super) fn changes(&self) -> impl Iterator<Item = &'a HistoryEvent> {
+        self.events().filter(|event| event.new_address().is_some())
+    }
 }
 
-/// Reads the events of one record from an alarm up to the next one.
-fn read_failure<'a>(events: &[&'a HistoryEvent]) -> Option<Failure<'a>> {
-    let alarm = *events.first()?;
-    let HistoryEventDetails::Failing { since, .. } = alarm.details else { return None };
-    let mut failure = Failure {
-        since,
-        state: IncidentState::EndUnknown,
-        alarm,
-        changes: Vec::new(),
-        recovery: None,
-    };
+/// The incidents of the history and the status, oldest first.
+pub(super) fn find_incidents(page: PageContent<'_>) -> Vec<HistoryIncident<'_>> {
+    let mut failures = find_failures(page);
+    failures.sort_by_key(|failure| failure.time.start);
 
-    let is_recovery = |event: &&HistoryEvent| match event.details {
-        HistoryEventDetails::Recovered { since: start, .. } => start == since,
-        _ => false,
-    };
-    if let Some(end) = events.iter().position(is_recovery) {
-        failure.state = IncidentState::Ended;
-        failure.recovery = Some(events[end]);
-        failure.changes.extend(events[..end].iter().filter(|event| event.new_address().is_some()));
-    }
-    Some(failure)
-}
-
-/// Whether a record fails, and this daemon has not seen it work since the alarm.
-fn still_fails(record: &RecordStatus, alarm: &HistoryEvent, status: &DaemonStatus) -> bool {
-    record.condition() == RecordCondition::Failing && record.since <= alarm.at.max(status.started)
+    let groups =
+        group(failures.into_iter().map(|failure| ((failure.state, failure.kind), failure)));
+    let mut incidents: Vec<_> =
+        groups.into_iter().flat_map(|(_, failures)| join_failures(failures)).collect();
+    incidents.sort_by_key(|incident| incident.time.start);
+    incidents
 }
 
 /// Joins the failures that began in one check. They are sorted by their start.
-fn join_failures(failures: Vec<Failure<'_>>) -> Vec<HistoryIncident<'_>> {
+fn join_failures(failures: Vec<RecordFailure<'_>>) -> Vec<HistoryIncident<'_>> {
     let mut incidents: Vec<HistoryIncident<'_>> = Vec::new();
     for failure in failures {
-        let Failure { since, state, .. } = failure;
         match incidents.last_mut() {
-            Some(last) if since - last.since <= ONE_CHECK => last.failures.push(failure),
-            _ => incidents.push(HistoryIncident { since, state, failures: vec![failure] }),
+            Some(last) if failure.time.start - last.time.start <= ONE_CHECK => {
+                last.time.end = last.time.end.max(failure.time.end);
+                last.failures.push(failure);
+            }
+            _ => incidents.push(HistoryIncident {
+                time: failure.time.clone(),
+                state: failure.state,
+                kind: failure.kind,
+                failures: vec![failure],
+            }),
         }
     }
     incidents

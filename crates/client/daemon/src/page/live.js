@@ -1,7 +1,7 @@
 "use strict";
 // Loads the page again when the daemon reports an event, and only replaces what has changed, so that the focus, the
 // selection and opened details are kept.
-(() => {
+addEventListener("DOMContentLoaded", () => {
   const live = document.getElementById("live");
   if (!live) return;
   const show = (text) => { if (live.textContent !== text) live.textContent = text; };
@@ -40,7 +40,7 @@
         // After the end of the session, this is the login.
         if (response.redirected) { location.reload(); break; }
         showLocalTimes(fresh);
-        document.title = fresh.title;
+        showTitle(fresh.title);
         update(document.querySelector("link[rel=icon]"), fresh.querySelector("link[rel=icon]"));
         const content = fresh.getElementById("content");
         if (content) update(document.getElementById("content"), content);
@@ -62,7 +62,7 @@
   function showDisconnected() {
     show("Disconnected: Dynflare does not respond, so this page may be out of date. Check that Dynflare is running.");
     document.body.classList.add("disconnected");
-    document.title = "Disconnected · Dynflare";
+    showTitle("Disconnected · Dynflare");
     status = null;
   }
 
@@ -87,4 +87,4 @@
     // Updates the relative times.
     else if (!document.hidden) load();
   }, 15000);
-})();
+});

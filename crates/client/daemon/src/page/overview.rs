@@ -1,4 +1,5 @@
-//! The top of the page: the current address, and whether the records are up to date.
+//! The top of the page: whether the records are up to date, how they are watched, and the current
+//! addresses.
 
 use crate::page::icon::StatusIcon;
 use crate::page::outage::is_offline;
@@ -6,6 +7,7 @@ use crate::page::problems::PageProblem;
 use crate::page::vote::Vote;
 use crate::page::{PageButton, PageContent, ago, capitalize, detection, records, text, value};
 use dynflare_core::quantity::pluralize;
+use dynflare_messages::duration::format_wait;
 use dynflare_report::address_notes::text::count_clauses;
 use dynflare_report::status::{
     AddressStatus, AddressVerdict, DaemonStatus, RecordCondition, RecordState,
@@ -70,16 +72,19 @@ pub(super) fn render_overview(
     let buttons = [PageButton::add_name(), PageButton::check_now(!problems.is_empty())];
     html! {
         section.card.overview #overview aria-labelledby="overview-title" {
-            (render_addresses(page))
-            div {
-                p { (icon.with_text(&summary)) }
-                @if !counts.is_empty() { p.quiet { (counts) } }
-                @if state == OverallStatus::AddressGone {
-                    p.quiet { "The DNS record stays for now, because the address may come back." }
-                }
-                p.quiet { (render_checks(page)) }
-                @if let Some(lease) = &page.status.lease {
-                    p.quiet { (capitalize(&text(&lease.description()))) }
+            div.banner.{ "is-" (icon) } {
+                div {
+                    h2 #overview-title { (icon.with_text(&summary)) }
+                    @if !counts.is_empty() { p.quiet { (counts) } }
+                    @if state == OverallStatus::AddressGone {
+                        p.quiet {
+                            "The DNS record stays for now, because the address may come back."
+                        }
+                    }
+                    (render_checks(page))
+                    @if let Some(lease) = &page.status.lease {
+                        p.quiet { (capitalize(&text(&lease.description()))) }
+                    }
                 }
                 @if problems.is_empty() {
                     (page.frame.buttons(&buttons))
@@ -87,6 +92,7 @@ pub(super) fn render_overview(
                     (page.frame.secondary_buttons(&buttons))
                 }
             }
+            (render_addresses(page))
         }
     }
 }
@@ -98,22 +104,13 @@ pub(super) fn render_addresses(page: PageContent<'_>) -> Markup {
         .addresses
         .iter()
         .partition(|address| detection::is_missing(page.status, address));
-    let has_uplinks = known.iter().any(|address| address.uplink.is_some());
-    let title = match known.len() {
-        _ if page.status.addresses.is_empty() => "Status",
-        0 | 1 => "Public IP address",
-        _ => "Public IP addresses",
-    };
 
     html! {
-        div {
-            h2 #overview-title { (title) }
-            @if !known.is_empty() {
-                dl.addresses.labelled[has_uplinks] {
-                    @for address in known { (render_address(address, has_uplinks)) }
-                }
+        @if !page.status.addresses.is_empty() {
+            div.addresses {
+                @for address in known { (render_address(address)) }
+                @for address in missing { p.quiet { (missing_address(address)) } }
             }
-            @for address in missing { p.quiet { (missing_address(address)) } }
         }
     }
 }
@@ -123,12 +120,15 @@ fn render_start(page: PageContent<'_>) -> Markup {
     let status = page.status;
     html! {
         section.card.overview #starting aria-labelledby="starting-title" {
-            div {
-                h2 #starting-title { "Dynflare is starting" }
-                p { (StatusIcon::Waiting.with_text("Looking up your public IP address")) }
-                p { "This usually takes a few seconds." }
-                @if !status.records.is_empty() {
-                    p.quiet { "Then Dynflare updates " (records::list_names(&status.records)) "." }
+            div.banner {
+                div {
+                    h2 #starting-title { (StatusIcon::Waiting.with_text("Dynflare is starting")) }
+                    p { "Looking up your public IP address. This usually takes a few seconds." }
+                    @if !status.records.is_empty() {
+                        p.quiet {
+                            "Then Dynflare updates " (records::list_names(&status.records)) "."
+                        }
+                    }
                 }
                 (page.frame.buttons(&[PageButton::add_name()]))
             }
@@ -136,14 +136,14 @@ fn render_start(page: PageContent<'_>) -> Markup {
     }
 }
 
-fn render_address(status: &AddressStatus, has_label: bool) -> Markup {
+fn render_address(status: &AddressStatus) -> Markup {
     html! {
-        div.ipv4[status.family == 4] {
-            dt.unseen[!has_label] { (status.label()) }
+        dl.ipv4[status.family == 4] {
+            dt { "Public " (status.label()) }
             dd {
                 @match status.address {
                     Some(address) => (value(&address.to_string())),
-                    None => span.quiet { "IPv" (status.family) " unknown" },
+                    None => span.unknown { "Unknown" },
                 }
                 @if status.verdict != AddressVerdict::Agreed {
                     " " span.quiet.note { "not confirmed by the last check" }
@@ -228,15 +228,30 @@ fn is_only_address_unknown(status: &DaemonStatus) -> bool {
     })
 }
 
-/// The last and the next check.
+/// How often the address is looked up, and the last check of the records.
 fn render_checks(page: PageContent<'_>) -> Markup {
     let status = page.status;
     let next =
         status.next_check(if status.round.is_some() { "next" } else { "next check" }, page.now);
+
+    // Without a public address, all records have sources of their own.
+    let intervals = [status.sentinel_interval, status.interval].into_iter().flatten();
+    let watch_interval = intervals.min().filter(|_| !status.addresses.is_empty());
+    // "Next in 5 minutes" would suggest that a change goes unnoticed until then.
+    let is_watched_between_checks = watch_interval.is_some() && watch_interval != status.interval;
+
     html! {
-        @match &status.round {
-            Some(round) => { "Last check " (ago(page, round.at)) ", " (next) },
-            None => (capitalize(&next))
+        @if let Some(interval) = watch_interval {
+            p.watch { "Watching your IP address every " (format_wait(interval)) }
+        }
+        p.quiet {
+            @match &status.round {
+                Some(round) if is_watched_between_checks && !status.in_round => {
+                    "Last check of the records " (ago(page, round.at))
+                },
+                Some(round) => { "Last check " (ago(page, round.at)) ", " (next) },
+                None => (capitalize(&next))
+            }
         }
     }
 }

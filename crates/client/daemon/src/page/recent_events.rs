@@ -3,6 +3,7 @@
 //! They come from the history, because tasks and other processes write there, too. As long as it
 //! cannot be written, the events of the daemon are kept in memory.
 
+use crate::page::timeline::MONTH;
 use dynflare_net::file_versions::file_version;
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
@@ -10,8 +11,12 @@ use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
 
-/// The maximum number of events, which covers a year of daily changes for two records.
-const MAX_EVENTS: usize = 1_000;
+/// The number of events that are kept however old they are. It covers a year of daily changes for
+/// two records.
+const USUAL_EVENTS: usize = 1_000;
+
+/// The maximum number of events. It covers the timeline's month of daily changes for 300 records.
+const MAX_EVENTS: usize = 10_000;
 
 /// The recent events, shared by the daemon and the pages.
 #[derive(Debug, Default)]
@@ -66,14 +71,16 @@ impl ShownEvents {
             return false;
         }
 
-        // The new events push the old ones out, so that there are never two lists in memory.
-        let mut count = 0;
+        // The old events go first, so that there are never two lists in memory.
+        let mut is_first = true;
         let result = history::read_each(folder, |event| {
+            if std::mem::take(&mut is_first) {
+                self.events.clear();
+            }
             push(&mut self.events, &event);
-            count += 1;
         });
-        if result.is_ok() || count > 0 {
-            self.events.drain(..self.events.len().saturating_sub(count));
+        if result.is_ok() && is_first {
+            self.events.clear();
         }
 
         if result.is_ok() {
@@ -83,9 +90,12 @@ impl ShownEvents {
     }
 }
 
-/// Appends an event without its votes, and drops the oldest one if there are too many.
+/// Appends an event without its votes, and drops the oldest ones if there are too many.
 fn push(events: &mut VecDeque<HistoryEvent>, event: &HistoryEvent) {
-    if events.len() == MAX_EVENTS {
+    let is_old = |oldest: &HistoryEvent| event.at.saturating_sub(oldest.at) > MONTH;
+    while events.len() >= MAX_EVENTS
+        || (events.len() >= USUAL_EVENTS && events.front().is_some_and(is_old))
+    {
         events.pop_front();
     }
     events.push_back(HistoryEvent::new(event.at, event.record.clone(), event.details.clone()));

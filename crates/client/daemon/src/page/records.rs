@@ -1,7 +1,7 @@
 //! The names with their state and their addresses. Users think of names, so all records of a name
 //! share one row.
 
-use crate::page::icon::StatusIcon;
+use crate::page::icon::{StatusIcon, cloud};
 use crate::page::{PageContent, PageRoute, ago, capitalize, section, table, text, value};
 use dynflare_net::idn::to_unicode;
 use dynflare_report::status::text::{listed_evidence, proxy_footnote};
@@ -111,6 +111,7 @@ pub(super) fn render_name(page: PageContent<'_>, account: &str) -> Markup {
             p.headline { (row.render_state(page)) }
             dl.facts {
                 dt { "IP address" } dd.values { (row.render_values()) }
+                @if row.is_proxied() { dt { "Proxy" } dd { (row.render_badge()) } }
                 dt { "Account" } dd { a href=(PageRoute::Accounts.address()) { (text(account)) } }
                 dt { "Last change" } dd { (row.render_last_change(page)) }
             }
@@ -171,6 +172,7 @@ impl<'a> NameRow<'a> {
                     } @else {
                         (name)
                     }
+                    (self.render_badge())
                     @if let Some(service) = service { " " small.quiet { (text(&service.title)) } }
                 }
                 td.values role="cell" { (self.render_values()) }
@@ -181,8 +183,17 @@ impl<'a> NameRow<'a> {
         }
     }
 
+    fn is_proxied(&self) -> bool {
+        self.0.iter().any(|record| record.proxied)
+    }
+
+    fn render_badge(&self) -> Markup {
+        html! { @if self.is_proxied() { " " span.badge { (cloud()) "Proxied" } } }
+    }
+
     fn render_values(&self) -> Markup {
         let published = self.0.iter().filter(|record| record.has_values()).collect_vec();
+        let is_partly_proxied = published.iter().any(|record| !record.proxied);
 
         html! {
             @if published.is_empty() { span.quiet { "none" } }
@@ -193,7 +204,7 @@ impl<'a> NameRow<'a> {
                     }
                     @for one in record.values.iter().flatten() { (value(one)) " " }
                     @if let Some(remark) = self.remark(record) { small.quiet { (remark) } " " }
-                    @if record.proxied { small.quiet { "proxied" } " " }
+                    @if record.proxied && is_partly_proxied { small.quiet { "proxied" } " " }
                     @if let Some(source) = &record.source {
                         small.quiet { (describe_source(source)) }
                     }

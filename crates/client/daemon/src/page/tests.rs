@@ -197,9 +197,8 @@ fn the_policy_allows_only_the_embedded_style_and_script() {
 }
 
 /// The visible text, with the markup replaced by spaces.
-fn visible_text(page: &str) -> String {
+pub(super) fn visible_text(page: &str) -> String {
     let (_, body) = page.split_once("<body>").expect("a body");
-    let body = body.split("<script>").next().unwrap_or_default();
     let pieces = body.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text));
     pieces.flat_map(str::split_whitespace).collect::<Vec<_>>().join(" ")
 }
@@ -366,7 +365,7 @@ fn a_warning_is_shown_with_its_solution_and_is_never_green() {
     assert_eq!(headline(&page), ("bad".to_owned(), "Updated with a warning".to_owned()));
     let text = visible_text(&page);
     assert!(text.contains("The proxy is off a.example.org Turn it on"), "{text}");
-    assert!(text.contains("203.0.113.7 proxied"), "{text}");
+    assert!(text.contains("a.example.org Proxied 203.0.113.7 Up to date"), "{text}");
 }
 
 #[test]
@@ -382,6 +381,29 @@ fn a_check_or_an_attempt_that_is_due_is_in_progress() {
         assert!(text.contains(&format!("Last check 10 seconds ago , {check}")), "{text}");
         assert!(text.contains(&format!("Started 60 seconds ago , {attempt}")), "{text}");
     }
+}
+
+#[test]
+fn says_how_often_the_address_is_really_watched() {
+    let next = Some(dynflare_report::status::NextRound { at: 400, cause: "schedule".into() });
+    let address = AddressStatus { family: 4, ..AddressStatus::default() };
+    let status = DaemonStatus { next, interval: Some(300), ..checked(vec![up_to_date("a")]) };
+    let regular = "Last check 10 seconds ago , next in 5 minutes";
+
+    for (sentinel_interval, expected) in [
+        (Some(30), "every 30 seconds Last check of the records 10 seconds ago Public".to_owned()),
+        (Some(3600), format!("every 5 minutes {regular}")),
+        (None, format!("every 5 minutes {regular}")),
+    ] {
+        let addresses = vec![AddressStatus { verdict: AddressVerdict::Agreed, ..address.clone() }];
+        let status = DaemonStatus { sentinel_interval, addresses, ..status.clone() };
+        let text = visible_text(&shown(&status, &[]));
+        assert!(text.contains(&format!("Watching your IP address {expected}")), "{text}");
+    }
+
+    // No record has the public address.
+    let text = visible_text(&shown(&DaemonStatus { sentinel_interval: Some(30), ..status }, &[]));
+    assert!(text.contains(regular) && !text.contains("Watching"), "{text}");
 }
 
 #[test]
@@ -430,10 +452,8 @@ fn a_missing_address_family_is_one_line_without_errors() {
     let mut status = checked(vec![up_to_date("a"), skipped]);
     status.addresses = vec![v4, v6];
     let text = visible_text(&shown(&status, &[]));
-    assert!(
-        text.contains("IPv4 203.0.113.7 No IPv6 on this connection The hostname is up to date"),
-        "{text}"
-    );
+    assert!(text.contains("The hostname is up to date"), "{text}");
+    assert!(text.contains("IPv4 203.0.113.7 No IPv6 on this connection Hostnames"), "{text}");
     assert!(!text.contains("AAAA"), "{text}");
     assert!(!text.contains("service-1") && !text.contains("problem"), "{text}");
 
@@ -704,7 +724,10 @@ fn the_timeline_only_has_changes_of_the_address() {
     let addresses = "problems 1970-01-01 00:01 UTC 203.0.113.1 10 seconds so far a.example.org \
                      1970-01-01 00:00 UTC 203.0.113.2 used for 50 seconds 2 hostnames";
     assert!(text.contains(addresses), "{text}");
-    assert!(text.contains("203.0.113.1 used for 30 seconds 2 hostnames"), "{text}");
+    assert!(
+        text.contains("203.0.113.1 used for 30 seconds (replaced 198.51.100.9 ) 2 hostnames"),
+        "{text}"
+    );
     assert_eq!(text.matches("used for").count(), 2, "{text}");
     assert!(
         text.contains("Changed b") && text.contains("198.51.100.9 → 192.168.1.5 c.example.org"),
@@ -768,9 +791,15 @@ fn the_events_are_limited_and_include_those_of_other_processes() {
     let times =
         |recent: &RecentEvents| recent.read().iter().map(|event| event.at).collect::<Vec<_>>();
 
-    let recent = RecentEvents::default();
-    (0..1_100).for_each(|at| recent.add(&event(at)));
-    assert_eq!(times(&recent), (100..1_100).collect::<Vec<_>>());
+    // More events are kept if the timeline needs them.
+    for (pause, kept) in [(86_400, 1_000), (1_296, 2_001), (1, 10_000)] {
+        let all: Vec<u64> = (0..10_100).map(|number| number * pause).collect();
+        let recent = RecentEvents::default();
+        for at in &all {
+            recent.add(&event(*at));
+        }
+        assert_eq!(times(&recent), all[all.len() - kept..]);
+    }
 
     let folder = tempfile::tempdir().expect("a temporary folder");
     let mut history = dynflare_report::history::History::open(folder.path());

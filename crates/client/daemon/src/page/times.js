@@ -9,4 +9,4 @@ function showLocalTimes(root) {
     time.textContent = `${day} ${pad(date.getHours())}:${pad(date.getMinutes())}`;
   }
 }
-showLocalTimes(document);
+addEventListener("DOMContentLoaded", () => showLocalTimes(document));

@@ -7,6 +7,11 @@ fn alarm(name: &str, since: u64, cause: &str) -> HistoryEvent {
     HistoryEvent::new(since + 60, subject(name), details)
 }
 
+fn refusal(name: &str, at: u64, cause: &str) -> HistoryEvent {
+    let details = HistoryEventDetails::Refused { cause: cause.into(), hint: None };
+    HistoryEvent::new(at, subject(name), details)
+}
+
 fn recovery(name: &str, since: u64, at: u64) -> HistoryEvent {
     let details = HistoryEventDetails::Recovered { since, skipped: false, left_alone: false };
     HistoryEvent::new(at, subject(name), details)
@@ -21,7 +26,7 @@ fn change(name: &str, at: u64, to: &str) -> HistoryEvent {
 fn entries(record: RecordStatus, events: &[HistoryEvent]) -> Vec<String> {
     let page = shown_to(PageViewer::Reader, &checked(vec![record]), events, history_page);
     let entry = |markup: &str| {
-        let (content, _) = markup.split_once("</li>").expect("an end tag");
+        let (content, _) = markup.split_once("</span></li>").expect("an end tag");
         visible_text(&format!("<body>{content}")).replace(" .", ".")
     };
     page.split("<div class=\"event\">").skip(1).map(entry).collect()
@@ -51,25 +56,92 @@ fn the_failures_changes_and_recoveries_of_an_outage_are_one_entry() {
 }
 
 #[test]
+fn a_token_that_is_rejected_after_an_outage_is_not_blamed_on_the_line() {
+    let events = [
+        alarm("a", 0, "the line is down"),
+        alarm("b", 0, "the line is down"),
+        refusal("a", 1200, "the token was rejected"),
+        refusal("b", 1201, "the token was rejected"),
+        recovery("a", 0, 30_000),
+        recovery("b", 0, 30_000),
+    ];
+
+    assert_eq!(
+        entries(up_to_date("a"), &events),
+        ["Updates failed for 8 hours. For 20 minutes: the line is down. For 8 hours: the token \
+          was rejected. 2 hostnames"]
+    );
+}
+
+#[test]
+fn a_refusal_is_an_incident_that_starts_when_its_recovery_says() {
+    let events = [refusal("a", 20, "it is an alias"), recovery("a", 10, 610)];
+
+    assert_eq!(
+        entries(up_to_date("a"), &events),
+        ["Updates failed for 10 minutes. First error: it is an alias. a.example.org"]
+    );
+}
+
+#[test]
 fn an_incident_only_lasts_if_the_status_agrees() {
-    let failing_again = RecordStatus { since: 900, ..failing("a") };
-    for (record, headline) in [
-        (failing("a"), "Updates are still failing."),
-        (failing_again, "Updates failed."),
-        (failing("b"), "Updates failed."),
-        (up_to_date("a"), "Updates failed."),
+    let events = [alarm("a", 10, "the API token was rejected")];
+    let entry = |headline: &str, name: &str| {
+        format!("{headline}. First error: the API token was rejected. {name}.example.org")
+    };
+    let lasting =
+        |seconds, name| entry(&format!("Updates have been failing for {seconds} seconds"), name);
+    let earlier = || entry("Updates failed", "a");
+
+    for (record, expected) in [
+        (failing("a"), vec![lasting(90, "a")]),
+        (RecordStatus { since: 80, ..failing("a") }, vec![lasting(20, "a"), earlier()]),
+        (failing("b"), vec![lasting(60, "b"), earlier()]),
+        (up_to_date("a"), vec![earlier()]),
     ] {
-        let expected = format!("{headline} First error: it is down. a.example.org");
-        assert_eq!(entries(record, &[alarm("a", 40, "it is down")]), [expected]);
+        assert_eq!(entries(record, &events), expected);
     }
 }
 
 #[test]
-fn the_recovery_from_another_failure_has_its_own_entry() {
-    let entries = entries(up_to_date("a"), &[alarm("a", 0, "it is down"), recovery("a", 300, 900)]);
+fn a_lasting_incident_also_has_the_cause_from_the_status() {
+    assert_eq!(
+        entries(failing("a"), &[alarm("a", 10, "it is down")]),
+        ["Updates have been failing for 90 seconds. For 90 seconds: it is down. Last error: the \
+          API token was rejected. a.example.org"]
+    );
+}
 
-    assert!(entries[0].starts_with("Up to date again after 10 min"), "{entries:?}");
-    assert!(entries[1].starts_with("Updates failed. "), "{entries:?}");
+#[test]
+fn a_recovery_without_an_alarm_ends_a_warning() {
+    let warning = HistoryEventDetails::Warning { cause: "DNS differs".into(), hint: None };
+    let events = [
+        alarm("a", 0, "it is down"),
+        HistoryEvent::new(400, subject("a"), warning),
+        recovery("a", 300, 900),
+    ];
+
+    assert_eq!(
+        entries(up_to_date("a"), &events),
+        [
+            "DNS was not up to date for 10 minutes. First error: DNS differs. a.example.org",
+            "Updates failed. First error: it is down. a.example.org"
+        ]
+    );
+}
+
+#[test]
+fn the_first_change_of_existing_records_is_one_entry() {
+    for (from, expected) in [
+        (Some("203.0.113.5"), "203.0.113.7 60 seconds so far (replaced 203.0.113.5 ) 2 hostnames"),
+        (None, "203.0.113.7 60 seconds so far 2 hostnames"),
+    ] {
+        let from = from.map(|address| vec![address.to_owned()]);
+        let details = HistoryEventDetails::Changed { from, to: vec!["203.0.113.7".into()] };
+        let events = ["a", "b"].map(|name| HistoryEvent::new(40, subject(name), details.clone()));
+
+        assert_eq!(entries(up_to_date("a"), &events), [expected]);
+    }
 }
 
 #[test]

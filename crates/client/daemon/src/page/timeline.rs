@@ -1,0 +1,221 @@
+//! The timeline of up to 30 days: a row of bars that changes its colour with each new address, and
+//! is red where updates have failed. Each part has a tooltip, which needs no script.
+//!
+//! It only shows what the history and the status know. Dynflare does not record when it runs, so
+//! this is no uptime, and nothing in it is green.
+
+mod bars;
+#[cfg(test)]
+mod tests;
+
+pub(super) use bars::MONTH;
+
+use crate::page::address_periods::{AddressPeriod, AddressTimeline, PeriodOrigin};
+use crate::page::incidents::{
+    HistoryIncident, IncidentCause, IncidentState, ONE_CHECK, find_incidents,
+};
+use crate::page::{PageContent, PageRoute, capitalize, prose, section, text, time, value};
+use bars::{TimelineAddress, TimelinePart, TimelineProblem, TimelineScale};
+use dynflare_core::quantity::pluralize;
+use itertools::Itertools as _;
+use maud::{Markup, html};
+
+/// The maximum number of addresses, and of problems, in a tooltip and below the bars.
+const MAX_ITEMS: usize = 3;
+
+/// The timeline with a summary in words, unless no address and no problem is known.
+pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
+    let month_ago = page.now.saturating_sub(MONTH);
+    let mut periods = AddressTimeline::new(page).periods;
+    periods.retain(|period| period.end.is_none_or(|end| end > month_ago));
+    let mut incidents = find_incidents(page);
+    incidents.retain(|incident| incident.time.end > month_ago);
+
+    let mut addresses = bars::list_addresses(&periods);
+    addresses.retain(|address| address.end.is_none_or(|end| end > month_ago));
+    let mut problems = bars::list_problems(&incidents);
+    problems.retain(|problem| problem.time.end > month_ago);
+
+    let first_use = bars::first_use(page);
+    let starts = addresses.iter().map(|address| address.start.unwrap_or(first_use));
+    let Some(oldest) = starts.chain(problems.iter().map(|problem| problem.time.start)).min() else {
+        return html! { div #timeline {} };
+    };
+    let scale = TimelineScale::reaching(oldest, page.now);
+    let parts = bars::divide(scale, first_use, &addresses, &problems);
+
+    let content = html! {
+        div.card.panel {
+            ol.bars aria-labelledby="timeline-title" {
+                @for part in &parts { (render_part(page, part)) }
+            }
+            p.axis aria-hidden="true" { span { (scale.label) " ago" } span { "now" } }
+            ul.legend {
+                @if !periods.is_empty() { li { (summarize_changes(&periods, scale)) } }
+                li.failed[!incidents.is_empty()].none[incidents.is_empty()] {
+                    (summarize_incidents(&incidents))
+                }
+            }
+            (render_past_incidents(page, &incidents))
+        }
+    };
+    section("timeline", &format!("Last {}", scale.label), &content)
+}
+
+/// The bars of a part, with its label and its tooltip. The content security policy forbids styles
+/// in attributes, so a part gets its width from the number of its bars.
+fn render_part(page: PageContent<'_>, part: &TimelinePart<'_>) -> Markup {
+    let class = match part {
+        _ if !part.problems.is_empty() => "failed",
+        _ if part.addresses.is_empty() => "unknown",
+        _ if part.is_alternate => "alternate",
+        _ => "published",
+    };
+
+    html! {
+        li.(class).late[part.is_in_second_half()] tabindex="0" {
+            div.label aria-hidden="true" { (render_label(part)) }
+            div.ticks { @for _ in part.bars.clone() { i {} } }
+            div.tip {
+                (render_latest(&part.problems, "problem", |problem| render_problem(page, problem)))
+                (render_latest(&part.addresses, "change", |address| render_address(page, address)))
+                @if part.problems.is_empty() && part.addresses.is_empty() {
+                    p {
+                        b { "No address in the history" } " "
+                        span.quiet { "Until " (time(page, part.time.end.min(page.now))) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// The latest address, preferably the short one of IPv4. The style hides it if it does not fit.
+fn render_label(part: &TimelinePart<'_>) -> Markup {
+    let latest = part.addresses.iter().max_by_key(|one| !is_ipv6(one.address));
+    html! {
+        @if let Some(latest) = latest.filter(|_| part.problems.is_empty()) {
+            span { (text(latest.address)) }
+        }
+    }
+}
+
+/// The last items, and the number of the others.
+fn render_latest<T>(items: &[T], noun: &str, render: impl Fn(&T) -> Markup) -> Markup {
+    let (earlier, latest) = items.split_at(items.len().saturating_sub(MAX_ITEMS));
+    html! {
+        @for item in latest { (render(item)) }
+        @if !earlier.is_empty() {
+            p.quiet { "And " (pluralize(earlier.len(), &format!("earlier {noun}"))) }
+        }
+    }
+}
+
+fn render_problem(page: PageContent<'_>, problem: &TimelineProblem<'_>) -> Markup {
+    let TimelineProblem { headline, names, cause, time: during } = problem;
+    let end = Some(during.end).filter(|end| *end < page.now);
+    html! {
+        p {
+            b.bad { (headline) } " "
+            // A link could not be reached in a tooltip, so this is plain text.
+            @if let Some(cause) = cause {
+                span { (capitalize(&text(&cause.short_text())).replace('`', "")) } " "
+            }
+            span.quiet { (render_times(page, Some(during.start), end)) } " "
+            span.quiet { (names) }
+        }
+    }
+}
+
+fn render_address(page: PageContent<'_>, address: &TimelineAddress<'_>) -> Markup {
+    html! {
+        p {
+            b { (value(address.address)) } " "
+            span.quiet { (render_times(page, address.start, address.end)) }
+        }
+    }
+}
+
+fn render_times(page: PageContent<'_>, start: Option<u64>, end: Option<u64>) -> Markup {
+    html! {
+        @match (start, end) {
+            (Some(start), Some(end)) if start < end => {
+                (time(page, start)) " to " (time(page, end))
+            },
+            (Some(start), Some(_)) => (time(page, start)),
+            (Some(start), None) => { "Since " (time(page, start)) },
+            (None, end) => { "Until " (time(page, end.unwrap_or(page.now))) },
+        }
+    }
+}
+
+/// The latest incidents that are over, each with its longest cause. The page shows the current
+/// problems with their solutions instead.
+fn render_past_incidents(page: PageContent<'_>, incidents: &[HistoryIncident<'_>]) -> Markup {
+    let past = incidents.iter().filter(|incident| incident.state != IncidentState::Lasts);
+    let latest = past.rev().take(MAX_ITEMS + 1).collect_vec();
+
+    html! {
+        @if !latest.is_empty() {
+            ol.incidents {
+                @for incident in latest.iter().take(MAX_ITEMS) {
+                    @let cause = incident.causes().into_iter().max_by_key(IncidentCause::seconds);
+                    li {
+                        span.quiet { (time(page, incident.time.start)) } " "
+                        span {
+                            strong { (incident.headline()) "." }
+                            @if let Some(cause) = cause {
+                                " " (prose(&capitalize(&cause.short_text()))) "."
+                            }
+                        }
+                    }
+                }
+            }
+        }
+        @if latest.len() > MAX_ITEMS {
+            p.remark { a href=(PageRoute::History.address()) { "Show earlier problems" } }
+        }
+    }
+}
+
+/// `The IP address has changed 3 times`, or the same for both IP versions.
+fn summarize_changes(periods: &[AddressPeriod<'_>], scale: TimelineScale) -> String {
+    let (ipv6, ipv4): (Vec<_>, Vec<_>) = periods.iter().partition(|one| is_ipv6(one.address));
+    let has_both_versions = !ipv4.is_empty() && !ipv6.is_empty();
+    let times = |count| if count == 1 { "once".to_owned() } else { format!("{count} times") };
+
+    match (count_changes(&ipv4, scale), count_changes(&ipv6, scale)) {
+        (0, 0) if has_both_versions => "The IP addresses have not changed".to_owned(),
+        (0, 0) => "The IP address has not changed".to_owned(),
+        (count, 0) | (0, count) if !has_both_versions => {
+            format!("The IP address has changed {}", times(count))
+        }
+        (ipv4, 0) => format!("The IPv4 address has changed {}", times(ipv4)),
+        (0, ipv6) => format!("The IPv6 address has changed {}", times(ipv6)),
+        (ipv4, ipv6) => format!("IPv4 has changed {}, and IPv6 {}", times(ipv4), times(ipv6)),
+    }
+}
+
+/// How often the records have followed a change. With a new IPv6 prefix, several hosts get a new
+/// address in one check, which is one change.
+fn count_changes(periods: &[&AddressPeriod<'_>], scale: TimelineScale) -> usize {
+    let changes = periods.iter().filter(|period| {
+        period.start >= scale.start
+            && matches!(period.origin, PeriodOrigin::Change(_) | PeriodOrigin::FirstChange(_))
+    });
+    let same_check = changes.dedup_by(|first, second| {
+        second.start - first.start <= ONE_CHECK && second.origin.replaced() != Some(first.address)
+    });
+    same_check.count()
+}
+
+fn summarize_incidents(incidents: &[HistoryIncident<'_>]) -> String {
+    match incidents.len() {
+        0 => "No problems reported".to_owned(),
+        count => format!("{} reported", pluralize(count, "problem")),
+    }
+}
+
+fn is_ipv6(address: &str) -> bool {
+    address.contains(':')
+}

@@ -1,0 +1,201 @@
+//! Divides the time of the timeline into bars of equal length, and finds what each of them shows.
+//! However many events there are, the page therefore has a limited size.
+
+use crate::page::PageContent;
+use crate::page::address_periods::{AddressPeriod, PeriodOrigin};
+use crate::page::history::format_names;
+use crate::page::incidents::{HistoryIncident, IncidentCause};
+use itertools::Itertools as _;
+use std::ops::{Range, RangeInclusive};
+
+const HOUR: u64 = 3600;
+const DAY: u64 = 24 * HOUR;
+
+/// The longest time that the timeline shows, in seconds.
+pub(in crate::page) const MONTH: u64 = 30 * DAY;
+
+/// The number of bars. The style sheet has the same number.
+const BARS: usize = 60;
+
+/// The lengths that the timeline can have, each with its name.
+const LENGTHS: [(u64, &str); 9] = [
+    (HOUR, "60 minutes"),
+    (3 * HOUR, "3 hours"),
+    (6 * HOUR, "6 hours"),
+    (12 * HOUR, "12 hours"),
+    (DAY, "24 hours"),
+    (3 * DAY, "3 days"),
+    (7 * DAY, "7 days"),
+    (14 * DAY, "14 days"),
+    (MONTH, "30 days"),
+];
+
+/// The time that the timeline shows. It ends now.
+#[derive(Clone, Copy)]
+pub(super) struct TimelineScale {
+    pub(super) start: u64,
+    pub(super) label: &'static str,
+    bar_length: u64,
+}
+
+impl TimelineScale {
+    /// The shortest scale that reaches back to this time.
+    pub(super) fn reaching(oldest: u64, now: u64) -> Self {
+        let age = now.saturating_sub(oldest);
+        let fitting = LENGTHS.into_iter().find(|(length, _)| age <= *length);
+        let (length, label) = fitting.unwrap_or(LENGTHS[LENGTHS.len() - 1]);
+        Self { start: now.saturating_sub(length), label, bar_length: length / BARS as u64 }
+    }
+
+    /// The bar of a time. A wrong clock can have left times in the future.
+    fn bar_of(self, at: u64) -> usize {
+        let bar = at.saturating_sub(self.start) / self.bar_length;
+        usize::try_from(bar).unwrap_or(BARS).min(BARS - 1)
+    }
+
+    fn time_of(self, bars: &Range<usize>) -> Range<u64> {
+        let start_of = |bar: usize| self.start + bar as u64 * self.bar_length;
+        start_of(bars.start)..start_of(bars.end)
+    }
+}
+
+/// An address on the timeline.
+#[derive(Clone, Copy)]
+pub(super) struct TimelineAddress<'a> {
+    pub(super) address: &'a str,
+    /// `None` if the history does not say since when it was published.
+    pub(super) start: Option<u64>,
+    /// `None` if it still is.
+    pub(super) end: Option<u64>,
+}
+
+/// An incident during one of its causes.
+pub(super) struct TimelineProblem<'a> {
+    pub(super) headline: String,
+    pub(super) names: String,
+    pub(super) cause: Option<IncidentCause<'a>>,
+    pub(super) time: Range<u64>,
+}
+
+/// The indexes of the addresses and the problems of one bar.
+#[derive(Clone, Default, PartialEq, Eq)]
+struct Bar {
+    addresses: Vec<usize>,
+    problems: Vec<usize>,
+}
+
+/// Neighbouring bars that show the same. Its addresses and problems start with the oldest.
+pub(super) struct TimelinePart<'a> {
+    pub(super) bars: Range<usize>,
+    pub(super) time: Range<u64>,
+    pub(super) addresses: Vec<TimelineAddress<'a>>,
+    pub(super) problems: Vec<&'a TimelineProblem<'a>>,
+    /// Whether it has the second colour. The colour alternates with each new address.
+    pub(super) is_alternate: bool,
+}
+
+impl TimelinePart<'_> {
+    pub(super) fn is_in_second_half(&self) -> bool {
+        self.bars.start >= BARS / 2
+    }
+}
+
+/// The addresses of these periods, and those that their first changes have replaced.
+pub(super) fn list_addresses<'a>(periods: &[AddressPeriod<'a>]) -> Vec<TimelineAddress<'a>> {
+    let mut addresses = Vec::new();
+    for &AddressPeriod { address, origin, start, end, .. } in periods {
+        if let PeriodOrigin::FirstChange(address) = origin {
+            addresses.push(TimelineAddress { address, start: None, end: Some(start) });
+        }
+        addresses.push(TimelineAddress { address, start: Some(start), end });
+    }
+    addresses
+}
+
+/// One problem for each cause of these incidents.
+pub(super) fn list_problems<'a>(incidents: &[HistoryIncident<'a>]) -> Vec<TimelineProblem<'a>> {
+    let mut problems = Vec::new();
+    for incident in incidents {
+        let headline = incident.headline();
+        let names = format_names(&incident.names());
+        let problem = |time, cause| TimelineProblem {
+            headline: headline.clone(),
+            names: names.clone(),
+            cause,
+            time,
+        };
+
+        let causes = incident.causes();
+        if causes.is_empty() {
+            problems.push(problem(incident.time.clone(), None));
+        }
+        problems.extend(causes.into_iter().map(|cause| problem(cause.time.clone(), Some(cause))));
+    }
+    problems
+}
+
+/// Since when Dynflare is known to have been in use.
+pub(super) fn first_use(page: PageContent<'_>) -> u64 {
+    page.events.first().map_or(page.status.started, |event| event.at.min(page.status.started))
+}
+
+/// The parts from left to right. An address without a start begins at `first_use`.
+pub(super) fn divide<'a>(
+    scale: TimelineScale,
+    first_use: u64,
+    addresses: &[TimelineAddress<'a>],
+    problems: &'a [TimelineProblem<'a>],
+) -> Vec<TimelinePart<'a>> {
+    let mut bars = vec![Bar::default(); BARS];
+    for (index, address) in addresses.iter().enumerate() {
+        for bar in address_bars(scale, first_use, address) {
+            bars[bar].addresses.push(index);
+        }
+    }
+    for (index, TimelineProblem { time, .. }) in problems.iter().enumerate() {
+        let first = scale.bar_of(time.start);
+        for bar in &mut bars[first..=scale.bar_of(time.end.saturating_sub(1)).max(first)] {
+            bar.problems.push(index);
+        }
+    }
+
+    let mut parts = Vec::new();
+    let mut position = 0;
+    let mut is_alternate = false;
+    let mut previous: &[usize] = &[];
+    for (count, bar) in bars.iter().dedup_with_count() {
+        if !bar.addresses.is_empty() {
+            is_alternate ^= bar.addresses.iter().any(|one| previous.binary_search(one).is_err());
+            previous = &bar.addresses;
+        }
+
+        let range = position..position + count;
+        position += count;
+        parts.push(TimelinePart {
+            time: scale.time_of(&range),
+            bars: range,
+            addresses: bar.addresses.iter().map(|index| addresses[*index]).collect(),
+            problems: bar.problems.iter().map(|index| &problems[*index]).collect(),
+            is_alternate,
+        });
+    }
+
+    // The current address always has the first colour, so that the colours do not flip with it.
+    for part in &mut parts {
+        part.is_alternate ^= is_alternate;
+    }
+    parts
+}
+
+/// The bar with a change belongs to the new address, but each address has at least one.
+fn address_bars(
+    scale: TimelineScale,
+    first_use: u64,
+    address: &TimelineAddress<'_>,
+) -> RangeInclusive<usize> {
+    let last = address.end.map_or(BARS - 1, |end| scale.bar_of(end).saturating_sub(1));
+    match address.start {
+        Some(start) => scale.bar_of(start)..=last.max(scale.bar_of(start)),
+        None => scale.bar_of(first_use).min(last)..=last,
+    }
+}
