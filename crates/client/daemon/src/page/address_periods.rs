@@ -247,7 +247,7 @@ impl<'a> AddressTimeline<'a> {
             let Some(key) = key.filter(|key| !self.open.contains_key(key)) else { continue };
 
             // The daemon only knows the time since its start. But each change has an event, so the
-            // records have had the address since their last change, or else since their first event.
+            // records have had the address since their last change, or else their first event.
             let is_own = |event: &&HistoryEvent| event.records().any(|one| records.contains(one));
             let mut own = page.events.iter().filter(is_own);
             let last_change = own.clone().rfind(|event| event.details.is_changed());

@@ -75,7 +75,8 @@ impl<'a> RecordFailure<'a> {
         let since = start_of_current_failure(page, status, events)?;
         let mut failure =
             Self::new(Some(&status.record), IncidentState::Lasts, since..page.now, events);
-        if condition == RecordCondition::Failing {
+        let is_line_down = page.status.addresses.iter().any(|address| address.is_down_for(status));
+        if condition == RecordCondition::Failing || is_line_down {
             failure.kind = IncidentKind::FailedUpdates;
         }
 
