@@ -224,9 +224,20 @@ impl GroupCounts {
 
     /// Whether the groups of this candidate have room for another member.
     pub(super) fn fit(&self, pool: &Pool, index: usize) -> bool {
+        self.is_below(pool, index, 0)
+    }
+
+    /// Whether each group of this candidate has fewer members than its limit or than `members`.
+    pub(super) fn is_below(&self, pool: &Pool, index: usize, members: usize) -> bool {
         let groups = pool.candidates[index].groups;
         let mut counts = self.0.iter().zip(&pool.limits).enumerate();
-        !counts.any(|(group, (taken, limit))| taken >= limit && groups.holds(group))
+        !counts.any(|(group, (taken, limit))| *taken >= members.max(*limit) && groups.holds(group))
+    }
+
+    /// Whether this candidate is outside of a group that contains all `members` of the panel.
+    pub(super) fn leaves_shared_group(&self, pool: &Pool, index: usize, members: usize) -> bool {
+        let groups = pool.candidates[index].groups;
+        self.0.iter().enumerate().any(|(group, taken)| *taken == members && !groups.holds(group))
     }
 
     pub(super) fn take(&mut self, pool: &Pool, index: usize) {

@@ -2,8 +2,12 @@
 //!
 //! It asks only as many operators as may be needed: first the quorum, then another one for each
 //! that fails, disagrees or is late. Pending and received answers together never exceed the panel.
-//! A failed source does not count. The limits for groups of operators apply as long as they leave
-//! sources that may answer.
+//! A failed source does not count.
+//!
+//! The limits for groups of operators apply as long as they leave sources that may answer. A DNS
+//! filter may block all but eight operators, seven of which are in one group. The limits are then
+//! relaxed, but that group must not take every seat, because no result would count without the
+//! eighth operator.
 
 use crate::quorum::draw::GroupCounts;
 use crate::quorum::{
@@ -71,8 +75,8 @@ pub struct QuorumVote {
     /// How much longer than the rules allow each candidate may take.
     extra_times: Vec<Duration>,
     group_counts: GroupCounts,
-    /// Whether the limits for groups no longer apply, because all other sources have failed.
-    ignores_groups: bool,
+    /// Whether the limits for groups are relaxed, because all other sources have failed.
+    has_relaxed_limits: bool,
     /// Whether a vote that is lost continues until one source has answered.
     needs_an_answer: bool,
     ballots: Vec<Ballot>,
@@ -89,7 +93,7 @@ impl QuorumVote {
             states: alloc::vec![CandidateState::Untried; pool.candidates().len()],
             extra_times: alloc::vec![Duration::ZERO; pool.candidates().len()],
             group_counts: GroupCounts::new(&pool),
-            ignores_groups: false,
+            has_relaxed_limits: false,
             needs_an_answer: false,
             ballots: Vec::new(),
             decided: false,
@@ -236,11 +240,12 @@ impl QuorumVote {
         let hedge = self.rules.times().hedge;
         let mut fresh =
             self.pending().filter(|(_, since)| now < since.saturating_add(hedge)).count();
-        let mut taken = self.pending().count() + self.ballots.len();
-        while taken < self.rules.panel_size() {
+        while self.taken_seats() < self.rules.panel_size() {
             let enough = match self.rules.rule() {
                 VotingRule::Majority => {
-                    !hedge.is_zero() && !self.ignores_groups && lead + fresh >= self.rules.quorum()
+                    !hedge.is_zero()
+                        && !self.has_relaxed_limits
+                        && lead + fresh >= self.rules.quorum()
                 }
                 VotingRule::Plurality => false,
             };
@@ -249,28 +254,58 @@ impl QuorumVote {
             self.group_counts.take(&self.pool, candidate);
             actions.push(QuorumAction::Ask(candidate));
             fresh += 1;
-            taken += 1;
         }
     }
 
     /// The next source that can be asked: not asked before, its operator not on the panel, and its
     /// groups not full.
     fn next(&mut self) -> Option<usize> {
-        let is_expected = |candidate: &usize| self.pool.is_expected_to_answer(*candidate);
-        let fitting = self
-            .free()
-            .find(|next| self.ignores_groups || self.group_counts.fit(&self.pool, *next));
-        let is_waiting = self.pending().any(|(candidate, _)| is_expected(&candidate));
-        if is_waiting || fitting.as_ref().is_some_and(is_expected) {
+        if self.has_relaxed_limits {
+            return self.next_related();
+        }
+
+        let is_expected = |candidate: usize| self.pool.is_expected_to_answer(candidate);
+        let fitting = self.free().find(|next| self.group_counts.fit(&self.pool, *next));
+        if self.awaits_likely_answer() || fitting.is_some_and(is_expected) {
             return fitting;
         }
+
         // The network may block all services but a few related ones.
-        let related = self
-            .free()
-            .find(is_expected)
-            .or_else(|| self.free().next().filter(|_| fitting.is_none()));
-        self.ignores_groups |= related.is_some();
-        related.or(fitting)
+        let has_better_source = self.free().any(|next| fitting.is_none() || is_expected(next));
+        if !has_better_source {
+            return fitting;
+        }
+        self.has_relaxed_limits = true;
+        self.next_related()
+    }
+
+    /// The same with relaxed limits: a group may have a quorum of members. The other seats are kept
+    /// for operators outside of it, as long as one of them may still answer.
+    fn next_related(&self) -> Option<usize> {
+        let is_useful = |next: &usize| {
+            self.group_counts.is_below(&self.pool, *next, self.rules.quorum())
+                || self.group_counts.leaves_shared_group(&self.pool, *next, self.taken_seats())
+        };
+        let useful: Vec<usize> = self.free().filter(is_useful).collect();
+
+        let expected = useful.iter().copied().find(|next| self.pool.is_expected_to_answer(*next));
+        if expected.is_some() || self.awaits_likely_answer() {
+            return expected;
+        }
+        if useful.is_empty() && self.pending().next().is_none() {
+            return self.free().next();
+        }
+        useful.first().copied()
+    }
+
+    /// Whether a source is being asked that can be expected to answer.
+    fn awaits_likely_answer(&self) -> bool {
+        self.pending().any(|(candidate, _)| self.pool.is_expected_to_answer(candidate))
+    }
+
+    /// How many operators have answered or are being asked.
+    fn taken_seats(&self) -> usize {
+        self.pending().count() + self.ballots.len()
     }
 
     /// The sources that were not asked, and whose operators are not on the panel.

@@ -1,5 +1,6 @@
 //! The wide vote: who wins it, how many operators it asks, and how long it waits.
 
+mod blocked;
 mod simulation;
 
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};

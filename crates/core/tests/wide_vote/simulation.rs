@@ -50,15 +50,18 @@ pub(crate) fn operator_of(source: usize, operators: usize) -> usize {
 
 /// A panel that is drawn from the first so many operators.
 pub(crate) fn panel(operators: usize, seed: u64) -> QuorumVote {
+    QuorumVote::new(pool(operators), QuorumRules::default(), seed)
+}
+
+/// The sources of the first so many operators.
+pub(crate) fn pool(operators: usize) -> Pool {
     let candidate = |operator: usize| {
         let groups =
             GROUPS[operator].iter().copied().fold(OperatorGroups::NONE, OperatorGroups::with);
         SourceCandidate { operator, vote: VotingRight::Full, groups }
     };
     let candidates = (0..operators).chain(FURTHER_SOURCES).map(candidate).collect();
-
-    let rules = QuorumRules::default();
-    QuorumVote::new(Pool::new(candidates, &LIMITS, &rules).expect("a pool"), rules, seed)
+    Pool::new(candidates, &LIMITS, &QuorumRules::default()).expect("a pool")
 }
 
 /// Returns the verdict, and how many milliseconds it took. `reply` gets the index of a source.
