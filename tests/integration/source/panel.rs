@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{Opinion, PoolError, QuorumOutcome, VotingRight};
-use dynflare_source::{DetectionContext, Engine, Source, SourceError, SourceQuestion};
+use dynflare_source::{Detection, DetectionContext, Engine, Source, SourceError, SourceQuestion};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -273,6 +273,35 @@ async fn ask_all_asks_every_source_and_counts_only_votes() {
             .count(),
         2
     );
+}
+
+/// Asks all of these sources with the default rules.
+async fn ask_all(script: &[(Conduct, u64)]) -> Detection {
+    let context = DetectionContext {
+        sources: &Field::new(script).sources,
+        rules: &panel(5),
+        filters: &filters(),
+        network: &network(),
+    };
+    context.ask_all(Family::V4).await
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn ask_all_asks_six_sources_at_a_time_and_gives_each_its_own_time_limit() {
+    let detection = ask_all(&vec![(Conduct::Says(TRUE), 4_000); 18]).await;
+    assert_eq!((detection.verdict.ballots.len(), detection.duration.as_secs()), (18, 12));
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn ask_all_only_waits_for_two_time_limits_if_no_source_answers() {
+    let detection = ask_all(&vec![(Conduct::Says(TRUE), NEVER); 18]).await;
+    assert_eq!((detection.verdict.late.len(), detection.duration.as_secs()), (18, 10));
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn ask_all_continues_if_the_first_sources_have_no_route() {
+    let detection = ask_all(&[vec![(Conduct::NoRoute, 1); 9], honest(3)].concat()).await;
+    assert_eq!(detection.verdict.outcome, QuorumOutcome::Agreed(opinion(TRUE)));
 }
 
 #[test]

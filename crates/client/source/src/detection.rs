@@ -26,6 +26,10 @@ use std::net::IpAddr;
 use std::time::Duration;
 use voting::RunningVote;
 
+/// How many sources are asked at a time if all are asked. On a slow processor or connection, more
+/// TLS handshakes would all miss their time limit together.
+const MAX_PARALLEL_QUESTIONS: usize = 6;
+
 /// Everything a detection needs except the address family and the random seed.
 #[derive(Clone, Copy, Debug)]
 pub struct DetectionContext<'a> {
@@ -144,11 +148,18 @@ impl DetectionContext<'_> {
 
     /// Like [`Self::ask_all`], and also counts the votes on these parts of the address.
     pub async fn ask_all_for_parts(&self, family: Family, parts: &[AddressPart]) -> Detection {
+        self.ask_in_parallel(family, parts, MAX_PARALLEL_QUESTIONS).await
+    }
+
+    /// Asks every source that serves the family, but only so many at a time.
+    async fn ask_in_parallel(
+        &self,
+        family: Family,
+        parts: &[AddressPart],
+        max_parallel: usize,
+    ) -> Detection {
         let mut run = DetectionRun::new(*self, family).await;
-        for source in self.serving(family) {
-            run.ask(source);
-        }
-        let late = run.wait_for_all().await;
+        let late = run.ask_each(self.serving(family), max_parallel).await;
 
         let verdict = self.count_all(family, parts, run.answers(), late);
         run.finish(verdict)

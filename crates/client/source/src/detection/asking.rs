@@ -86,12 +86,18 @@ impl<'a> DetectionRun<'a> {
         self.running.iter().map(|question| (question.source, question.log.extra_time()))
     }
 
-    /// Starts the question to the source with this index.
+    /// Asks the source with this index, unless the other sources have found no route.
     pub(super) fn ask(&mut self, index: usize) {
+        if self.has_no_route() && self.source(index).is_remote() {
+            self.skip(index);
+        } else {
+            self.start_question(index);
+        }
+    }
+
+    fn start_question(&mut self, index: usize) {
         let source = self.source(index).clone();
-        if is_out_of_reach(&source, self.family, self.route)
-            || (self.has_no_route() && source.is_remote())
-        {
+        if is_out_of_reach(&source, self.family, self.route) {
             return self.skip(index);
         }
 
@@ -168,16 +174,49 @@ impl<'a> DetectionRun<'a> {
         }
     }
 
-    /// Waits until every source has answered or used up its time. Returns those that were late.
-    pub(super) async fn wait_for_all(&mut self) -> Vec<usize> {
-        let limit = self.context.rules.times().source_timeout.saturating_add(GRACE);
-        while let Some(end) = self.extra_times().map(|(_, extra_time)| limit + extra_time).max()
-            && self.elapsed() < end
-        {
-            self.next(end).await;
-        }
+    /// Asks these sources, at most `max_parallel` at a time, and waits until each has answered or
+    /// used up its own time. Returns those that were late.
+    pub(super) async fn ask_each(
+        &mut self,
+        sources: Vec<usize>,
+        max_parallel: usize,
+    ) -> Vec<usize> {
+        let mut unasked = VecDeque::from(sources);
+        let mut late = Vec::new();
+        loop {
+            while (self.running.len() < max_parallel || self.seems_offline())
+                && let Some(source) = unasked.pop_front()
+            {
+                self.start_question(source);
+            }
 
-        let late: Vec<usize> = self.running.iter().map(|question| question.source).collect();
+            let ends = self.running.iter().map(|question| self.end_of(question));
+            let Some(first_end) = ends.min() else { return late };
+            if self.next(first_end).await == QuorumEvent::Tick {
+                late.extend(self.drop_late_sources());
+            }
+        }
+    }
+
+    /// Whether a whole time limit has passed without an answer. Asking the remaining sources a few
+    /// at a time would then only make the user wait.
+    fn seems_offline(&self) -> bool {
+        self.elapsed() >= self.context.rules.times().source_timeout
+            && self.answers.iter().all(|answer| answer.result.is_err())
+    }
+
+    /// When a question is given up, as a time since the start.
+    fn end_of(&self, question: &PendingQuestion) -> Duration {
+        let limit = self.context.rules.times().source_timeout.saturating_add(GRACE);
+        question.since.duration_since(self.start) + limit + question.log.extra_time()
+    }
+
+    /// Stops waiting for the sources that have used up their time, and returns them.
+    fn drop_late_sources(&mut self) -> Vec<usize> {
+        let now = self.elapsed();
+        let overdue = self.running.iter().filter(|question| now >= self.end_of(question));
+        let late: Vec<usize> = overdue.map(|question| question.source).collect();
+
         for source in &late {
             self.drop(*source);
         }

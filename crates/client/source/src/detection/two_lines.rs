@@ -91,8 +91,9 @@ impl DetectionContext<'_> {
             indices.iter().map(|index| self.sources[*index].clone()).collect();
         let times = QuorumTimeouts { source_timeout: TIME_LIMIT, ..self.rules.times() };
         let rules = self.rules.with_timeouts(times).ok()?;
-        let pass =
-            DetectionContext { sources: &sources, rules: &rules, ..*self }.ask_all(family).await;
+        let context = DetectionContext { sources: &sources, rules: &rules, ..*self };
+        // All are asked at once, because an update waits for the answers.
+        let pass = context.ask_in_parallel(family, &[], sources.len()).await;
 
         let in_pool =
             |answer: SourceAnswer| SourceAnswer { source: indices[answer.source], ..answer };

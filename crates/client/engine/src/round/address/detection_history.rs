@@ -20,6 +20,8 @@ pub(crate) type AddressConfirmations = BTreeMap<DetectionPath, (IpAddr, String)>
 pub struct DetectionHistory {
     pub(crate) routes: RouteHistory,
     pub(super) wide_votes: WideVoteResults,
+    /// Whether a record has failed in its last round.
+    pub(super) has_failing_record: bool,
     /// For each detection, its records that have addresses.
     published: BTreeMap<DetectionKey, Vec<RecordAddresses>>,
     /// The detections of records that have no other uplink.
@@ -34,6 +36,7 @@ impl DetectionHistory {
         let mut history = Self {
             routes: state.routes().clone(),
             wide_votes: state.wide_votes().clone(),
+            has_failing_record: state.troubles.all().next().is_some(),
             ..Self::default()
         };
         for managed in records {

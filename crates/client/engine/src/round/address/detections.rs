@@ -162,7 +162,7 @@ impl DetectionSetup {
         history: &DetectionHistory,
     ) -> Option<DetectionReport> {
         let context = self.detection_context();
-        let widening = self.scope.widening(&key.path, &history.wide_votes);
+        let widening = self.scope.widening(&key.path, history);
         let published = history.addresses(key);
 
         // The next round compares its vote with this result. The review may replace it in the

@@ -1,6 +1,6 @@
 //! Decides whether the votes of a round ask more operators than their panel.
 
-use dynflare_core::saved_state::WideVoteResults;
+use crate::round::address::detection_history::DetectionHistory;
 use dynflare_core::uplink::DetectionPath;
 use dynflare_source::Widening;
 
@@ -27,13 +27,45 @@ impl VoteScope {
     }
 
     /// When the vote for this path is widened.
-    pub(super) fn widening(self, path: &DetectionPath, saved: &WideVoteResults) -> Widening {
+    pub(super) fn widening(self, path: &DetectionPath, history: &DetectionHistory) -> Widening {
+        let after_panel = Widening::AfterPanel { known: history.wide_votes.get(path) };
         match self {
             Self::Panel => Widening::Never,
             // If only this path lacks a result, it probably does not work, like IPv6 in many
             // networks. Asking a majority from the start would waste requests in every round.
-            Self::WideIfNew if !saved.is_empty() => Widening::AfterPanel { known: saved.get(path) },
+            Self::WideIfNew if !history.wide_votes.is_empty() => after_panel,
+            // On a very slow connection, the TLS handshakes with a majority all time out together.
+            Self::WideIfNew if history.has_failing_record => after_panel,
             Self::WideIfNew | Self::Wide => Widening::AtOnce,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::address::Family;
+    use dynflare_core::incident::{Incident, SentNotification};
+    use dynflare_core::name::DomainName;
+    use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+    use dynflare_core::saved_state::SavedState;
+
+    fn widening(state: &SavedState) -> Widening {
+        let path = DetectionPath { family: Family::V4, uplink: None };
+        VoteScope::WideIfNew.widening(&path, &DetectionHistory::new(&[], state))
+    }
+
+    #[test]
+    fn after_a_failed_first_run_the_panel_is_asked_first_but_does_not_decide_alone() {
+        let mut state = SavedState::default();
+        assert_eq!(widening(&state), Widening::AtOnce);
+
+        let name = DomainName::parse("home.example.org").expect("a name");
+        let key = RrSetKey { name, rtype: RecordType::A };
+        let record = AccountRrSetKey { account: "home".into(), key };
+        let incident = Incident { since: 1_000, times: 1, known: SentNotification::Nothing };
+        state.troubles.note(&record, incident, "no IP lookup service has answered", 1_000);
+
+        assert_eq!(widening(&state), Widening::AfterPanel { known: None });
     }
 }
