@@ -41,7 +41,8 @@ async fn all_commands_accept_an_address_from_the_only_reachable_services() {
         assert!(ran.stderr.contains(expected), "{ran:?}");
     }
     let detected = run(&lab, &["detect"]).await;
-    let hint = "hint: allow amazon, hetzner and mullvad in your firewall, or set `quorum = 2`";
+    let hint =
+        "allow amazon, hetzner and mullvad in your firewall or DNS filter, or set `quorum = 2`";
     assert!(
         detected.stdout.contains("IPv4: unknown") && detected.stdout.contains(hint),
         "{detected:?}"

@@ -96,6 +96,7 @@ pub enum TemporaryAddress {
 }
 
 /// The outcome for one source.
+#[derive(strum::EnumIs)]
 pub enum SourceOutcome<'a> {
     /// It answered.
     Answered(Opinion),
@@ -322,6 +323,14 @@ impl DetectionReport {
             took_ms: None,
         });
         answered.chain(dropped).collect()
+    }
+
+    /// How many operators have a source with such an outcome. Messages call these IP lookup
+    /// services, because the sources of one operator share a vote.
+    pub fn count_services(&self, has_outcome: impl Fn(&SourceOutcome<'_>) -> bool) -> usize {
+        let reports = self.source_outcomes();
+        let matching = reports.iter().filter(|report| has_outcome(&report.outcome));
+        matching.map(|report| &report.source.operator).unique().count()
     }
 
     /// The additional information from a source, if it answered.

@@ -449,7 +449,7 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<Hint> {
     } else {
         "add other IP lookup services to `pool`".to_owned()
     };
-    Some(format!("allow {names} in your firewall, or {setting}").into())
+    Some(format!("allow {names} in your firewall or DNS filter, or {setting}").into())
 }
 
 /// Explains why a detection has no result, with its uplink.
@@ -479,6 +479,7 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
     let family = detection.family();
     let voters = detection.opinions();
     let witnesses = detection.non_voting_answers();
+    let failed_services = count_failed_services(detection);
     let (problem, opinions) = match verdict.outcome {
         QuorumOutcome::Agreed(_) => return no_address(detection.named_source.as_deref(), family),
         QuorumOutcome::Split => {
@@ -499,7 +500,7 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
         ),
         QuorumOutcome::Unknown => {
             let failed = failures.first().map(|(source, fault)| {
-                let count = pluralize(failures.len(), "service");
+                let count = pluralize(failed_services, "service");
                 format!("; {count} failed ({}: {})", source.id, fault_cause(fault, cleaner))
             });
             return format!(
@@ -513,8 +514,14 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
         .map(|(opinion, names)| format!("{opinion} from {}", join_and(names)))
         .join(", ");
     let failed =
-        if failures.is_empty() { String::new() } else { format!(", {} failed", failures.len()) };
+        if failed_services == 0 { String::new() } else { format!(", {failed_services} failed") };
     format!("{problem}: {answers} ({}{failed})", unmet_requirement(verdict))
+}
+
+/// How many services have failed with every source that was asked.
+fn count_failed_services(detection: &DetectionReport) -> usize {
+    let finished = detection.count_services(|outcome| !outcome.is_not_needed());
+    finished - detection.count_services(|outcome| outcome.is_answered())
 }
 
 /// What the most frequent answer lacks in a vote without a result.

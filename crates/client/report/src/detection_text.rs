@@ -76,23 +76,18 @@ pub fn address_text(report: &DetectionReport) -> Option<String> {
 
 /// How many of the services that were asked agree. A single source is named.
 fn agreement(report: &DetectionReport) -> String {
-    let (mut asked, mut agreeing) = (0, Vec::new());
-    for SourceReport { source, outcome, .. } in report.source_outcomes() {
-        match outcome {
-            SourceOutcome::Answered(opinion)
-                if Some(opinion) == report.verdict().outcome.agreed() =>
-            {
-                agreeing.push(source.id.as_str());
-                asked += 1;
-            }
-            SourceOutcome::Answered(_) | SourceOutcome::Failed(_) => asked += 1,
-            SourceOutcome::NotNeeded => {}
-        }
-    }
-    match agreeing.as_slice() {
-        [source] => format!("reported by {source}"),
-        agreeing if agreeing.len() == asked => format!("{asked} services agree"),
-        agreeing => format!("{} of {asked} services agree", agreeing.len()),
+    let agreed = report.verdict().outcome.agreed();
+    let agrees = |outcome: &SourceOutcome<'_>| match outcome {
+        SourceOutcome::Answered(opinion) => Some(*opinion) == agreed,
+        SourceOutcome::Failed(_) | SourceOutcome::NotNeeded => false,
+    };
+    let agreeing = report.count_services(agrees);
+    let asked = report.count_services(|outcome| !outcome.is_not_needed());
+
+    match report.source_outcomes().iter().find(|one| agrees(&one.outcome)) {
+        Some(first) if agreeing == 1 => format!("reported by {}", first.source.id),
+        _ if agreeing == asked => format!("{asked} services agree"),
+        _ => format!("{agreeing} of {asked} services agree"),
     }
 }
 

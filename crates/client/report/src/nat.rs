@@ -305,7 +305,8 @@ impl fmt::Display for NatReport {
 /// How this machine is connected, one line for each family that it has.
 pub fn lines(reports: &[NatReport]) -> Vec<String> {
     let has_ipv6 = |report: &NatReport| {
-        report.observation.family == Family::V6 && report.reachability != Reachability::None
+        let works = !matches!(report.reachability, Reachability::None | Reachability::Unknown);
+        report.observation.family == Family::V6 && works
     };
     let line = |report: &NatReport| {
         let family = report.observation.family;
@@ -434,6 +435,12 @@ mod tests {
             ..v4.clone()
         };
         assert!(lines(&[v4, no_ipv6]).is_empty());
+    }
+
+    #[test]
+    fn a_unique_local_address_without_a_connection_does_not_count_as_ipv6() {
+        let reports = [report("", &[], ""), report("", &["fd5e::50/64"], "")];
+        assert_eq!(lines(&reports), [""; 0]);
     }
 
     #[test]

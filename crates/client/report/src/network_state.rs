@@ -91,8 +91,8 @@ impl NetworkState {
                 let hint = Hint::from(CHECK_CONNECTION)
                     .and(search_domain_hint().unwrap_or_default())
                     .with_detail(
-                        "if a firewall blocks the IP lookup services, allow those that `dynflare \
-                         check -v` lists",
+                        "if a firewall or DNS filter blocks the IP lookup services, allow those \
+                         that `dynflare check -v` lists",
                     );
                 (format!("{subject} cannot reach the Internet over {family}"), hint)
             }

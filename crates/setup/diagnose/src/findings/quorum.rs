@@ -127,7 +127,7 @@ fn hint(report: &DetectionReport) -> Hint {
         return Hint::from(advice).and_command(command, HintAction::ShowAnswers);
     }
     detection_hint(report).unwrap_or_else(|| {
-        "check for a firewall or a proxy, or add more IP lookup services to `pool`".into()
+        "check for a firewall, DNS filter or proxy, or add more IP lookup services to `pool`".into()
     })
 }
 
@@ -346,7 +346,8 @@ pub(super) mod tests {
         let a = ("a", FakeAnswer::Unresolved("no a"));
         let b = ("b", FakeAnswer::Unresolved("no b"));
         assert_eq!(hint(&[a, b]).as_deref(), Some("look at the name servers"));
-        let blocked = "allow a in your firewall, or add other IP lookup services to `pool`";
+        let blocked =
+            "allow a in your firewall or DNS filter, or add other IP lookup services to `pool`";
         assert_eq!(hint(&[a, ("c", FakeAnswer::Address("203.0.113.7"))]).as_deref(), Some(blocked));
     }
 

@@ -1,6 +1,7 @@
 //! Judges the sources: whether each one responds, and whether it agrees with the others.
 
 use crate::findings::{Finding, FindingSubject};
+use dynflare_config::Origin;
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
@@ -33,8 +34,8 @@ pub fn judge_named_source(report: &DetectionReport, cleaner: &Cleaner) -> Findin
 
 /// The findings about the sources that were queried for one address family over one uplink. There
 /// are none if no record needs the family, or if this machine has no route for it, because the
-/// sources are not the cause.
-pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
+/// sources are not the cause. `pool` is the origin of that setting.
+pub fn judge(report: &DetectionReport, pool: &Origin, cleaner: &Cleaner) -> Vec<Finding> {
     let label = report.label();
     let finding = |level, message: String| {
         Finding::new(level, FindingSubject::Sources, format!("{label}: {message}"))
@@ -44,23 +45,19 @@ pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
         return Vec::new();
     }
 
+    let (dissent_hint, failure_hint) = hints(pool);
     let agreed = report.verdict().outcome.agreed();
     let mut findings = Vec::new();
     let mut failures: Vec<FailureGroup> = Vec::new();
-    let mut answered = 0;
     for reply in &replies {
         let id = cleaner.excerpt(&reply.source.id);
         match &reply.outcome {
             SourceOutcome::Answered(opinion) => {
-                answered += 1;
                 let Some(agreed) = agreed.filter(|agreed| agreed != opinion) else { continue };
                 let message = format!(
                     "{id} reports {opinion}, but the other IP lookup services agree on {agreed}"
                 );
-                findings.push(finding(ProblemLevel::Warning, message).hint(
-                    "its answer is ignored; check whether a VPN or proxy is used to reach it, or \
-                     remove it from the setting `pool`",
-                ));
+                findings.push(finding(ProblemLevel::Warning, message).hint(dissent_hint));
             }
             SourceOutcome::Failed(fault) => add_failure(&mut failures, id, fault, cleaner),
             SourceOutcome::NotNeeded => {}
@@ -70,19 +67,18 @@ pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
     for FailureGroup { cause, ids, hint, same_cause } in failures {
         let similar_note = if same_cause { "" } else { " (or similar)" };
         let message = format!("no usable answer from {}: {cause}{similar_note}", join_some(&ids));
-        let default_hint =
-            "no action needed; if a source never answers, remove it from the setting `pool`";
         findings.push(
-            finding(ProblemLevel::Note, message).hint(hint.as_deref().unwrap_or(default_hint)),
+            finding(ProblemLevel::Note, message).hint(hint.as_deref().unwrap_or(failure_hint)),
         );
     }
 
+    let answered = report.count_services(|outcome| outcome.is_answered());
     // `quorum` reports that no source has responded.
     if answered == 0 {
         return findings;
     }
 
-    let total = replies.len();
+    let total = report.count_services(|_| true);
     let message = match (total, agreed) {
         _ if answered < total || !findings.is_empty() => {
             format!("{answered} of {} answered", pluralize(total, "IP lookup service"))
@@ -94,6 +90,22 @@ pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
     };
     findings.push(finding(ProblemLevel::Ok, message));
     findings
+}
+
+/// The hints for a source that disagrees, and for one that fails. They only suggest changing `pool`
+/// if the user has set it. Setting it lets the panel decide alone, so fewer wrong services can win.
+fn hints(pool: &Origin) -> (&'static str, &'static str) {
+    if *pool == Origin::Default {
+        return (
+            "its answer is ignored; check whether a VPN or proxy is used to reach it",
+            "no action needed as long as enough other IP lookup services answer",
+        );
+    }
+    (
+        "its answer is ignored; check whether a VPN or proxy is used to reach it, or remove it \
+         from the setting `pool`",
+        "no action needed; if a source never answers, remove it from the setting `pool`",
+    )
 }
 
 /// Sources with a similar failure: the same cause or the same hint. If this machine's name servers
@@ -129,10 +141,55 @@ mod tests {
     use super::super::quorum::tests::{FakeAnswer, report_of};
     use super::super::tests::level_and_message as of_findings;
     use super::*;
+    use dynflare_report::detection_text::address_text;
+
+    const OWN: FakeAnswer = FakeAnswer::Address("203.0.113.7");
+    const BROKEN: FakeAnswer = FakeAnswer::Failure("is broken");
 
     fn findings(answers: &[(&str, FakeAnswer)]) -> Vec<(ProblemLevel, String)> {
-        let findings = judge(&report_of(answers, 3), &Cleaner::default());
+        let findings = judge(&report_of(answers, 3), &Origin::Default, &Cleaner::default());
         of_findings(findings)
+    }
+
+    #[test]
+    fn removing_a_source_from_the_pool_is_only_suggested_if_the_user_has_set_one() {
+        let other = FakeAnswer::Address("198.51.100.9");
+        let answers = [("a", OWN), ("b", OWN), ("c", OWN), ("d", other), ("e", BROKEN)];
+
+        for (origin, expected) in [(Origin::Default, 0), (Origin::Argument("--source".into()), 2)] {
+            let findings = judge(&report_of(&answers, 3), &origin, &Cleaner::default());
+            let hints = findings.iter().filter_map(|one| one.problem.explanation.hint.as_deref());
+            assert_eq!(hints.filter(|hint| hint.contains("`pool`")).count(), expected);
+        }
+    }
+
+    /// A report in which the sources with the same first letter belong to one operator.
+    fn with_shared_operators(answers: &[(&str, FakeAnswer)]) -> DetectionReport {
+        let mut report = report_of(answers, 3);
+        let sources = report.sources.iter().zip(answers);
+        report.sources =
+            sources.map(|(source, (id, _))| source.clone().with_operator(&id[..1])).collect();
+        report
+    }
+
+    #[test]
+    fn the_sources_of_one_operator_count_as_one_service() {
+        let cleaner = Cleaner::default();
+        let summary = |report| of_findings(judge(report, &Origin::Default, &cleaner)).pop();
+        let ok = |message: &str| Some((ProblemLevel::Ok, message.to_owned()));
+        let agreeing = [("a1", OWN), ("a2", OWN), ("b", OWN), ("c", OWN)];
+        let failing = [("c2", BROKEN), ("d1", BROKEN), ("d2", BROKEN)];
+
+        let report = with_shared_operators(&agreeing);
+        assert_eq!(summary(&report), ok("IPv4: all 3 IP lookup services report 203.0.113.7"));
+
+        let report = with_shared_operators(&[&agreeing[..], &failing].concat());
+        assert_eq!(summary(&report), ok("IPv4: 3 of 4 IP lookup services answered"));
+        let text = address_text(&report).expect("an address");
+        assert!(text.ends_with(" (3 of 4 services agree)"), "{text}");
+
+        let cause = why_not_agreed(&with_shared_operators(&failing[1..]), &cleaner);
+        assert!(cause.contains("; 1 service failed"), "{cause}");
     }
 
     #[test]

@@ -121,7 +121,7 @@ async fn check_sources(
 
     // Each report is for one of the paths in `needs`.
     for report in &reports {
-        findings.extend(judge_detection(report, needs[&report.path()], &setup, cleaner));
+        findings.extend(judge_detection(report, needs[&report.path()], settings, &setup, cleaner));
     }
 
     let (ipv6_address, plain_dns) = tokio::join!(
@@ -142,6 +142,7 @@ async fn check_sources(
 fn judge_detection(
     report: &DetectionReport,
     need: FamilyRequirement,
+    settings: &Settings,
     setup: &DetectionSetup,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
@@ -150,7 +151,7 @@ fn judge_detection(
         return vec![finding];
     }
 
-    let mut findings = sources::judge(report, cleaner);
+    let mut findings = sources::judge(report, &settings.pool.origin, cleaner);
 
     // A round makes the same check before it queries the sources.
     let has_enough_sources = setup.detection_context().check_source_count(report.family()).is_ok();
