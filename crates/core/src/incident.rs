@@ -6,7 +6,7 @@
 
 use crate::record::AccountRrSetKey;
 #[cfg(feature = "serde")]
-use crate::serialization::{null_as_default, rows};
+use crate::serialization::{is_default, null_as_default, rows};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 
@@ -82,18 +82,79 @@ impl serde::Serialize for IncidentEntry {
     }
 }
 
+/// An incident with what the scheduler knows about it in addition.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TrackedIncident {
+    /// The incident.
+    pub incident: Incident,
+    /// Whether the user was notified of a problem that may end without any action.
+    pub is_known_as_temporary: bool,
+    /// Whether the last attempt has failed for a reason that only the user can remove.
+    pub needs_user: bool,
+}
+
+impl From<Incident> for TrackedIncident {
+    fn from(incident: Incident) -> Self {
+        Self { incident, is_known_as_temporary: false, needs_user: false }
+    }
+}
+
+/// An entry with the fields that [`IncidentEntry`] cannot get, because it is released.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub(crate) struct SavedIncident {
+    #[cfg_attr(feature = "serde", serde(flatten))]
+    entry: IncidentEntry,
+    /// Version 0.10 does not save this. Its alarm may have asked the user to act, and must then
+    /// not be repeated.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    is_known_as_temporary: bool,
+    /// The cause of the incident, if only the last attempt has failed for another reason.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    main_cause: Option<String>,
+}
+
+/// The part of a cause that stays the same while a problem lasts. Numbers and the details in
+/// parentheses differ between attempts: times, request IDs, the sources that were drawn.
+#[doc(hidden)]
+pub fn cause_without_details(cause: &str) -> String {
+    cause.chars().take_while(|c| *c != '(').filter(|c| !c.is_ascii_digit()).collect()
+}
+
+/// The same without what follows a colon, such as the answers of the services that were drawn.
+fn summary(cause: &str) -> String {
+    cause_without_details(cause.split_once(": ").map_or(cause, |(start, _)| start))
+}
+
 /// The incidents of all records.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Incidents(
     #[cfg_attr(feature = "serde", serde(with = "rows"))]
-    pub(crate)  BTreeMap<AccountRrSetKey, IncidentEntry>,
+    pub(crate)  BTreeMap<AccountRrSetKey, SavedIncident>,
 );
 
 impl Incidents {
     /// The incident of a record; `None` if it is not known to fail.
     pub fn of(&self, key: &AccountRrSetKey) -> Option<&IncidentEntry> {
-        self.0.get(key)
+        self.0.get(key).map(|saved| &saved.entry)
+    }
+
+    /// The same for the scheduler of another process.
+    pub(crate) fn tracked(&self, key: &AccountRrSetKey) -> Option<TrackedIncident> {
+        let SavedIncident { entry, is_known_as_temporary, .. } = self.0.get(key)?;
+        let is_known_as_temporary = *is_known_as_temporary;
+        Some(TrackedIncident { is_known_as_temporary, ..entry.incident.into() })
+    }
+
+    /// The cause that describes a whole incident. If the connection returns during a check, that
+    /// check fails in its own way. So a temporary problem only counts once it has occurred twice in
+    /// a row, whereas a permanent one counts at once.
+    #[doc(hidden)]
+    pub fn main_cause(&self, key: &AccountRrSetKey) -> Option<&str> {
+        let saved = self.0.get(key)?;
+        Some(saved.main_cause.as_ref().unwrap_or(&saved.entry.cause))
     }
 
     /// Notes the current incident of a record, with its reason.
@@ -104,6 +165,30 @@ impl Incidents {
         }
     }
 
+    /// Like [`Self::note`], but also keeps the [main cause](Self::main_cause), and what the user
+    /// was told.
+    #[doc(hidden)]
+    pub fn note_tracked(
+        &mut self,
+        key: &AccountRrSetKey,
+        tracked: TrackedIncident,
+        cause: &str,
+        now: u64,
+    ) {
+        let TrackedIncident { incident, is_known_as_temporary, needs_user } = tracked;
+        let previous = self.of(key).filter(|known| known.incident.since == incident.since);
+        if previous.is_some_and(|known| known.incident == incident) {
+            return;
+        }
+
+        let is_new_cause = previous.is_some_and(|known| summary(&known.cause) != summary(cause));
+        let main_cause =
+            if is_new_cause && !needs_user { self.main_cause(key).map(String::from) } else { None };
+
+        let entry = IncidentEntry { incident, last: now, cause: cause.into() };
+        self.0.insert(key.clone(), SavedIncident { entry, is_known_as_temporary, main_cause });
+    }
+
     /// Removes the incident of a record.
     pub fn end(&mut self, key: &AccountRrSetKey) {
         self.0.remove(key);
@@ -111,7 +196,7 @@ impl Incidents {
 
     /// Removes incidents of records that have not been checked for a long time.
     pub fn prune(&mut self, now: u64) {
-        self.0.retain(|_, incident| now.saturating_sub(incident.last) < FORGOTTEN_AFTER);
+        self.0.retain(|_, saved| now.saturating_sub(saved.entry.last) < FORGOTTEN_AFTER);
     }
 
     /// Whether both contain the same notifications. Incidents without a notification are ignored.
@@ -127,12 +212,14 @@ impl Incidents {
 
     /// All incidents in order, for saving.
     pub fn all(&self) -> impl Iterator<Item = (&AccountRrSetKey, &IncidentEntry)> {
-        self.0.iter()
+        self.0.iter().map(|(key, saved)| (key, &saved.entry))
     }
 
     /// Restores a saved incident.
     pub fn put(&mut self, key: AccountRrSetKey, incident: IncidentEntry) {
-        self.0.insert(key, incident);
+        let saved =
+            SavedIncident { entry: incident, is_known_as_temporary: false, main_cause: None };
+        self.0.insert(key, saved);
     }
 }
 
@@ -144,13 +231,39 @@ mod tests {
 
     const NOW: u64 = 1_800_000_000;
 
+    fn home() -> AccountRrSetKey {
+        let name = DomainName::parse("home.example.org").expect("a name");
+        AccountRrSetKey { account: "home".into(), key: RrSetKey { name, rtype: RecordType::A } }
+    }
+
+    #[test]
+    fn a_temporary_problem_becomes_the_main_cause_when_it_is_repeated() {
+        let mut incidents = Incidents::default();
+        for (times, (cause, needs_user, expected)) in (1..).zip([
+            ("offline", false, "offline"),
+            ("too few answers", false, "offline"),
+            ("unavailable (HTTP 502)", false, "offline"),
+            ("unavailable (HTTP 503)", false, "unavailable (HTTP 503)"),
+            ("no majority: a, b", false, "unavailable (HTTP 503)"),
+            ("no majority: b, c", false, "no majority: b, c"),
+            ("wrong token", true, "wrong token"),
+            ("offline", false, "wrong token"),
+        ]) {
+            let incident = Incident { since: NOW, times, known: SentNotification::Nothing };
+            let tracked = TrackedIncident { needs_user, ..incident.into() };
+            // The daemon also saves the incidents after a check of other records.
+            for _ in 0..2 {
+                incidents.note_tracked(&home(), tracked, cause, NOW);
+            }
+
+            assert_eq!(incidents.main_cause(&home()), Some(expected), "after {cause}");
+            assert_eq!(incidents.of(&home()).map(|entry| entry.cause.as_str()), Some(cause));
+        }
+    }
+
     #[test]
     fn an_unchecked_incident_keeps_its_time_and_expires_after_a_month() {
-        let name = DomainName::parse("home.example.org").expect("a name");
-        let key = AccountRrSetKey {
-            account: "home".into(),
-            key: RrSetKey { name, rtype: RecordType::A },
-        };
+        let key = home();
         let incident = Incident { since: NOW, times: 1, known: SentNotification::Nothing };
         let mut incidents = Incidents::default();
         incidents.note(&key, incident, "refused", NOW);

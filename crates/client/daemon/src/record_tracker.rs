@@ -377,9 +377,9 @@ impl RecordTracker {
         let key = event.account_rrset_key();
         let has_ended = self.status.right && has_notified_incident(state, &key);
 
-        self.status.ended_failure = match state.troubles.of(&key) {
-            Some(incident) if has_ended => Some(EndedFailure {
-                cause: incident.cause.clone(),
+        self.status.ended_failure = match state.troubles.main_cause(&key) {
+            Some(cause) if has_ended => Some(EndedFailure {
+                cause: cause.to_owned(),
                 has_same_values: !changes.iter().any(|change| change.details.is_changed()),
             }),
             _ => None,

@@ -245,8 +245,8 @@ impl Recorder {
         incidents.prune(now);
         for (record_key, index) in &self.positions {
             let cause = self.records[*index].status.cause.as_deref().unwrap_or_default();
-            match self.scheduler.incident(*index) {
-                Some(incident) => incidents.note(record_key, incident, cause, now),
+            match self.scheduler.tracked_incident(*index) {
+                Some(incident) => incidents.note_tracked(record_key, incident, cause, now),
                 None if self.scheduler.is_up_to_date(*index) == Some(true) => {
                     incidents.end(record_key);
                 }

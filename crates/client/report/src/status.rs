@@ -515,7 +515,7 @@ pub struct RecordStatus {
 /// What the message about a recovery says in addition to its event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EndedFailure {
-    /// The cause of the last failed attempt.
+    /// The main cause of the failure.
     pub cause: String,
     /// Whether the record has the same values as before the failure.
     pub has_same_values: bool,

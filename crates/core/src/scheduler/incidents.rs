@@ -1,6 +1,6 @@
 //! Sharing incidents between processes: which records fail, and whether the user was notified.
 
-use crate::incident::{Incident, Incidents, SentNotification};
+use crate::incident::{Incident, Incidents, SentNotification, TrackedIncident};
 use crate::scheduler::Scheduler;
 use crate::scheduler::events::CurrentTime;
 use crate::scheduler::tracked_record::TrackedRecord;
@@ -11,8 +11,8 @@ impl Scheduler {
     #[must_use]
     pub fn with_incidents(mut self, incidents: &Incidents, now: CurrentTime) -> Self {
         for (scheduled, job) in self.settings.records.iter().zip(&mut self.jobs) {
-            if let Some(incident) = incidents.of(&scheduled.place) {
-                job.resume_incident(incident.incident, now);
+            if let Some(saved) = incidents.tracked(&scheduled.place) {
+                job.resume_incident(saved, now);
             }
         }
         self
@@ -22,11 +22,13 @@ impl Scheduler {
     /// notified twice.
     pub fn sync_incidents(&mut self, incidents: &Incidents, now: CurrentTime) {
         for (scheduled, job) in self.settings.records.iter().zip(&mut self.jobs) {
-            match (incidents.of(&scheduled.place), job.incident()) {
-                (Some(incident), None) => job.resume_incident(incident.incident, now),
-                (Some(incident), Some(_)) => job.note_notified(incident.incident.known),
+            match (incidents.tracked(&scheduled.place), job.incident()) {
+                (Some(saved), None) => job.resume_incident(saved, now),
+                (Some(saved), Some(_)) => {
+                    job.note_notified(saved.incident.known, saved.is_known_as_temporary);
+                }
                 (None, Some(_)) => {
-                    job.note_notified(SentNotification::Nothing);
+                    job.note_notified(SentNotification::Nothing, false);
                     job.note_external_success(now);
                 }
                 (None, None) => {}
@@ -58,5 +60,11 @@ impl Scheduler {
     /// The incident of a record.
     pub fn incident(&self, record: usize) -> Option<Incident> {
         self.jobs.get(record)?.incident()
+    }
+
+    /// The same for [`Incidents::note_tracked`].
+    #[doc(hidden)]
+    pub fn tracked_incident(&self, record: usize) -> Option<TrackedIncident> {
+        self.jobs.get(record)?.tracked_incident()
     }
 }

@@ -18,6 +18,7 @@ use core::time::Duration;
 mod passing_failures;
 mod recovery;
 mod replicas;
+mod second_alarm;
 
 const MINUTES_5: Duration = Duration::from_secs(300);
 

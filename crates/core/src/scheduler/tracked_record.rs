@@ -1,7 +1,7 @@
 //! The state of one record: whether it is up to date, and when it is processed next.
 
 use crate::fault::{FaultClass, FaultPolicy, RetryCondition};
-use crate::incident::{Incident, SentNotification};
+use crate::incident::{Incident, SentNotification, TrackedIncident};
 use crate::pacing::{Backoff, MonotonicTime};
 use crate::scheduler::events::{AttemptOutcome, CurrentTime, ReadPolicy};
 use crate::scheduler::timing;
@@ -50,6 +50,8 @@ struct TimedIncident {
     began: MonotonicTime,
     /// How long it had lasted at `began`. An earlier process may have detected it.
     before: Duration,
+    /// Whether the user was notified of a problem that may end without any action.
+    is_known_as_temporary: bool,
 }
 
 /// A change that requires a notification.
@@ -82,22 +84,27 @@ pub(super) struct TrackedRecord {
     pub(super) up_to_date: Option<bool>,
     /// Whether another process has found it up to date since the last success here.
     corrected: bool,
-    /// Whether the user was notified of a problem that may end without any action.
-    is_known_as_temporary: bool,
+    /// Whether the last attempt has failed for a reason that only the user can remove.
+    needs_user: bool,
 }
 
 impl TrackedRecord {
     /// Continues an incident of an earlier process.
-    pub(super) fn resume_incident(&mut self, incident: Incident, now: CurrentTime) {
+    pub(super) fn resume_incident(&mut self, saved: TrackedIncident, now: CurrentTime) {
+        let TrackedIncident { incident, is_known_as_temporary, .. } = saved;
         let before = Duration::from_secs(now.wall.saturating_sub(incident.since));
-        self.incident = Some(TimedIncident { incident, began: now.at, before });
+        self.incident =
+            Some(TimedIncident { incident, began: now.at, before, is_known_as_temporary });
     }
 
     /// Notes that this notification was sent.
-    pub(super) fn note_notified(&mut self, known: SentNotification) {
-        if let Some(incident) = &mut self.incident {
-            incident.incident.known = known;
-        }
+    pub(super) fn note_notified(&mut self, known: SentNotification, is_known_as_temporary: bool) {
+        let Some(own) = &mut self.incident else { return };
+
+        // A caller that saves its incidents with `Incidents::note` loses the second fact.
+        let is_own_alarm = own.incident.known == known && own.is_known_as_temporary;
+        own.is_known_as_temporary = is_known_as_temporary || is_own_alarm;
+        own.incident.known = known;
     }
 
     /// Another process found the record up to date. The reason for the failure may no longer apply,
@@ -123,6 +130,12 @@ impl TrackedRecord {
     /// The incident of the record.
     pub(super) fn incident(&self) -> Option<Incident> {
         self.incident.map(|incident| incident.incident)
+    }
+
+    /// The same for saving it.
+    pub(super) fn tracked_incident(&self) -> Option<TrackedIncident> {
+        let TimedIncident { incident, is_known_as_temporary, .. } = self.incident?;
+        Some(TrackedIncident { incident, is_known_as_temporary, needs_user: self.needs_user })
     }
 
     /// Resets the record after the configuration has changed: it is no longer suspended, and its
@@ -209,6 +222,7 @@ impl TrackedRecord {
             | AttemptOutcome::Refused
             | AttemptOutcome::Guarded(_) => self.fault = None,
         }
+        self.needs_user = needs_user(outcome);
         // Without an address, the outcome does not show whether the provider was read. It was if
         // the round required it.
         self.read_without_address =
@@ -344,7 +358,6 @@ impl TrackedRecord {
         self.attempts.clear();
         self.up_to_date = Some(true);
         self.corrected = false;
-        self.is_known_as_temporary = false;
     }
 
     fn note_up_to_date(&mut self) -> Option<IncidentChange> {
@@ -364,7 +377,12 @@ impl TrackedRecord {
 
     fn count_failure(&mut self, now: CurrentTime) {
         let first = Incident { since: now.wall, times: 0, known: SentNotification::Nothing };
-        let first = TimedIncident { incident: first, began: now.at, before: Duration::ZERO };
+        let first = TimedIncident {
+            incident: first,
+            began: now.at,
+            before: Duration::ZERO,
+            is_known_as_temporary: false,
+        };
         let times = &mut self.incident.get_or_insert(first).incident.times;
         *times = times.saturating_add(1);
         self.settled = None;
@@ -376,11 +394,14 @@ impl TrackedRecord {
         now: CurrentTime,
         (times, lasting): NotifyThreshold,
     ) -> Option<IncidentChange> {
-        let TimedIncident { incident, began, before } = self.incident?;
-        let enough = incident.times >= times && before + now.at.since(began) >= lasting;
-        let change = if enough { self.notify() } else { None };
-        self.is_known_as_temporary |= change.is_some();
-        change
+        let TimedIncident { incident, began, before, .. } = self.incident?;
+        if incident.times < times || before + now.at.since(began) < lasting {
+            return None;
+        }
+
+        let change = self.notify()?;
+        self.incident.as_mut()?.is_known_as_temporary = true;
+        Some(change)
     }
 
     /// Notifies the user of a temporary problem once it has lasted, and of a permanent one at once.
@@ -393,7 +414,7 @@ impl TrackedRecord {
     ) -> Option<IncidentChange> {
         if class.policy().is_temporary() {
             self.notify_failing(now, threshold)
-        } else if core::mem::take(&mut self.is_known_as_temporary) {
+        } else if self.incident?.is_known_as_temporary {
             self.notify_refused()
         } else {
             self.notify()
@@ -401,9 +422,11 @@ impl TrackedRecord {
     }
 
     fn notify_refused(&mut self) -> Option<IncidentChange> {
-        let known = &mut self.incident.as_mut()?.incident.known;
-        (core::mem::replace(known, SentNotification::Refused) != SentNotification::Refused)
-            .then_some(IncidentChange::Refused)
+        let TimedIncident { incident, is_known_as_temporary, .. } = self.incident.as_mut()?;
+        *is_known_as_temporary = false;
+
+        let previous = core::mem::replace(&mut incident.known, SentNotification::Refused);
+        (previous != SentNotification::Refused).then_some(IncidentChange::Refused)
     }
 
     fn notify(&mut self) -> Option<IncidentChange> {
@@ -414,6 +437,14 @@ impl TrackedRecord {
         *known = SentNotification::Failing;
         Some(IncidentChange::Failing { times: *times, since: *since })
     }
+}
+
+/// Whether only the user can remove the reason for this outcome.
+fn needs_user(outcome: AttemptOutcome) -> bool {
+    if let AttemptOutcome::Failed(class, _) = outcome {
+        return !class.policy().is_temporary();
+    }
+    matches!(outcome, AttemptOutcome::Refused | AttemptOutcome::Guarded(None))
 }
 
 /// Whether a record that failed in the second way probably succeeds, because another one of its

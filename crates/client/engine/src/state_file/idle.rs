@@ -5,7 +5,7 @@
 //! file, which `dynflare status` reads.
 
 use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreaker};
-use dynflare_core::incident::{IncidentEntry, SentNotification};
+use dynflare_core::incident::{IncidentEntry, SentNotification, cause_without_details};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkObservation;
 use dynflare_net::atomic_file::{LOCK_FILE, open_lock};
@@ -64,17 +64,14 @@ fn has_same_breakers(saved: &SavedState, current: &SavedState, now: u64) -> bool
 
 /// Whether the same records fail in the same way.
 fn has_same_incidents(saved: &SavedState, current: &SavedState) -> bool {
-    let essence = |IncidentEntry { incident, cause, .. }: &IncidentEntry| {
-        // The number of failures only decides when the user is notified.
-        let times = (incident.known == SentNotification::Nothing).then_some(incident.times);
-        // Numbers and the details in parentheses differ between attempts: times, request IDs, the
-        // sources that were drawn.
-        let cause: String =
-            cause.chars().take_while(|c| *c != '(').filter(|c| !c.is_ascii_digit()).collect();
-        (incident.since, incident.known, times, cause)
-    };
-    let [saved, current] = [saved, current]
-        .map(|state| state.troubles.all().map(|(key, entry)| (key, essence(entry))));
+    let [saved, current] = [saved, current].map(|state| {
+        state.troubles.all().map(|(key, IncidentEntry { incident, cause, .. })| {
+            // The number of failures only decides when the user is notified.
+            let times = (incident.known == SentNotification::Nothing).then_some(incident.times);
+            let main_cause = state.troubles.main_cause(key).map(cause_without_details);
+            (key, incident.since, incident.known, times, cause_without_details(cause), main_cause)
+        })
+    });
     saved.eq(current)
 }
 
