@@ -122,9 +122,10 @@ async fn lists_the_visible_zones_if_the_requested_one_is_missing() {
     let setting = having(&["example.com", "example.net"]).await;
     let zone = name("exmaple.com");
     let wanted = "check the spelling of the hostname, or give the token access to that domain";
-    for asked in [Some(&zone), None] {
+    for (asked, named) in [(Some(&zone), "exmaple.com"), (None, "this domain")] {
         let fault = setting.cloudflare.find_zone(asked, &zone).await.expect_err("no such zone");
-        let cause = "the token has no access to exmaple.com, only to example.com and example.net";
+        let cause =
+            format!("the token has no access to {named}, only to example.com and example.net");
         assert_eq!(fault.what, cause);
         assert_eq!(fault.hint.as_deref(), Some(wanted));
     }

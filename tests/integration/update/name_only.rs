@@ -116,7 +116,7 @@ async fn every_command_with_records_accepts_a_name() {
 async fn a_name_outside_the_zones_of_the_account_is_an_error() {
     let lab = world().await;
     let ran = lab.run("", &["home.example.com"]).await.exits(1);
-    assert!(ran.stderr.contains("the token has no access to home.example.com"), "{ran:?}");
+    assert!(ran.stderr.contains("the token has no access to this domain, only to"), "{ran:?}");
     assert!(lab.cloudflare.writes().is_empty());
 }
 

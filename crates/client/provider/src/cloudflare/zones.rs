@@ -17,6 +17,7 @@ use dynflare_net::suggest;
 use itertools::Itertools;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -136,7 +137,8 @@ impl CloudflareZoneCache {
         longest_zone(&all, name).ok_or_else(|| {
             let names: Vec<String> =
                 all.iter().map(|cached| cached.zone.name.to_string()).collect();
-            missing_zone_fault(api, name, &names, all.len() as u64)
+            // All hostnames of a deleted zone get the same cause, and therefore share one alarm.
+            missing_zone_fault(api, &"this domain", &names, all.len() as u64)
         })
     }
 
@@ -239,7 +241,7 @@ fn longest_zone(cached: &[CachedZone], name: &DomainName) -> Option<ProviderZone
 /// The fault if no zone contains `name`. `zones` contains the first of the account's `total` zones.
 fn missing_zone_fault(
     api: &CloudflareClient,
-    name: &DomainName,
+    name: &impl Display,
     zones: &[String],
     total: u64,
 ) -> Fault {
