@@ -95,7 +95,7 @@ async fn reads_and_replaces_an_rrset_with_requests_to_the_program() {
     });
     assert_eq!(last, expected);
     let none = exec.find_zone(None, &name("home.example.net")).await.expect_err("no such zone");
-    assert_eq!(none.to_string(), "/bin/sh lists no zone that contains home.example.net");
+    assert_eq!(none.to_string(), "/bin/sh lists no zone for this domain");
     assert_eq!(none.class, FaultClass::NoSuchZone);
 }
 

@@ -228,11 +228,8 @@ impl RrSetAdapter for ExecAdapter {
 
         let program = self.name();
         name.longest_zone(&zones).map(ProviderZone::named).ok_or_else(|| {
-            Fault::new(
-                FaultClass::NoSuchZone,
-                format!("{program} lists no zone that contains {name}"),
-            )
-            .with_hint("set the zone in the record instead of `auto`")
+            Fault::new(FaultClass::NoSuchZone, format!("{program} lists no zone for this domain"))
+                .with_hint("set the zone in the record instead of `auto`")
         })
     }
 

@@ -294,7 +294,7 @@ impl RrSetAdapter for Rfc2136 {
             // one.
             next_name = asked.parent();
         }
-        let description = format!("{} is not authoritative for {name}", self.server);
+        let description = format!("{} is not authoritative for this domain", self.server);
         Err(Fault::new(FaultClass::NoSuchZone, description)
             .with_hint("set `server` to the zone's primary server, or set the zone in the record"))
     }

@@ -97,7 +97,7 @@ impl RestAdapter {
         if matches!(list.search, ZoneSearch::ByParent) && has_parent {
             return Ok(named);
         }
-        find(&listed).ok_or_else(|| self.missing_zone_fault(name, &listed))
+        find(&listed).ok_or_else(|| self.missing_zone_fault(name.as_str(), &listed))
     }
 
     /// The longest zone in the account that contains this name.
@@ -109,7 +109,8 @@ impl RestAdapter {
             return Ok(zone);
         }
         let listed = self.refresh_zones().await.map_err(|fault| self.ask_for_zone(fault))?;
-        longest(&listed, name).ok_or_else(|| self.missing_zone_fault(name, &listed))
+        // All hostnames of a deleted zone get the same cause, and therefore share one alarm.
+        longest(&listed, name).ok_or_else(|| self.missing_zone_fault("this domain", &listed))
     }
 
     /// Credentials that may only change records are refused for the list of zones, often with the
@@ -161,7 +162,7 @@ impl RestAdapter {
         list.read.read(page, response).map_err(|error| self.client.invalid_response_fault(&error))
     }
 
-    fn missing_zone_fault(&self, name: &DomainName, listed: &[ProviderZone]) -> Fault {
+    fn missing_zone_fault(&self, name: &str, listed: &[ProviderZone]) -> Fault {
         let description = format!("the {} account has no zone for {name}", self.client.info.name);
         let fault = Fault::new(FaultClass::NoSuchZone, description);
         if listed.is_empty() {
