@@ -18,10 +18,10 @@ use std::sync::Arc;
 
 /// The result of the evaluation.
 pub struct SingleRunOutcome {
-    /// The events for notifications: changes, and the start and end of incidents.
+    /// The events for notifications: the changes of this run, warnings, and the start of incidents.
     pub events: Vec<HistoryEvent>,
-    /// Those about differences in DNS and outdated records. Without a saved state, every run would
-    /// send them again.
+    /// Those that every run would send again if the state cannot be saved: changes that were only
+    /// found, recoveries, differences in DNS, and outdated records.
     pub remembered_events: Vec<HistoryEvent>,
     /// The status after the run.
     pub status: Arc<DaemonStatus>,
@@ -63,11 +63,22 @@ pub fn evaluate_single_run(
         let configured = &settings.records[record];
         address_notes::saving::note_event(state, event, configured, settings, cleaner);
         let news = recorder.note_result(record, event, state, now.wall, cleaner);
-        events.extend(news.changes.into_iter().chain(news.warnings));
+        if event.outcome.is_changed() {
+            events.extend(news.changes);
+        } else {
+            remembered_events.extend(news.changes);
+        }
+        events.extend(news.warnings);
         remembered_events.extend(news.dns.into_iter().chain(news.outdated));
     }
     let actions = recorder.scheduler.handle_event(now, DaemonEvent::RoundEnded(report));
-    events.extend(recorder.incident_events(&actions, now));
+    for event in recorder.incident_events(&actions, now) {
+        if event.details.is_failing() || event.details.is_refused() {
+            events.push(event);
+        } else {
+            remembered_events.push(event);
+        }
+    }
     recorder.update_saved_incidents(&mut state.troubles, now.wall);
 
     let status = recorder.status(now);
