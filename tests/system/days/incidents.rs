@@ -96,6 +96,10 @@ fn outages_of_the_connection() -> Vec<Scenario> {
 fn failures_of_the_provider() -> Vec<Scenario> {
     let outage = Fault(FaultKind::Error(502), 15);
     let events = "failing changed recovered";
+    // Of two faults at the same time, the provider shows the first.
+    let revoked = Fault(FaultKind::Refusal, 30);
+    let alarms = "provider! token! ok-new";
+    let with_second_alarm = summary(alarms, alarms, "failing refused changed recovered");
 
     vec![
         scenario(
@@ -112,6 +116,16 @@ fn failures_of_the_provider() -> Vec<Scenario> {
             "restart while the provider is down",
             &[outage, NewAddress, Wait(12), Stop, Start, Wait(3)],
             &summary("provider! ok-new", "provider! ok-new", events),
+        ),
+        scenario(
+            "revoked token after an outage",
+            &[outage, revoked, NewAddress, Wait(30), Stop, Start],
+            &with_second_alarm,
+        ),
+        scenario(
+            "revoked token after an outage and a restart",
+            &[outage, revoked, NewAddress, Wait(13), Stop, Start, Wait(17), Stop, Start],
+            &with_second_alarm,
         ),
         scenario(
             "lost recovery",
@@ -136,9 +150,9 @@ const WORDS: [(&str, &str, &str); 7] = [
     ("offline", "Cannot update 2 hostnames", "cannot reach the Internet"),
     ("provider", "Cannot update 2 hostnames", "Dynflare keeps trying."),
     ("token", "Cannot update 2 hostnames", "Your Cloudflare token is expired"),
-    ("ok-same", "Updates work again", "with the same IP address. The error was: this"),
-    ("ok-new", "Updates work again", "(was 203.0.113.100). 2 hostnames are up to date. The error"),
-    ("ok", "Updates work again", "2 hostnames are up to date. The error was: Cloudflare"),
+    ("ok-same", "Updates work again", "the same IP address (203.0.113.100). The error was: this"),
+    ("ok-new", "Updates work again", "(was 203.0.113.100). home.example.org and nas.example.org"),
+    ("ok", "Updates work again", "the IP address 203.0.113.7. The error was: Cloudflare"),
     ("address", "New IP address: 203.0.113.7", "Updated home.example.org and nas.example.org."),
 ];
 

@@ -34,8 +34,10 @@ pub(crate) struct RecordContext {
     pub(crate) only_needs_time: bool,
     /// Whether its hostname uses both IPv4 and IPv6.
     pub(crate) is_dual_stack: bool,
-    /// Whether any record of its hostname fails.
-    pub(crate) is_hostname_failing: bool,
+    /// Whether any record of its hostname fails, or keeps an address that the machine has lost.
+    pub(crate) is_hostname_outdated: bool,
+    /// Its address, if it has exactly one, and the target may learn it.
+    pub(crate) address: Option<IpAddr>,
 }
 
 impl CheckContext {
@@ -45,14 +47,15 @@ impl CheckContext {
         let mut records = BTreeMap::new();
         for (_, siblings) in hostnames {
             let is_dual_stack = uses(&siblings, Family::V4) && uses(&siblings, Family::V6);
-            let is_hostname_failing = siblings.iter().any(|record| record.condition().is_failure());
+            let is_hostname_outdated = siblings.iter().any(|record| is_outdated(record));
 
             for record in siblings {
                 let context = RecordContext {
                     ended_failure: record.ended_failure.clone(),
                     only_needs_time: record.cause.is_some() && record.hint.is_none(),
                     is_dual_stack,
-                    is_hostname_failing,
+                    is_hostname_outdated,
+                    address: only_address(record),
                 };
                 records.insert(record.record.clone(), context);
             }
@@ -79,6 +82,15 @@ impl CheckContext {
             known_addresses: Arc::clone(&self.known_addresses),
             failing_hostnames: Arc::clone(&self.failing_hostnames),
             ..*self
+        }
+    }
+
+    /// Removes the addresses of the records that fulfil a condition.
+    pub(crate) fn hide_addresses(&mut self, is_hidden: impl Fn(&RecordIdentity) -> bool) {
+        for (record, context) in &mut self.records {
+            if is_hidden(record) {
+                context.address = None;
+            }
         }
     }
 
@@ -117,6 +129,22 @@ pub(crate) fn family_of(record: &RecordIdentity) -> Option<Family> {
     match record.rtype.as_str() {
         "A" => Some(Family::V4),
         "AAAA" => Some(Family::V6),
+        _ => None,
+    }
+}
+
+/// Whether visitors may get a wrong address from this record.
+fn is_outdated(record: &RecordStatus) -> bool {
+    use RecordCondition::{AddressGone, EndsSoon, Outdated};
+
+    let condition = record.condition();
+    condition.is_failure() || matches!(condition, AddressGone | EndsSoon | Outdated)
+}
+
+/// The address of an A or AAAA record, unless it has several.
+fn only_address(record: &RecordStatus) -> Option<IpAddr> {
+    match record.values.as_deref()? {
+        [value] if family_of(&record.record).is_some() => value.parse().ok(),
         _ => None,
     }
 }

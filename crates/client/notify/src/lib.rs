@@ -41,6 +41,8 @@ use context::CheckContext;
 use delivery_task::DeliveryTask;
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::event_kind::HistoryEventKind;
+use dynflare_messages::record::RecordIdentity;
 use dynflare_net::Network;
 use dynflare_net::worker::essential;
 use dynflare_report::history_event::HistoryEvent;
@@ -255,7 +257,12 @@ impl Notifier {
             } else {
                 let wanted: Vec<&HistoryEvent> = news.iter().copied().filter(wants_event).collect();
                 let messages = if settings.is_for_people() {
-                    NotificationMessage::for_people(&wanted, context, &self.cleaner)
+                    // A user who has turned off changes may not want addresses in this chat.
+                    let mut context = context.for_events(events);
+                    context.hide_addresses(|record| {
+                        !is_wanted_kind(HistoryEventKind::Changed, Some(record), settings)
+                    });
+                    NotificationMessage::for_people(&wanted, &context, &self.cleaner)
                 } else {
                     NotificationMessage::for_causes(&wanted, &self.cleaner)
                 };
@@ -362,8 +369,16 @@ fn cancel_outdated(events: &[HistoryEvent], target: &Entry) {
 
 /// Whether a target receives an event.
 fn is_wanted(event: &HistoryEvent, target: &NotificationSettings) -> bool {
-    let kind = event.details.kind();
-    let narrower = event.record.as_ref().and_then(|record| kind.for_type(&record.rtype));
+    is_wanted_kind(event.details.kind(), event.record.as_ref(), target)
+}
+
+/// Whether a target receives this kind of event about a record.
+fn is_wanted_kind(
+    kind: HistoryEventKind,
+    record: Option<&RecordIdentity>,
+    target: &NotificationSettings,
+) -> bool {
+    let narrower = record.and_then(|record| kind.for_type(&record.rtype));
     target.wants(kind) || narrower.is_some_and(|kind| target.wants(kind))
 }
 

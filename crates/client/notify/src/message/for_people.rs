@@ -7,7 +7,7 @@ use dynflare_core::address::Family;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::record_problem::{ListLength, list_records};
-use dynflare_report::words::{capitalize, group, join_some, pluralize};
+use dynflare_report::words::{capitalize, group, join_and, join_some, pluralize};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
@@ -78,14 +78,22 @@ fn describe_recoveries(recoveries: &News<'_>, changes: &News<'_>) -> (String, St
     };
 
     let (addresses, other_lines) = find_new_addresses(changes);
+    let mut current = recoveries.current_addresses();
+    current.retain(|current| addresses.iter().all(|new| new.address != *current));
     let mut addresses = addresses.iter().map(|address| address.describe_next_to(recoveries));
 
+    let up_to_date = recoveries.up_to_date();
+    let is_same = changes.events.is_empty() && recoveries.has_same_address();
+    let noun = if current.len() > 1 { "IP addresses" } else { "IP address" };
+    let listed = join_and(&current);
+
     let mut sentences = Vec::from_iter(addresses.next());
-    if changes.events.is_empty() && recoveries.has_same_address() {
-        sentences.push(format!("{}, with the same IP address.", recoveries.up_to_date()));
-    } else {
-        sentences.push(format!("{}.", recoveries.up_to_date()));
-    }
+    sentences.push(match (is_same, current.is_empty()) {
+        (true, true) => format!("{up_to_date}, with the same {noun}."),
+        (true, false) => format!("{up_to_date}, with the same {noun} ({listed})."),
+        (false, true) => format!("{up_to_date}."),
+        (false, false) => format!("{up_to_date}, with the {noun} {listed}."),
+    });
     if let Some(cause) = recoveries.last_error() {
         sentences.push(sentence(&format!("the error was: {cause}")));
     }
@@ -241,15 +249,26 @@ impl News<'_> {
         sentences.join(" ")
     }
 
-    /// Says what is up to date. A hostname is not, as long as another of its records fails.
+    /// Says what is up to date. A hostname is not, as long as another of its records is outdated.
     fn up_to_date(&self) -> String {
-        if !self.contexts().any(|record| record.is_hostname_failing) {
-            return format!("{} {} up to date", self.subject(), self.verb("is", "are"));
+        if !self.contexts().any(|record| record.is_hostname_outdated) {
+            let hostnames = join_some(&self.hostnames());
+            return format!("{hostnames} {} up to date", self.verb("is", "are"));
         }
 
         let records: Vec<_> = self.records().collect();
         let is = if records.len() == 1 { "is" } else { "are" };
         format!("{} {is} up to date", list_records(&records, ListLength::Short))
+    }
+
+    /// The address of each IP version whose records all have the same one.
+    fn current_addresses(&self) -> Vec<IpAddr> {
+        let address_of = |family| {
+            let (news, _) =
+                self.split(|event| event.record.as_ref().and_then(family_of) == Some(family));
+            common(news.contexts().map(|record| record.address))
+        };
+        Family::BOTH.into_iter().filter_map(address_of).collect()
     }
 
     /// Whether no record has changed. The message itself lacks the changes that `on` excludes.

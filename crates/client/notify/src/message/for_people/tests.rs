@@ -99,17 +99,37 @@ fn records_with_different_addresses_keep_their_sentences() {
 #[test]
 fn a_recovery_says_what_is_known_about_the_address() {
     let with_change = [changed("A", "203.0.113.5", "203.0.113.7"), recovered()].concat();
-    let new = "New IP address: 203.0.113.7 (was 203.0.113.5). 3 hostnames are up to date.";
+    let new = format!("New IP address: 203.0.113.7 (was 203.0.113.5). {LIST} are up to date");
 
     for (events, is_same, expected) in [
         (with_change, false, new),
-        (recovered(), true, "3 hostnames are up to date, with the same IP address."),
-        // The option `on` has hidden the change.
-        (recovered(), false, "3 hostnames are up to date."),
+        (
+            recovered(),
+            true,
+            format!("{LIST} are up to date, with the same IP address (203.0.113.7)"),
+        ),
+        // The change has had its own message.
+        (recovered(), false, format!("{LIST} are up to date, with the IP address 203.0.113.7")),
     ] {
+        let record = RecordStatus { values: Some(vec!["203.0.113.7".into()]), ..working(is_same) };
         assert_eq!(
-            message(&events, &[("A", working(is_same))]),
-            format!("Updates work again after 2 minutes\n{expected} The error was: it is down.")
+            message(&events, &[("A", record)]),
+            format!("Updates work again after 2 minutes\n{expected}. The error was: it is down.")
+        );
+    }
+}
+
+#[test]
+fn a_hostname_that_keeps_a_lost_ipv6_address_is_not_called_up_to_date() {
+    for (state, right) in
+        [(RecordState::Absent, true), (RecordState::Grace, true), (RecordState::LeftOver, false)]
+    {
+        let values = Some(vec!["2001:db8::7".into()]);
+        let lost = RecordStatus { state, right, values, ..RecordStatus::default() };
+        assert_eq!(
+            message(&recovered()[..1], &[("A", working(false)), ("AAAA", lost)]),
+            "IPv4 updates work again after 2 minutes\n\
+             example.org A at cloudflare is up to date. The error was: it is down."
         );
     }
 }
@@ -149,7 +169,7 @@ fn a_partial_recovery_says_so_in_its_title() {
 
     let (title, text) = title_and_text(&recovered(), None, &context);
     assert_eq!(title, "Some updates work again after 2 minutes");
-    assert_eq!(text, "3 hostnames are up to date.\nStill failing: home.duckdns.org.");
+    assert_eq!(text, format!("{LIST} are up to date.\nStill failing: home.duckdns.org."));
 }
 
 #[test]
