@@ -2,6 +2,7 @@
 
 mod alarms;
 mod command;
+mod cron;
 mod http;
 mod incidents;
 mod losses;

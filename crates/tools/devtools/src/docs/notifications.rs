@@ -42,7 +42,7 @@ changed options, such as the TTL. If you only want the changes of A records or o
 write `changed-ipv4` or `changed-ipv6` instead. `refused` includes warnings, for example if the \
 address alternates, or if an option differs at the provider. If the machine loses IPv6 while a \
 hostname still has an AAAA record, you get one such warning at the first check after \
-`no_address_grace`.
+`no_address_grace`. Only the daemon sends `config`; a run from cron prints the error and fails.
 
 Webhooks, programs and MQTT brokers get the texts below. The other targets are for people, and \
 get [messages about hostnames](../guide/notifications.md#what-you-receive).
@@ -53,8 +53,12 @@ const DELIVERY: &str = "
 
 * A failing record is reported once: after several failures in a row (`failing_after`), which \
 must last a minute in the daemon, or immediately if trying again cannot help. If a reported \
-outage turns into a problem that you have to solve, only the daemon says so. The last message \
+outage turns into a problem that you have to solve, the event `refused` says so. The last message \
 follows when the record is up to date again, or skipped. Runs from cron count together.
+* For people, the last message names the hostnames, and also their address if the target receives \
+`changed`. It names the latest error that needed your action, or that has occurred twice in a row.
+* If the state file cannot be saved, for example on a full disk, runs from cron cannot count their \
+failures. They then send no alarm during an outage, and no message when it ends.
 * Records that fail for the same reason within five seconds share a message. So do records that \
 have changed, or are up to date again. People get the changes and recoveries of one check in one \
 message, which waits up to two minutes for a slow provider. Programs, MQTT brokers and [some \
