@@ -32,6 +32,8 @@ spec:
   serviceAccountName: {{ $.Release.Name }}
   automountServiceAccountToken: true
   {{- else }}
+  # Without this line, the API server would keep the account of an earlier revision, which the upgrade deletes.
+  serviceAccountName: default
   automountServiceAccountToken: false
   {{- end }}
   {{- if gt (int $.Values.replicas) 1 }}
