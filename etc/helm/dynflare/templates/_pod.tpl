@@ -91,7 +91,9 @@ spec:
       readinessProbe:
         exec:
           command: ["/usr/bin/dynflare", "status", "--check"]
-        periodSeconds: 60
+        # The command succeeds until the first update check has ended, so the probe waits for that check.
+        initialDelaySeconds: 10
+        periodSeconds: 15
         timeoutSeconds: 10
       {{- end }}
       volumeMounts:
