@@ -32,6 +32,9 @@ secrets: {}
 
 # Use the host's network, to see its IPv6 addresses (the namespace must allow this)
 hostNetwork: false
+# The pod's DNS settings. If your nodes have a DNS search domain with a wildcard record, the pod cannot reach
+# your provider without {options: [{name: ndots, value: "1"}]}
+dnsConfig: {}
 
 # The volume claim for the state directory. If empty, the state file is lost with the pod.
 # A cron job needs one for providers that cannot list their records, such as No-IP and Duck DNS.

@@ -27,6 +27,8 @@ spec:
       serviceAccountName: dynflare
       automountServiceAccountToken: false
       enableServiceLinks: false
+      # If your nodes have a DNS search domain with a wildcard record, uncomment the next line.
+      #dnsConfig: { options: [{ name: ndots, value: "1" }] }
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532

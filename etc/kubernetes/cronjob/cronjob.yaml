@@ -23,6 +23,8 @@ spec:
           restartPolicy: Never
           automountServiceAccountToken: false
           enableServiceLinks: false
+          # If your nodes have a DNS search domain with a wildcard record, uncomment the next line.
+          #dnsConfig: { options: [{ name: ndots, value: "1" }] }
           securityContext:
             runAsNonRoot: true
             runAsUser: 65532
