@@ -14,7 +14,8 @@ sudo aa-teardown || true
 sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
 
 # The tests create networks, machines and containers, which needs all privileges and a /tmp that is no overlay.
-docker run --rm --privileged --init --env CI=true --volume /tmp --volume /var/tmp \
+# The tests with a Kubernetes node are not known to work here, so only a nightly job that may fail turns them on.
+docker run --rm --privileged --init --env CI=true --env DYNFLARE_TEST_NODE=off --volume /tmp --volume /var/tmp \
     --volume "$PWD:/source:ro" --volume /dynflare --workdir /dynflare --volume "$RUNNER_TEMP/conda:/opt/conda:ro" \
     docker.io/library/rust:1.95-bookworm sh -ec '
         # With cgroup v2, a group that contains processes cannot pass controllers on to Docker and systemd.

@@ -65,6 +65,21 @@ jobs:
       - name: run all tests at their full length
         run: .github/in-container.sh env DYNFLARE_TEST_LONG=true PROPTEST_RNG_SEED="$GITHUB_RUN_NUMBER" .ci/run
 
+  kubernetes-node:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      # The node is not known to start on these runners, so a failure here does not fail the workflow.
+      - name: deploy the chart and the manifests to a Kubernetes node
+        continue-on-error: true
+        timeout-minutes: 50
+        run: >-
+          .github/in-container.sh env --unset DYNFLARE_TEST_NODE
+          sh -ec 'cargo xtask install; cargo test --test system kubernetes::node -- --test-threads 2'
+
   emulated:
     strategy:
       fail-fast: false

@@ -1,17 +1,20 @@
 //! A Kubernetes cluster that consists only of the API server and its database, without nodes and
-//! controllers.
+//! controllers. [`crate::node`] adds those.
 //!
 //! `cargo xtask test` downloads both programs, and the `kubectl` with which tests change objects.
 
 use crate::folder::Folder;
+use crate::lab::{Lab, LabHost};
 use crate::process::{capture_output, start_with_retries};
 use crate::requirements::installed;
 use crate::signal::{Signal, send_signal};
 use crate::skipped::{MachineLimit, note_skipped, skip};
 use crate::tls::CertificateAuthority;
 use crate::{downloads, port};
+use serde_json::json;
 use std::fs;
-use std::io::Write;
+use std::io::{self, Write};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -24,6 +27,9 @@ const START_TIMEOUT: Duration = Duration::from_secs(120);
 /// The token of the administrator.
 const ADMINISTRATOR: &str = "administrator-of-the-tests";
 
+/// The address of the Service `kubernetes`, at which pods expect the server.
+const SERVICE_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
+
 /// Prepares the files of a pod's service account, and then executes its other arguments. The
 /// directory is only changed for this process.
 const ENTER_POD: &str = "mount -t tmpfs tmpfs /run && mkdir -p /run/secrets/kubernetes.io && \
@@ -34,7 +40,7 @@ const ENTER_POD: &str = "mount -t tmpfs tmpfs /run && mkdir -p /run/secrets/kube
 pub struct TestCluster {
     programs: PathBuf,
     kubectl: PathBuf,
-    port: u16,
+    address: SocketAddr,
     database_port: u16,
     database: Child,
     server: Child,
@@ -58,6 +64,17 @@ impl TestCluster {
 
     /// Starts an empty cluster. Returns `None` if the programs are not installed.
     pub fn start() -> Option<Self> {
+        Self::start_at(|| Ok((Ipv4Addr::LOCALHOST, port::free()?).into()))
+    }
+
+    /// Starts a cluster on the home machine of a lab, where pods reach the server without a proxy
+    /// for Services. Its clients must run there, too.
+    pub(crate) fn start_for_pods(lab: &Lab) -> Option<Self> {
+        lab.ip(LabHost::HOME, &format!("addr add {SERVICE_ADDRESS} dev lo"));
+        lab.enter(LabHost::HOME, || Self::start_at(|| Ok((SERVICE_ADDRESS, 443).into())))
+    }
+
+    fn start_at(choose_address: fn() -> io::Result<SocketAddr>) -> Option<Self> {
         let as_pod = Command::new("unshare").args(["--mount", "--map-root-user", "true"]).output();
         if !as_pod.is_ok_and(|ran| ran.status.success()) {
             skip(MachineLimit::NotPrivileged);
@@ -80,20 +97,22 @@ impl TestCluster {
         if !installed(&["unshare"]) {
             return None;
         }
-        Some(start_with_retries(|| Self::try_start(&programs, &kubectl)))
+        Some(start_with_retries(|| {
+            let address = choose_address().map_err(|error| error.to_string())?;
+            Self::try_start(&programs, &kubectl, address)
+        }))
     }
 
-    fn try_start(programs: &Path, kubectl: &Path) -> Result<Self, String> {
-        let text = |error: std::io::Error| error.to_string();
+    fn try_start(programs: &Path, kubectl: &Path, address: SocketAddr) -> Result<Self, String> {
+        let text = |error: io::Error| error.to_string();
         let directory = Folder::new();
         directory.file("tokens.csv", &format!("{ADMINISTRATOR},administrator,0,system:masters\n"));
         let pair = CertificateAuthority::new().loopback().pem().clone();
         directory.file("accounts.key", &pair.key);
         directory.file("accounts.pem", &pair.certificate);
-        let [port, database_port, peers] = [port::free(), port::free(), port::free()];
-        let (port, database_port) = (port.map_err(text)?, database_port.map_err(text)?);
+        let database_port = port::free().map_err(text)?;
         let url = |port: u16| format!("http://127.0.0.1:{port}");
-        let peers = url(peers.map_err(text)?);
+        let peers = url(port::free().map_err(text)?);
         let database = Command::new(programs.join("etcd"))
             .current_dir(directory.path())
             .args(["--data-dir", "data", "--listen-client-urls", &url(database_port)])
@@ -110,14 +129,14 @@ impl TestCluster {
             .spawn()
             .map_err(text)?;
         let mut database = database;
-        let (server, log) = serve(programs, directory.path(), port, database_port)
+        let (server, log) = serve(programs, directory.path(), address, database_port)
             .inspect_err(|_| {
                 let _ended = database.kill().and_then(|()| database.wait());
             })
             .map_err(text)?;
         let (programs, kubectl) = (programs.to_owned(), kubectl.to_owned());
         let mut cluster =
-            Self { programs, kubectl, port, database_port, database, server, log, directory };
+            Self { programs, kubectl, address, database_port, database, server, log, directory };
         cluster.wait()?;
         Ok(cluster)
     }
@@ -130,7 +149,7 @@ impl TestCluster {
             if has_ended || start.elapsed() > START_TIMEOUT {
                 return Err(self.log.lock().map(|log| log.clone()).unwrap_or_default());
             }
-            sleep(Duration::from_millis(100));
+            sleep(pause_after(start));
         }
         Ok(())
     }
@@ -147,12 +166,7 @@ impl TestCluster {
 
     fn try_kubectl(&self, arguments: &[&str], input: &str) -> Result<String, String> {
         let mut child = Command::new(&self.kubectl)
-            .args([
-                "--server",
-                &format!("https://127.0.0.1:{}", self.port),
-                "--token",
-                ADMINISTRATOR,
-            ])
+            .args(["--server", &format!("https://{}", self.address), "--token", ADMINISTRATOR])
             .arg("--insecure-skip-tls-verify")
             .args(arguments)
             .env("HOME", self.directory.path())
@@ -172,14 +186,36 @@ impl TestCluster {
 
     /// The port of the server on loopback.
     pub fn port(&self) -> u16 {
-        self.port
+        self.address.port()
+    }
+
+    /// The file with the server's certificate, which clients must trust.
+    pub(crate) fn certificate(&self) -> PathBuf {
+        self.directory.path().join("certificates/apiserver.crt")
+    }
+
+    /// The configuration for clients that act as administrator.
+    pub(crate) fn kubeconfig(&self) -> String {
+        let server = json!({
+            "server": format!("https://{}", self.address),
+            "certificate-authority": self.certificate(),
+        });
+        let config = json!({
+            "apiVersion": "v1",
+            "kind": "Config",
+            "clusters": [{ "name": "test", "cluster": server }],
+            "users": [{ "name": "test", "user": { "token": ADMINISTRATOR } }],
+            "contexts": [{ "name": "test", "context": { "cluster": "test", "user": "test" } }],
+            "current-context": "test",
+        });
+        config.to_string()
     }
 
     /// The environment variables of a pod with this name.
     pub fn pod_variables(&self, name: &str) -> Vec<(&'static str, String)> {
         vec![
             ("KUBERNETES_SERVICE_HOST", "127.0.0.1".to_owned()),
-            ("KUBERNETES_SERVICE_PORT", self.port.to_string()),
+            ("KUBERNETES_SERVICE_PORT", self.port().to_string()),
             ("HOSTNAME", name.to_owned()),
         ]
     }
@@ -190,8 +226,7 @@ impl TestCluster {
         let folder = self.directory.path().join(format!("{namespace}-{account}"));
         let token = self.kubectl(&["create", "token", account, "--namespace", namespace], "");
         fs::create_dir_all(&folder).expect("a new directory");
-        fs::copy(self.directory.path().join("certificates/apiserver.crt"), folder.join("ca.crt"))
-            .expect("the certificate");
+        fs::copy(self.certificate(), folder.join("ca.crt")).expect("the certificate");
         for (name, text) in [("token", token.trim()), ("namespace", namespace)] {
             fs::write(folder.join(name), text).expect("the file can be written");
         }
@@ -245,25 +280,28 @@ impl TestCluster {
 
     /// Starts the server again after [`Self::kill`].
     pub fn restart(&mut self) {
-        let started = serve(&self.programs, self.directory.path(), self.port, self.database_port);
+        let started =
+            serve(&self.programs, self.directory.path(), self.address, self.database_port);
         (self.server, self.log) = started.expect("the server starts");
         self.wait().expect("the server is ready");
     }
 }
 
+/// The pause before `kubectl` is asked again. It grows with the time spent waiting, because on a
+/// busy machine, `kubectl` would otherwise take the processor from the servers that it waits for.
+pub(crate) fn pause_after(start: Instant) -> Duration {
+    (start.elapsed() / 5).clamp(Duration::from_millis(500), Duration::from_secs(10))
+}
+
 fn serve(
     programs: &Path,
     directory: &Path,
-    port: u16,
+    address: SocketAddr,
     database_port: u16,
-) -> std::io::Result<(Child, Arc<Mutex<String>>)> {
+) -> io::Result<(Child, Arc<Mutex<String>>)> {
     let mut server = Command::new(programs.join("kube-apiserver"))
         .current_dir(directory)
-        .args([
-            "--bind-address=127.0.0.1",
-            "--cert-dir=certificates",
-            "--token-auth-file=tokens.csv",
-        ])
+        .args(["--cert-dir=certificates", "--token-auth-file=tokens.csv"])
         .args([
             "--service-account-issuer=https://kubernetes.default.svc",
             "--authorization-mode=RBAC",
@@ -273,7 +311,9 @@ fn serve(
             "--service-account-key-file=accounts.pem",
         ])
         .args(["--service-cluster-ip-range=10.0.0.0/24", "--endpoint-reconciler-type=none"])
-        .arg(format!("--secure-port={port}"))
+        .arg("--kubelet-preferred-address-types=InternalIP")
+        .arg(format!("--bind-address={}", address.ip()))
+        .arg(format!("--secure-port={}", address.port()))
         .arg(format!("--etcd-servers=http://127.0.0.1:{database_port}"))
         .stdin(Stdio::null())
         .stdout(Stdio::piped())

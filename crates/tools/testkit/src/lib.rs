@@ -33,6 +33,7 @@ pub mod machine;
 pub mod mailbox;
 pub mod moto;
 pub mod nameserver;
+pub mod node;
 pub mod nsupdate_info;
 pub mod openssl;
 pub mod ordinary_homes;
