@@ -1,5 +1,7 @@
-//! Replicas of the daemon that use a real Kubernetes API server, as in a pod.
+//! Dynflare in Kubernetes. `node` deploys it to a real node. The other modules only start the API
+//! server, so that they can suspend and disturb a replica.
 
 mod discovery;
 mod lease;
+mod node;
 mod replica;

@@ -1,10 +1,8 @@
-//! The Kubernetes manifests and the Helm chart, as far as they can be checked without a cluster.
+//! Validates the Kubernetes manifests and the Helm chart, also with the options that
+//! `kubernetes::node` does not deploy, and on machines that cannot run a node.
 
 use crate::install::root;
-use crate::support::program::dynflare;
-use dynflare_testkit::folder::Folder;
 use dynflare_testkit::kubernetes::KubernetesTools;
-use std::fs;
 use std::path::PathBuf;
 
 fn etc(path: &str) -> PathBuf {
@@ -47,78 +45,11 @@ fn the_deployment_and_the_cron_job_are_valid_and_restricted() {
 }
 
 #[test]
-fn two_replicas_and_discovery_only_need_uncommented_lines() {
-    let Some(tools) = KubernetesTools::find() else { return };
-    let place = Folder::new();
-    dynflare(["generate", "kubernetes", "--output", &place.path().display().to_string()])
-        .run_blocking()
-        .exits(0);
-    let file = place.path().join("kustomization.yaml");
-    let lines = fs::read_to_string(&file).expect("the file");
-    let lines = lines.replace("\n#  - ", "\n  - ").replace("\n#patches:", "\npatches:");
-    fs::write(&file, lines).expect("the file can be written");
-    let built = tools.kustomize(place.path());
-    let manifests = built.stdout;
-    assert_eq!(built.code, 0, "{}", built.stderr);
-    let report = tools.validate(&manifests).unwrap_or_else(|why| panic!("{why}\n{manifests}"));
-    for expected in ["role/dynflare", "clusterrole/dynflare", "serviceaccount/dynflare"] {
-        assert!(report.contains(expected), "{expected}: {report}");
-    }
-    for expected in
-        ["replicas: 2", "automountServiceAccountToken: true", "name: DYNFLARE_LEASE", "drop:"]
-    {
-        assert!(manifests.contains(expected), "{expected}: {manifests}");
-    }
-}
-
-#[test]
-fn the_cron_job_can_keep_its_state_in_a_claim() {
-    let Some(tools) = KubernetesTools::find() else { return };
-    let place = Folder::new();
-    for folder in ["base", "cronjob"] {
-        let copy = place.path().join(folder);
-        fs::create_dir(&copy).expect("the folder can be created");
-        for entry in fs::read_dir(etc("kubernetes").join(folder)).expect("the manifests") {
-            let entry = entry.expect("a folder entry");
-            fs::copy(entry.path(), copy.join(entry.file_name())).expect("the file can be copied");
-        }
-    }
-    let file = place.path().join("cronjob/kustomization.yaml");
-    let lines = fs::read_to_string(&file).expect("the file");
-    fs::write(&file, lines.replace("\n#  - ", "\n  - ")).expect("the file can be written");
-
-    let kustomized = tools.kustomize(&place.path().join("cronjob"));
-    let values = "kind=cronjob,existingClaim=dynflare,existingSecret=mine";
-    let from_chart = tools.helm(&["template", "--set", values], &etc("helm/dynflare"));
-    for built in [&kustomized, &from_chart] {
-        let manifests = built.stdout.clone();
-        assert_eq!(built.code, 0, "{}", built.stderr);
-        assert!(manifests.contains("claimName: dynflare\n"), "{manifests}");
-        assert!(!manifests.contains("emptyDir"), "{manifests}");
-    }
-
-    let manifests = kustomized.stdout;
-    let report = tools.validate(&manifests).unwrap_or_else(|why| panic!("{why}\n{manifests}"));
-    assert!(report.contains("persistentvolumeclaim/dynflare"), "{report}");
-}
-
-#[test]
 fn detects_a_mistake_in_a_manifest() {
     let Some(tools) = KubernetesTools::find() else { return };
     let manifests = tools.kustomize(&etc("kubernetes/base")).stdout;
     let why = tools.validate(&manifests.replace("replicas:", "replcas:")).expect_err("a slip");
     assert!(why.contains("replcas"), "{why}");
-}
-
-#[test]
-fn kustomize_accepts_the_generated_manifests() {
-    let Some(tools) = KubernetesTools::find() else { return };
-    let place = Folder::new();
-    dynflare(["generate", "kubernetes", "--output", &place.path().display().to_string()])
-        .run_blocking()
-        .exits(0);
-    let built = tools.kustomize(place.path()).exits(0);
-    assert_eq!(built.stdout, tools.kustomize(&etc("kubernetes/base")).stdout);
 }
 
 #[test]

@@ -1,0 +1,7 @@
+apiVersion: v2
+name: dynflare
+description: Dynamic DNS client that checks your IP address with several services
+type: application
+version: 0.10.0
+appVersion: "0.10.0"
+home: https://github.com/dynflare/dynflare
