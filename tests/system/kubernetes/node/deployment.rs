@@ -31,15 +31,24 @@ pub(super) fn go_to_two_replicas_and_back(home: &ClusterHome) {
 
 /// Deletes the pod that holds the lease, and waits until another one holds it.
 fn delete_the_leader(installation: &Installation) {
-    let holder = "kubectl get leases --output 'jsonpath={.items[*].spec.holderIdentity}'";
     let pods = installation.wait_for_pods(2);
-    let leader = installation.wait_for(holder, |name| pods.iter().any(|pod| pod == name));
+    let leader = wait_for_leader(installation, |name| pods.iter().any(|pod| pod == name));
 
     installation.succeed(&format!("kubectl delete pod {leader}"));
-    let next = installation.wait_for(holder, |name| !name.is_empty() && name != leader);
+    let next = wait_for_leader(installation, |name| name != leader);
 
     let status = format!("kubectl exec {next} -- {}", span("dynflare status"));
     installation.wait_for(&status, |status| status.contains("writes the records"));
+}
+
+/// Waits until a pod with a wanted name holds the lease, and returns that name.
+fn wait_for_leader(installation: &Installation, is_wanted: impl Fn(&str) -> bool) -> String {
+    let pod_of = |holder: &str| holder.split_once('_').map(|(pod, _)| pod.to_owned());
+
+    let command = "kubectl get leases --output 'jsonpath={.items[*].spec.holderIdentity}'";
+    let holder =
+        installation.wait_for(command, |holder| pod_of(holder).is_some_and(|pod| is_wanted(&pod)));
+    pod_of(&holder).expect("the holder is a pod")
 }
 
 pub(super) fn discover_an_ingress(home: &ClusterHome) {
