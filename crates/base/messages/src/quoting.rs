@@ -2,13 +2,34 @@
 
 use std::path::Path;
 
-/// A path as one word of a POSIX shell.
+/// A path as one word of this system's shell.
 pub fn quote_path(path: &Path) -> String {
     quote(&path.display().to_string())
 }
 
-/// A text as one word of a POSIX shell.
+/// A text as one word of this system's shell.
 pub fn quote(text: &str) -> String {
+    if cfg!(windows) { quote_for_windows(text) } else { quote_for_unix(text) }
+}
+
+/// A text as one word of cmd and PowerShell. cmd keeps apostrophes, so it gets double quotes, in
+/// which both shells still replace their variables.
+fn quote_for_windows(text: &str) -> String {
+    if !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || r"\/._-+:".contains(c)) {
+        return text.to_owned();
+    }
+
+    // A program reads a backslash before a quote as an escape, unless it is doubled.
+    let mut quoted = String::new();
+    for part in text.split('"') {
+        let backslashes = &part[part.trim_end_matches('\\').len()..];
+        quoted.extend(["\"", part, backslashes, "\""]);
+    }
+    quoted
+}
+
+/// A text as one word of a POSIX shell.
+pub fn quote_for_unix(text: &str) -> String {
     if !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || "/._-+:@,".contains(c)) {
         return text.to_owned();
     }
@@ -17,7 +38,7 @@ pub fn quote(text: &str) -> String {
 
 /// A text as one word of a command in a crontab, where `%` ends the command (crontab(5)).
 pub fn quote_for_crontab(text: &str) -> String {
-    quote(text).replace('%', r"\%")
+    quote_for_unix(text).replace('%', r"\%")
 }
 
 #[cfg(all(test, unix))]
@@ -33,5 +54,19 @@ mod tests {
             assert_eq!(String::from_utf8(printed).as_deref(), Ok(format!("{text}|").as_str()));
         }
         assert_eq!(quote("/usr/bin/dynflare"), "/usr/bin/dynflare");
+    }
+
+    #[test]
+    fn windows_gets_double_quotes_only_where_it_needs_them() {
+        for (text, expected) in [
+            (r"C:\Users\jürgen\dynflare.toml", r"C:\Users\jürgen\dynflare.toml"),
+            (r"C:\My files\it's & more", r#""C:\My files\it's & more""#),
+            (r"C:\My files\", r#""C:\My files\\""#),
+            (r#"a"b"#, r#""a""b""#),
+            ("a,b", r#""a,b""#),
+            ("", r#""""#),
+        ] {
+            assert_eq!(quote_for_windows(text), expected);
+        }
     }
 }

@@ -11,13 +11,14 @@
 //! | `status` | it is only named, and stays as it is |
 //!
 //! In our image, the reader is on the container's host, so a command also gets `docker exec`.
+//! Windows has no `sudo`, so there the message says "as administrator" instead.
 
 mod code_spans;
 mod privileges;
 mod program;
 mod reader;
 
-pub use crate::quoting::{quote, quote_for_crontab, quote_path};
+pub use crate::quoting::{quote, quote_for_crontab, quote_for_unix, quote_path};
 pub use code_spans::unbroken_words;
 pub use privileges::CommandPrivileges;
 pub use program::{INSTALLED_PROGRAMS, ProgramNames, SUDO_PATH_MARKER};
@@ -45,6 +46,7 @@ pub fn without_commands(text: &str) -> String {
 
 /// The command that changes the permissions of this file, in backquotes. Only its owner can do so
 /// without `sudo`.
+#[cfg(unix)]
 pub fn chmod_command(mode: &str, path: &Path) -> String {
     let sudo = if is_owner(path) { "" } else { "sudo " };
     format!("`{sudo}chmod {mode} {}`", quote_path(path))
@@ -58,9 +60,16 @@ fn is_owner(path: &Path) -> bool {
     !user.is_root() && std::fs::metadata(path).is_ok_and(|metadata| metadata.uid() == user.as_raw())
 }
 
-#[cfg(not(unix))]
-fn is_owner(_: &Path) -> bool {
-    true
+/// The commands that take a file away from the groups that contain every user, in backquotes. The
+/// first one turns inherited rights into the file's own, which the second one can remove.
+#[cfg(windows)]
+pub fn chmod_command(_: &str, path: &Path) -> String {
+    use dynflare_net::windows::access::{PUBLIC_GROUPS, current_account};
+
+    let path = quote_path(path);
+    let groups = PUBLIC_GROUPS.join(" *");
+    let grant = current_account().map(|user| format!(" /grant *{user}:F")).unwrap_or_default();
+    format!("`icacls {path} /inheritance:d{grant}`, then `icacls {path} /remove:g *{groups}`")
 }
 
 #[cfg(test)]

@@ -56,6 +56,8 @@ pub mod suggest;
 pub mod tls;
 pub mod udp;
 pub mod url_parts;
+#[cfg(windows)]
+pub mod windows;
 pub mod worker;
 pub mod xml;
 

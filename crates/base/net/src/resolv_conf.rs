@@ -1,4 +1,5 @@
-//! Reads the system's name servers and search domains from `/etc/resolv.conf` (resolv.conf(5)).
+//! Reads the system's name servers and search domains from `/etc/resolv.conf` (resolv.conf(5)). On
+//! Windows, the name servers come from the network adapters.
 
 /// The file with the system's name servers.
 pub const RESOLV_CONF: &str = "/etc/resolv.conf";
@@ -7,9 +8,37 @@ pub const RESOLV_CONF: &str = "/etc/resolv.conf";
 pub const MAX_NAME_SERVERS: usize = 3;
 
 /// The system's name servers.
+#[cfg(not(windows))]
 pub fn name_servers() -> Vec<String> {
     let text = std::fs::read_to_string(RESOLV_CONF).unwrap_or_default();
     parse_name_servers(&text).take(MAX_NAME_SERVERS).map(str::to_owned).collect()
+}
+
+/// The name servers of the connected adapters, starting with the one that leads to the Internet.
+/// This can block for seconds.
+#[cfg(windows)]
+pub fn name_servers() -> Vec<String> {
+    use itertools::Itertools as _;
+    use std::net::IpAddr;
+
+    let mut adapters = netdev::get_interfaces();
+    adapters.retain(netdev::Interface::is_up);
+    adapters.sort_by_key(|adapter| !adapter.default);
+
+    let mut servers = Vec::new();
+    for adapter in &adapters {
+        for server in &adapter.dns_servers {
+            match server {
+                // Windows lists `fec0:0:0:ffff::1` to 3 for an adapter without a name server.
+                IpAddr::V6(address) if address.segments()[..4] == [0xfec0, 0, 0, 0xffff] => {}
+                IpAddr::V6(address) if address.is_unicast_link_local() => {
+                    servers.push(format!("{address}%{}", adapter.index));
+                }
+                _ => servers.push(server.to_string()),
+            }
+        }
+    }
+    servers.into_iter().unique().take(MAX_NAME_SERVERS).collect()
 }
 
 /// The name servers in a `resolv.conf`.

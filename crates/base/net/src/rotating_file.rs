@@ -26,7 +26,7 @@ pub fn append(path: &Path, policy: &FileRotationPolicy, text: &[u8]) -> io::Resu
     make_directory(path.parent().unwrap_or(Path::new(".")))?;
     let (mut file, mut has_lock) = open_and_lock(path)?;
     if has_lock {
-        let length = repair_last_line(&mut file, policy.is_complete)?;
+        let length = repair_last_line(&mut file, path, policy.is_complete)?;
         if length > 0 && length + text.len() as u64 > policy.max_size {
             rotate(path, policy.rotated_files)?;
             (file, has_lock) = open_and_lock(path)?;
@@ -95,7 +95,11 @@ fn ends_with_line_break(file: &mut File, length: u64) -> io::Result<bool> {
 
 /// Completes a last line that only lacks its line break, or removes an incomplete one. Returns the
 /// new length.
-fn repair_last_line(file: &mut File, is_complete: fn(&[u8]) -> bool) -> io::Result<u64> {
+fn repair_last_line(
+    file: &mut File,
+    path: &Path,
+    is_complete: fn(&[u8]) -> bool,
+) -> io::Result<u64> {
     let length = file.metadata()?.len();
     if ends_with_line_break(file, length)? {
         return Ok(length);
@@ -108,7 +112,12 @@ fn repair_last_line(file: &mut File, is_complete: fn(&[u8]) -> bool) -> io::Resu
         file.write_all(b"\n")?;
         return Ok(length + 1);
     }
-    file.set_len(start as u64)?;
+    if cfg!(windows) {
+        // Windows cannot shorten a file that is open for appending.
+        OpenOptions::new().write(true).open(path)?.set_len(start as u64)?;
+    } else {
+        file.set_len(start as u64)?;
+    }
     Ok(start as u64)
 }
 

@@ -29,16 +29,25 @@ const MACOS_LIBRARY: &str = "Library/Application Support/dynflare";
 
 /// The system-wide configuration file, which the service uses. It is an error if it exists and
 /// cannot be read.
-pub const SERVICE_CONFIG: &str = "/etc/dynflare/dynflare.toml";
+pub const SERVICE_CONFIG: &str =
+    if cfg!(windows) { r"C:\ProgramData\dynflare\dynflare.toml" } else { UNIX_SERVICE_CONFIG };
 
 /// Its directory, which always belongs to root.
-pub const SERVICE_CONFIG_DIR: &str = "/etc/dynflare";
+pub const SERVICE_CONFIG_DIR: &str =
+    if cfg!(windows) { r"C:\ProgramData\dynflare" } else { UNIX_SERVICE_CONFIG_DIR };
+
+/// [`SERVICE_CONFIG`] in the files for Unix systems, which can also be generated on Windows.
+pub const UNIX_SERVICE_CONFIG: &str = "/etc/dynflare/dynflare.toml";
+
+/// The same for [`SERVICE_CONFIG_DIR`].
+pub const UNIX_SERVICE_CONFIG_DIR: &str = "/etc/dynflare";
 
 /// Where the service saves new secrets and backups, once the page is on.
 pub const MANAGED_DIR: &str = "/etc/dynflare/managed";
 
-/// The state directory of the systemd service (`StateDirectory=dynflare`; systemd.exec(5)).
-pub const SERVICE_STATE_DIR: &str = "/var/lib/dynflare";
+/// The state directory of the service (for systemd, `StateDirectory=dynflare`; systemd.exec(5)).
+pub const SERVICE_STATE_DIR: &str =
+    if cfg!(windows) { r"C:\ProgramData\dynflare\state" } else { "/var/lib/dynflare" };
 
 /// Where systemd keeps the credentials of the running service.
 pub const SERVICE_CREDENTIALS_DIR: &str = "/run/credentials/dynflare.service";
@@ -60,7 +69,7 @@ pub(super) fn config_files(system: Platform, environment: &Environment) -> Vec<P
     if system == Platform::Mac {
         paths.extend(join_variable("HOME", MACOS_LIBRARY));
     }
-    paths.push(SERVICE_CONFIG.into());
+    paths.push(UNIX_SERVICE_CONFIG.into());
     paths
 }
 
@@ -89,6 +98,7 @@ pub(super) fn state_dir(
 }
 
 /// Whether systemd or `OpenRC` runs the service. systemd creates a link that every user can see.
+#[cfg(unix)]
 pub fn is_service_running() -> bool {
     Path::new("/run/systemd/units/invocation:dynflare.service").symlink_metadata().is_ok()
         || is_supervised_process_alive() == Some(true)
@@ -115,6 +125,9 @@ fn is_supervised_process_alive() -> Option<bool> {
     None
 }
 
+#[cfg(windows)]
+pub use dynflare_net::windows::service::is_running as is_service_running;
+
 /// Whether this user can share the state of the service. Otherwise, the user has a separate state.
 #[cfg(unix)]
 pub(super) fn can_use_service_state() -> bool {
@@ -129,10 +142,10 @@ pub(super) fn can_use_service_state() -> bool {
     }
 }
 
-/// Only Unix systems have such a service.
-#[cfg(not(unix))]
+/// On Windows, only administrators and the service can list the directory.
+#[cfg(windows)]
 pub(super) fn can_use_service_state() -> bool {
-    false
+    std::fs::read_dir(SERVICE_STATE_DIR).is_ok()
 }
 
 /// The directory for all users on Windows. Unix-like shells write the name of its variable in

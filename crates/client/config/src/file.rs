@@ -183,6 +183,8 @@ pub fn read_config_bytes(path: &Path) -> Result<Vec<u8>, String> {
 /// Reads the file. Also returns whether every user can read it.
 fn load_bytes(path: &Path) -> Result<(Vec<u8>, bool), String> {
     let file = std::fs::File::open(path).map_err(|error| os_error_text(&error))?;
+    #[cfg(windows)]
+    crate::windows_owner::check_config(path).map_err(|error| os_error_text(&error))?;
     let is_public = is_readable_by_all(&file);
 
     let bytes = read_at_most(file, MAX_SIZE + 1).map_err(|error| os_error_text(&error))?;

@@ -90,8 +90,11 @@ impl Installation {
         #[cfg(unix)]
         let is_service_user =
             self.service_user.is_some_and(|user| user.id == rustix::process::geteuid().as_raw());
-        #[cfg(not(unix))]
-        let is_service_user = false;
+        #[cfg(windows)]
+        let is_service_user = {
+            use dynflare_net::windows::{access::current_account, service::ACCOUNT_SID};
+            current_account().as_deref() == Some(ACCOUNT_SID)
+        };
 
         self.kind == InstallationKind::Service && (is_root() || is_service_user)
     }
@@ -103,10 +106,11 @@ impl Installation {
     }
 }
 
-/// Whether this process has root's rights, so that `sudo` would add nothing.
+/// Whether this process has root's rights, so that `sudo` would add nothing. On Windows, whether it
+/// runs as administrator.
 pub fn is_root() -> bool {
     #[cfg(unix)]
     return rustix::process::geteuid().is_root();
-    #[cfg(not(unix))]
-    false
+    #[cfg(windows)]
+    dynflare_net::windows::service::is_administrator()
 }

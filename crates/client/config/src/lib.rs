@@ -79,6 +79,8 @@ mod tsig_key;
 mod uplinks;
 mod value;
 mod variables;
+#[cfg(windows)]
+pub mod windows_owner;
 
 pub use accounts::{ACCOUNT_KEYS, account_keys};
 pub use arguments::ConfigArguments;
@@ -89,7 +91,7 @@ pub use config_owner::{
 };
 pub use default_paths::{
     MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR,
-    is_service_restarting, is_service_running,
+    UNIX_SERVICE_CONFIG, UNIX_SERVICE_CONFIG_DIR, is_service_restarting, is_service_running,
 };
 pub use diagnostic::{ColourMode, ConfigNotice, Diagnostic};
 pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, NginxFolder, PlatformSettings};

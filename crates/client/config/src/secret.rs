@@ -653,6 +653,10 @@ pub(super) fn protect_hint(path: &Path) -> String {
     if path.starts_with(SERVICE_CONFIG_DIR) && Installation::current().service_user.is_some() {
         return format!("run {}", share_command(path));
     }
+    #[cfg(windows)]
+    if path.starts_with(SERVICE_CONFIG_DIR) && dynflare_net::windows::service::is_installed() {
+        return "run `sudo dynflare service install`".to_owned();
+    }
     format!("run {}", chmod_command("600", path))
 }
 
@@ -749,8 +753,10 @@ pub fn is_readable_by_all(file: &File) -> bool {
     file.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.mode() & 0o004 != 0)
 }
 
-/// Other systems have no such permission bits.
-#[cfg(not(unix))]
-pub fn is_readable_by_all(_: &File) -> bool {
-    false
+/// Whether the access list of a file lets every user of this machine read it.
+#[cfg(windows)]
+pub fn is_readable_by_all(file: &File) -> bool {
+    use dynflare_net::windows::access::{FileAccess, FileAudience};
+    file.metadata().is_ok_and(|metadata| metadata.is_file())
+        && FileAccess::of(file).is_ok_and(|access| access.readers == FileAudience::Everyone)
 }

@@ -51,10 +51,10 @@ impl CommandPrivileges {
         Self::new(variable, rustix::process::geteuid().is_root(), has_sudo)
     }
 
-    /// This system has no `sudo`.
-    #[cfg(not(unix))]
+    /// On Windows, an elevated process has the rights of root.
+    #[cfg(windows)]
     pub fn detect<'e>(_: impl Fn(&str) -> Option<&'e str>) -> Self {
-        Self::User
+        if dynflare_net::windows::service::is_administrator() { Self::Root } else { Self::User }
     }
 }
 

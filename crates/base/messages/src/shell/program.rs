@@ -37,10 +37,14 @@ impl ProgramNames {
     /// The names of the running program. `variable` returns the value of an environment variable.
     pub fn detect<'e>(variable: impl Fn(&str) -> Option<&'e str>) -> Self {
         let Ok(running) = std::env::current_exe() else { return Self::default() };
+        if cfg!(windows) {
+            return Self::on_windows(&running, variable);
+        }
+
         let mut installed = INSTALLED_PROGRAMS.into_iter().map(PathBuf::from);
         let program = installed.find(|path| is_same_build(path, &running)).unwrap_or(running);
 
-        let has_known_shell = cfg!(unix) && crate::container::current().is_none();
+        let has_known_shell = crate::container::current().is_none();
         let Some(folders) = variable("PATH").filter(|_| has_known_shell) else {
             return Self { path: quote_path(&program), ..Self::default() };
         };
@@ -60,6 +64,24 @@ impl ProgramNames {
             SudoSearch::Usual
         };
         Self::choose(&program, found, sudo)
+    }
+
+    /// The service is not in the `PATH`, and a download has a longer name.
+    fn on_windows<'e>(running: &Path, variable: impl Fn(&str) -> Option<&'e str>) -> Self {
+        let mut path = quote_path(running);
+        // PowerShell only runs a quoted path after `&`, which cmd refuses. Only cmd sets `PROMPT`.
+        if path.starts_with('"') && variable("PROMPT").is_none() {
+            path.insert_str(0, "& ");
+        }
+
+        let folders = variable("Path").or_else(|| variable("PATH")).unwrap_or_default();
+        let mut candidates =
+            std::env::split_paths(folders).map(|folder| folder.join("dynflare.exe"));
+        let found = candidates.find(|candidate| candidate.is_file());
+        let is_found = found.is_some_and(|found| is_same_build(&found, running));
+
+        let name = if is_found { NAME.to_owned() } else { path.clone() };
+        Self { in_shell: name.clone(), after_sudo: name, path }
     }
 
     fn choose(program: &Path, found: SearchResult, sudo: SudoSearch) -> Self {

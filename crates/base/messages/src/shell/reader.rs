@@ -57,6 +57,26 @@ impl CommandReader {
 
     /// Completes the commands in a message. The result stays the same if this is repeated.
     pub fn adapt(&self, message: &str) -> String {
+        if cfg!(windows) {
+            return self.adapt_code_spans(&self.with_administrator_hints(message));
+        }
+        self.adapt_code_spans(message)
+    }
+
+    /// Tells a reader on Windows which commands need an administrator, because they lose their
+    /// `sudo`.
+    fn with_administrator_hints(&self, message: &str) -> String {
+        let mut hinted = message.to_owned();
+        for span in code_spans(message).into_iter().rev() {
+            let needs_rights = message[span.clone()].starts_with("sudo ");
+            if needs_rights && self.privileges != CommandPrivileges::Root {
+                hinted.insert_str(span.end + 1, " as administrator");
+            }
+        }
+        hinted.replace("with `sudo`", "as administrator")
+    }
+
+    fn adapt_code_spans(&self, message: &str) -> String {
         let mut adapted = String::with_capacity(message.len());
         let mut end = 0;
         for span in code_spans(message) {
@@ -82,7 +102,7 @@ impl CommandReader {
 
     /// Completes a single command, which has no backquotes.
     pub fn command_line(&self, written: &str) -> String {
-        let is_root = self.privileges == CommandPrivileges::Root;
+        let omits_sudo = self.privileges == CommandPrivileges::Root || cfg!(windows);
         let Some(after_sudo) = written.strip_prefix("sudo ") else {
             return match split_at_program(written) {
                 Some(("", arguments)) => self.for_own_files(arguments),
@@ -91,7 +111,7 @@ impl CommandReader {
         };
 
         match split_at_program(after_sudo) {
-            Some((variables, arguments)) if is_root => {
+            Some((variables, arguments)) if omits_sudo => {
                 // With the bare name, a second pass would take it for a command on the own files.
                 let is_ambiguous = self.with_files(arguments) != arguments;
                 let program =
@@ -101,7 +121,7 @@ impl CommandReader {
             Some((variables, arguments)) => {
                 format!("sudo {variables}{} {arguments}", self.program.after_sudo)
             }
-            None if is_root => after_sudo.to_owned(),
+            None if omits_sudo => after_sudo.to_owned(),
             None => written.to_owned(),
         }
     }
@@ -171,6 +191,20 @@ mod tests {
             reader.program.after_sudo = "/opt/dynflare".into();
             check(&reader, written, expected);
         }
+    }
+
+    #[test]
+    fn a_reader_on_windows_learns_which_commands_need_an_administrator() {
+        let message = "run `dynflare plan` with `sudo`, or `sudo dynflare kick`.";
+        let hinted = |privileges| {
+            CommandReader { privileges, ..CommandReader::default() }
+                .with_administrator_hints(message)
+        };
+        assert_eq!(
+            hinted(User),
+            "run `dynflare plan` as administrator, or `sudo dynflare kick` as administrator."
+        );
+        assert_eq!(hinted(Root), "run `dynflare plan` as administrator, or `sudo dynflare kick`.");
     }
 
     #[test]

@@ -57,6 +57,9 @@ const UNQUOTED: &[&str] = &[
     "invalid time",
 ];
 
+/// The parser's messages about what follows a backslash.
+const ESCAPE_ERRORS: &[&str] = &["missing escaped value", "too few unicode value digits"];
+
 const GENERAL_HINT: &str = "check the quotes, brackets and commas in this line and the one above";
 
 /// Converts an error of the parser at this position of the text. `to_location` returns the location
@@ -124,10 +127,26 @@ fn explain<'m>(parser_message: &'m str, line: &str) -> (&'m str, &'static str) {
         return missing_quote(&line[open]);
     }
 
+    if ESCAPE_ERRORS.iter().any(|start| parser_message.starts_with(start)) && has_drive(line) {
+        return (
+            "a backslash in double quotes starts an escape sequence",
+            "put a Windows path in apostrophes, as in `'C:\\Users\\ada'`",
+        );
+    }
+
     match SYNTAX_ERRORS.iter().find(|(start, ..)| parser_message.starts_with(start)) {
         Some((_, message, hint)) => (message, hint),
         None => (parser_message, GENERAL_HINT),
     }
+}
+
+/// Whether a line contains the beginning of a Windows path, such as `C:\`.
+fn has_drive(line: &str) -> bool {
+    line.as_bytes().windows(4).any(|bytes| {
+        !bytes[0].is_ascii_alphanumeric()
+            && bytes[1].is_ascii_alphabetic()
+            && bytes.ends_with(b":\\")
+    })
 }
 
 /// The message and the hint for a text without its closing quote.

@@ -59,7 +59,12 @@ fn explains_common_syntax_errors_in_plain_words() {
             "write each setting on its own line",
         ),
         (
-            "state_dir = \"C:\\data\"",
+            r#"state_dir = "C:\Users\ada""#,
+            "a backslash in double quotes starts an escape sequence",
+            r"put a Windows path in apostrophes, as in `'C:\Users\ada'`",
+        ),
+        (
+            "state_dir = \"my\\data\"",
             "unknown character after `\\`",
             "write `\\\\` for a single backslash",
         ),

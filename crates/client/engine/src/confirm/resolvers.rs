@@ -1,6 +1,7 @@
-//! Reads the resolvers of the system from `/etc/resolv.conf` (resolv.conf(5)).
+//! Reads the resolvers of the system from `/etc/resolv.conf` (resolv.conf(5)), or on Windows from
+//! the network adapters.
 
-use dynflare_net::resolv_conf::{MAX_NAME_SERVERS, RESOLV_CONF, parse_name_servers};
+use dynflare_net::resolv_conf::{self, MAX_NAME_SERVERS, RESOLV_CONF, parse_name_servers};
 use dynflare_net::resolve::resolve;
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -8,7 +9,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 /// The resolvers that find the servers of a zone.
 #[derive(Clone, Debug)]
 pub enum Resolvers {
-    /// Those in `/etc/resolv.conf`. The file is read before each query.
+    /// Those of the system. They are read before each query.
     System,
     /// These, in this order.
     Addresses(Vec<SocketAddr>),
@@ -19,11 +20,10 @@ impl Resolvers {
     pub(super) async fn addresses(&self) -> Result<Vec<SocketAddr>, String> {
         match self {
             Self::Addresses(addresses) => Ok(addresses.clone()),
+            Self::System if cfg!(windows) => of_adapters().await,
             Self::System => match std::fs::read_to_string(RESOLV_CONF) {
                 Ok(text) => Ok(parse_addresses(&text).await),
-                Err(error) if error.kind() == ErrorKind::NotFound && cfg!(unix) => {
-                    Ok(vec![fallback()])
-                }
+                Err(error) if error.kind() == ErrorKind::NotFound => Ok(vec![fallback()]),
                 Err(error) => Err(format!("cannot read {RESOLV_CONF}: {error}")),
             },
         }
@@ -35,9 +35,24 @@ fn fallback() -> SocketAddr {
     (Ipv4Addr::LOCALHOST, 53).into()
 }
 
+/// The resolvers of Windows, which has no default one.
+async fn of_adapters() -> Result<Vec<SocketAddr>, String> {
+    let servers = tokio::task::spawn_blocking(resolv_conf::name_servers).await.unwrap_or_default();
+    let addresses = to_addresses(servers.iter().map(String::as_str).collect()).await;
+    if addresses.is_empty() {
+        return Err("no connected network adapter has a name server".to_owned());
+    }
+    Ok(addresses)
+}
+
 async fn parse_addresses(text: &str) -> Vec<SocketAddr> {
+    let addresses = to_addresses(parse_name_servers(text).take(MAX_NAME_SERVERS).collect()).await;
+    if addresses.is_empty() { vec![fallback()] } else { addresses }
+}
+
+async fn to_addresses(servers: Vec<&str>) -> Vec<SocketAddr> {
     let mut addresses = Vec::new();
-    for text in parse_name_servers(text).take(MAX_NAME_SERVERS) {
+    for text in servers {
         match text.parse::<IpAddr>() {
             Ok(address) => addresses.push((address, 53).into()),
             // A link-local address with its interface (`fe80::1%eth0`). Only the system knows the
@@ -47,9 +62,6 @@ async fn parse_addresses(text: &str) -> Vec<SocketAddr> {
             }
             Err(_) => {}
         }
-    }
-    if addresses.is_empty() {
-        addresses.push(fallback());
     }
     addresses
 }
