@@ -2,6 +2,7 @@
 
 use dynflare_config::Settings;
 use dynflare_core::pacing::Backoff;
+use dynflare_daemon::status_server::control::{ControlSocket, ControlSocketError};
 use dynflare_daemon::status_server::status_pages::{self as pages, StatusPageData};
 use dynflare_daemon::trigger;
 use dynflare_messages::container;
@@ -25,14 +26,12 @@ pub(super) type ControlSocketTask = JoinSet<()>;
 /// Opens the control socket in the state directory. If that fails, it logs the reason and keeps
 /// trying, because the daemon works without the socket, too. Only another daemon in the same
 /// directory is an error; it is returned as the message to print.
-#[cfg(unix)]
 pub(super) fn open_control_socket(
     settings: &Settings,
     status: watch::Receiver<Arc<DaemonStatus>>,
     triggers: trigger::TriggerSender,
     log: NoticeSink,
 ) -> Result<ControlSocketTask, Problem> {
-    use dynflare_daemon::status_server::control::{ControlSocket, ControlSocketError};
     let mut task = ControlSocketTask::new();
     let Some(directory) = settings.state_dir.value.clone() else { return Ok(task) };
 
@@ -63,18 +62,6 @@ pub(super) fn open_control_socket(
     let work = ControlSocket::keep_available(control, status_changes, start, move |text| log(text));
     task.spawn(dynflare_net::worker::essential(work));
     Ok(task)
-}
-
-/// This system has no control sockets.
-#[cfg(not(unix))]
-#[expect(clippy::unnecessary_wraps, reason = "the Unix version of this function can fail")]
-pub(super) fn open_control_socket(
-    _: &Settings,
-    _: watch::Receiver<Arc<DaemonStatus>>,
-    _: trigger::TriggerSender,
-    _: NoticeSink,
-) -> Result<ControlSocketTask, Problem> {
-    Ok(ControlSocketTask::new())
 }
 
 /// The delay between attempts to listen: another process may use the port, or the machine may not

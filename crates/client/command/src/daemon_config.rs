@@ -4,6 +4,7 @@ use crate::output::Output;
 use crate::state_dirs::StateDirs;
 use dynflare_config::{self as config, ConfigArguments, Environment, Installation};
 use dynflare_daemon::status_server::ConfigReport;
+use dynflare_daemon::status_server::control::{ControlRequest, ControlRequestError, ask};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use dynflare_net::file_versions::file_version;
@@ -164,10 +165,7 @@ impl DaemonConfig {
     }
 }
 
-#[cfg(unix)]
 async fn request_report(state_dir: &Path, mode: ReloadMode) -> Result<ConfigReport, DaemonConfig> {
-    use dynflare_daemon::status_server::control::{ControlRequest, ControlRequestError, ask};
-
     let request =
         if mode == ReloadMode::Reload { ControlRequest::Reload } else { ControlRequest::Config };
     let other_version =
@@ -185,10 +183,4 @@ async fn request_report(state_dir: &Path, mode: ReloadMode) -> Result<ConfigRepo
             Err(DaemonConfig::Silent(error.to_string()))
         }
     }
-}
-
-/// This system has no control socket.
-#[cfg(not(unix))]
-async fn request_report(_: &Path, _: ReloadMode) -> Result<ConfigReport, DaemonConfig> {
-    std::future::ready(Err(DaemonConfig::NoDaemon)).await
 }

@@ -29,6 +29,8 @@ pub mod privileges;
 pub mod progress;
 pub mod reader_files;
 pub mod runtime;
+#[cfg(windows)]
+pub mod service_log;
 pub mod state_dirs;
 pub mod status;
 pub mod table;

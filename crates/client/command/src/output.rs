@@ -181,6 +181,11 @@ fn with_adapted_commands(value: &Value) -> Value {
 }
 
 pub(crate) fn write((stream, text): &OutputText) {
+    #[cfg(windows)]
+    if crate::service_log::write(text) {
+        return;
+    }
+
     let write = |stream: &mut dyn Write| writeln!(stream, "{text}").and_then(|()| stream.flush());
     match stream {
         StandardStream::Out => {

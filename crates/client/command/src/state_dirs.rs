@@ -3,14 +3,21 @@
 use crate::options::OutputFormat;
 use crate::output::Output;
 use dynflare_config::{self as config, Diagnostic, Environment};
+#[cfg(windows)]
+use dynflare_net::windows::service::is_installed;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The list of the files that `dynflare service install` has created. Only root can change it,
 /// because it decides what is deleted.
-pub const SERVICE_FILE_LIST: &str = "/etc/dynflare/service-files";
+pub const SERVICE_FILE_LIST: &str = if cfg!(windows) {
+    r"C:\ProgramData\dynflare\service-files"
+} else {
+    "/etc/dynflare/service-files"
+};
 
 /// An installed service has one of these. The list alone also stays after `service uninstall`.
+#[cfg(unix)]
 const SERVICE_DEFINITIONS: [&str; 3] = [
     "/etc/init.d/dynflare",
     "/etc/systemd/system/dynflare.service",
@@ -64,8 +71,7 @@ impl StateDirs {
     pub fn have_installed_service(&self) -> bool {
         !self.is_service_hidden
             && self.all.iter().any(|directory| directory == Path::new(config::SERVICE_STATE_DIR))
-            && Path::new(SERVICE_FILE_LIST).exists()
-            && SERVICE_DEFINITIONS.iter().any(|path| Path::new(path).exists())
+            && is_installed()
     }
 
     /// Whether the system service is running, and its state hidden from this user. What this user
@@ -87,6 +93,12 @@ impl StateDirs {
         self.is_service_hidden
             .then(|| format!("for the system service, run `sudo dynflare {command}`"))
     }
+}
+
+#[cfg(unix)]
+fn is_installed() -> bool {
+    Path::new(SERVICE_FILE_LIST).exists()
+        && SERVICE_DEFINITIONS.iter().any(|path| Path::new(path).exists())
 }
 
 #[cfg(all(test, unix))]

@@ -11,6 +11,7 @@ use crate::output::Output;
 use crate::reader_files;
 use crate::state_dirs::StateDirs;
 use dynflare_config::{self as config, Environment, RecordSelector, RecordSettings, Settings};
+use dynflare_daemon::status_server::control::{ControlRequest, ask};
 use dynflare_engine::state_file;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
@@ -372,9 +373,7 @@ async fn find_daemon(folders: &StateDirs) -> Result<(DaemonStatus, &Path), Vec<S
 }
 
 /// The status of the daemon with this state directory, or why there is none.
-#[cfg(unix)]
 pub async fn query_status(folder: &Path) -> Result<DaemonStatus, String> {
-    use dynflare_daemon::status_server::control::{ControlRequest, ask};
     let value = ask(folder, ControlRequest::Status).await.map_err(|error| error.to_string())?;
     let version_error = |error| {
         format!(
@@ -383,13 +382,4 @@ pub async fn query_status(folder: &Path) -> Result<DaemonStatus, String> {
         )
     };
     serde_json::from_value(value).map_err(version_error)
-}
-
-/// Always fails.
-#[cfg(not(unix))]
-pub async fn query_status(_: &Path) -> Result<DaemonStatus, String> {
-    std::future::ready(Err(
-        "this system has no control socket; set `listen` and open the web UI instead".to_owned(),
-    ))
-    .await
 }

@@ -45,7 +45,27 @@ impl TerminalSettings {
 
 /// Reads the environment once for the whole process.
 pub fn read_environment(environment: &Environment) {
-    SETTINGS.get_or_init(|| TerminalSettings::of(environment));
+    SETTINGS.get_or_init(|| {
+        let settings = TerminalSettings::of(environment);
+        #[cfg(windows)]
+        if !enable_sequences() {
+            return TerminalSettings { has_sequences: Some(false), ..settings };
+        }
+        settings
+    });
+}
+
+/// The classic console of Windows prints escape sequences as text, unless a program turns them on.
+/// Returns false if the output goes to a console that cannot do that.
+#[cfg(windows)]
+fn enable_sequences() -> bool {
+    use winapi_util::{HandleRef, console};
+    const ENABLE_VIRTUAL_TERMINAL_PROCESSING: u32 = 0x4;
+
+    [HandleRef::stdout(), HandleRef::stderr()].iter().all(|stream| {
+        let Ok(mode) = console::mode(stream) else { return true };
+        console::set_mode(stream, mode | ENABLE_VIRTUAL_TERMINAL_PROCESSING).is_ok()
+    })
 }
 
 fn settings() -> TerminalSettings {
@@ -66,11 +86,11 @@ pub fn supports_cursor() -> bool {
 /// The number of columns of the terminal, or `None` if the stream is not a terminal and nothing is
 /// to be wrapped.
 pub fn width(stream: StandardStream) -> Option<usize> {
-    let (is_terminal, columns) = match stream {
-        StandardStream::Out => (io::stdout().is_terminal(), columns(&io::stdout())),
-        StandardStream::Err => (io::stderr().is_terminal(), columns(&io::stderr())),
+    let is_terminal = match stream {
+        StandardStream::Out => io::stdout().is_terminal(),
+        StandardStream::Err => io::stderr().is_terminal(),
     };
-    let columns = columns.or(settings().columns).filter(|columns| *columns > 0);
+    let columns = columns(stream).or(settings().columns).filter(|columns| *columns > 0);
     columns.filter(|_| is_terminal).map(usize::from)
 }
 
@@ -84,16 +104,22 @@ pub(crate) fn progress_width() -> Option<usize> {
 }
 
 #[cfg(unix)]
-fn columns(stream: &impl std::os::fd::AsFd) -> Option<u16> {
-    rustix::termios::tcgetwinsize(stream)
-        .ok()
-        .map(|size| size.ws_col)
-        .filter(|columns| *columns > 0)
+fn columns(stream: StandardStream) -> Option<u16> {
+    let size = match stream {
+        StandardStream::Out => rustix::termios::tcgetwinsize(io::stdout()),
+        StandardStream::Err => rustix::termios::tcgetwinsize(io::stderr()),
+    };
+    size.ok().map(|size| size.ws_col).filter(|columns| *columns > 0)
 }
 
-#[cfg(not(unix))]
-fn columns<T>(_: &T) -> Option<u16> {
-    None
+#[cfg(windows)]
+fn columns(stream: StandardStream) -> Option<u16> {
+    let handle = match stream {
+        StandardStream::Out => winapi_util::HandleRef::stdout(),
+        StandardStream::Err => winapi_util::HandleRef::stderr(),
+    };
+    let window = winapi_util::console::screen_buffer_info(handle).ok()?.window_rect();
+    u16::try_from(window.right - window.left + 1).ok()
 }
 
 /// The labels at the start of a line, which have the same colours in the output of every command.

@@ -19,6 +19,8 @@ pub use dynflare_source::router::events::RouterEventMode;
 pub use sentinel::Sentinel;
 pub use services::ServiceReport;
 pub use signals::install_early_handlers;
+#[cfg(windows)]
+pub use signals::request_stop;
 
 use dynflare_config::{PlatformSettings, Settings};
 use dynflare_net::Network;

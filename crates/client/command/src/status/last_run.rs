@@ -71,13 +71,6 @@ impl LastRun {
 }
 
 /// A daemon removes its socket when it is stopped.
-#[cfg(unix)]
 fn may_have_daemon(folder: &Path) -> bool {
     folder.join(dynflare_daemon::status_server::control::NAME).exists()
-}
-
-/// Without a control socket, a daemon cannot be seen.
-#[cfg(not(unix))]
-fn may_have_daemon(_: &Path) -> bool {
-    true
 }

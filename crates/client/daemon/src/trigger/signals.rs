@@ -1,8 +1,8 @@
 //! Handles signals: SIGUSR1 requests a round, SIGHUP reloads the configuration, SIGTERM and SIGINT
 //! end the process.
 //!
-//! On Windows, the process ends after Ctrl-C, Ctrl-Break, closing the console or a shutdown. There
-//! are no equivalents of the other signals.
+//! On Windows, the process ends after Ctrl-C, Ctrl-Break, closing the console, a shutdown or a
+//! request to stop the service. There are no equivalents of the other signals.
 
 use crate::trigger::Trigger;
 use crate::trigger::watcher::{WatcherOutcome, WatcherReporter};
@@ -67,6 +67,16 @@ pub fn install_early_handlers() {
 #[cfg(not(unix))]
 pub fn install_early_handlers() {}
 
+/// Keeps a request to stop until the daemon waits for one.
+#[cfg(windows)]
+static STOP_REQUEST: tokio::sync::Notify = tokio::sync::Notify::const_new();
+
+/// Ends the daemon of this process. A service has no console, and gets no event from it.
+#[cfg(windows)]
+pub fn request_stop() {
+    STOP_REQUEST.notify_one();
+}
+
 /// The console events of Windows.
 #[cfg(windows)]
 pub(super) struct ProcessSignals {
@@ -96,6 +106,7 @@ impl ProcessSignals {
             received = ctrl_break.recv() => received,
             received = ctrl_close.recv() => received,
             received = ctrl_shutdown.recv() => received,
+            () = STOP_REQUEST.notified() => Some(()),
         };
         received.map(|()| Trigger::Stop).ok_or_else(|| io::Error::other("cannot receive signals"))
     }
