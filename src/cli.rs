@@ -34,6 +34,8 @@ mod sources;
 #[cfg_attr(not(all(feature = "setup", target_os = "linux")), path = "cli/without_unit.rs")]
 mod unit;
 mod update;
+#[cfg(windows)]
+mod windows;
 
 use args::{CliCommand, EarlyExit, NotifyCommand, ParsedArguments};
 use context::{CommandContext, ProcessOwner};
@@ -78,7 +80,12 @@ pub fn run_as_program(
 ) -> Exit {
     sandbox::protect_memory();
     log_panics_of_tasks();
-    run_for(ProcessOwner::Dynflare, &Vec::from_iter(words), environment)
+    let words = Vec::from_iter(words);
+
+    #[cfg(windows)]
+    return windows::run(&words, environment);
+    #[cfg(not(windows))]
+    run_for(ProcessOwner::Dynflare, &words, environment)
 }
 
 fn run_for(owner: ProcessOwner, words: &[OsString], environment: &Environment) -> Exit {

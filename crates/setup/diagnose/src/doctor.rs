@@ -125,7 +125,8 @@ pub async fn run(
         && config::config_path(environment, &invocation.arguments)
             .is_some_and(|path| Installation::current().is_service_config(&path))
     {
-        let problem = Problem::error("only root can check the service")
+        let user = if cfg!(windows) { "an administrator" } else { "root" };
+        let problem = Problem::error(format!("only {user} can check the service"))
             .with_hint("run `sudo dynflare doctor`");
         return output.fail(&problem, Exit::Usage);
     }

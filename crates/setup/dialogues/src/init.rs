@@ -39,6 +39,11 @@ use std::path::PathBuf;
 const INTRODUCTION: &str =
     "Nothing is changed until you answer the last question. Press Ctrl-C to cancel.";
 
+/// Windows has no `sudo` that could install the service at the end.
+const NOT_ELEVATED: &str = "note: only an administrator can install the service; for that, press \
+                            Ctrl-C, and repeat the command in a terminal that you open with \"Run \
+                            as administrator\"";
+
 /// The options of `dynflare init`, which replace questions.
 #[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "command line flags")]
@@ -123,7 +128,16 @@ pub async fn run(
         && invocation.arguments.file().is_none()
         && chosen.is_none_or(|path| Installation::current().is_service_config(&path))
         && Installation::current().system_config.is_some();
-    let result = if extends_service {
+    let lacks_rights = cfg!(windows) && !config::is_root();
+    if lacks_rights && !extends_service && (terminal.is_interactive || arguments.browser) {
+        terminal.say(NOT_ELEVATED);
+    }
+
+    let result = if extends_service && lacks_rights {
+        let hint = "open a terminal with \"Run as administrator\", and repeat the command there";
+        let head = format!("cannot change {SERVICE_CONFIG}");
+        Err(EditError::failed(&head, "only an administrator can do this", Some(hint)))
+    } else if extends_service {
         add_to_service(arguments, &terminal).await
     } else {
         until_interrupted(Box::pin(set_up(arguments, &terminal))).await

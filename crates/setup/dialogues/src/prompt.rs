@@ -13,6 +13,8 @@ mod editor;
 mod hidden_answer;
 mod keys;
 mod step;
+#[cfg(windows)]
+mod windows_console;
 
 pub(crate) use editor::ListItem;
 pub(crate) use step::{StepOutcome, run_step};
@@ -21,6 +23,8 @@ use dynflare_command::terminal;
 use dynflare_net::secret::Secret;
 use dynflare_provider::registry::FieldLines;
 use std::io::{self, BufRead, IsTerminal};
+#[cfg(windows)]
+use windows_console::HiddenInput;
 
 /// The reason why there is no answer.
 #[derive(Debug, derive_more::From)]
@@ -167,7 +171,7 @@ fn is_paste_continuing(input: &mut impl BufRead) -> io::Result<bool> {
     has_input
 }
 
-/// On other systems, no secret is read from the terminal.
+/// Windows cannot tell, so a key ends with its last line.
 #[cfg(not(unix))]
 #[expect(clippy::unnecessary_wraps, reason = "the signature is the same on all systems")]
 fn is_paste_continuing(_: &mut impl BufRead) -> io::Result<bool> {
@@ -202,18 +206,5 @@ impl Drop for HiddenInput {
         use rustix::termios::{OptionalActions, tcsetattr};
         // Errors are ignored: the terminal may no longer exist.
         let _ignored = tcsetattr(io::stdin(), OptionalActions::Now, &self.0);
-    }
-}
-
-/// On other systems, Dynflare cannot hide the input.
-#[cfg(not(unix))]
-struct HiddenInput;
-
-#[cfg(not(unix))]
-impl HiddenInput {
-    fn begin() -> io::Result<Self> {
-        Err(io::Error::other(
-            "this terminal cannot hide the input; use --token-file or --credential instead",
-        ))
     }
 }

@@ -369,7 +369,10 @@ pub fn default_path(environment: &Environment) -> PathBuf {
     }
 
     let paths = default_config_paths(environment);
-    let path =
-        if dynflare_command::privileges::sandbox::is_root() { paths.last() } else { paths.first() };
+    // On Windows, other users could read a new file in the system's folder until the installation
+    // of the service protects it.
+    let has_system_folder =
+        cfg!(unix) || Installation::current().kind == config::InstallationKind::Service;
+    let path = if config::is_root() && has_system_folder { paths.last() } else { paths.first() };
     path.cloned().unwrap_or_else(|| PathBuf::from("dynflare.toml"))
 }

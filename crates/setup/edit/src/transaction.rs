@@ -149,7 +149,6 @@ pub async fn run(
 
 /// Updates the records with new credentials, and fails if they cannot write. The caller saves them
 /// later.
-#[cfg(unix)]
 pub async fn test_credentials(
     edit: &PreparedEdit,
     lock: ConfigLock,

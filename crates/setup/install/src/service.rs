@@ -3,15 +3,16 @@
 #[cfg(unix)]
 mod commands;
 #[cfg(unix)]
-pub mod configuration;
+mod configuration;
+pub mod daemon;
 #[cfg(unix)]
 mod files;
-#[cfg(unix)]
 mod from_setup;
 #[cfg(unix)]
 mod init_system;
 #[cfg(unix)]
 mod install;
+mod report;
 #[cfg(unix)]
 mod steps;
 #[cfg(unix)]
@@ -26,16 +27,18 @@ mod uninstall;
 pub mod unit_command;
 #[cfg(unix)]
 mod upgrade;
+#[cfg(windows)]
+mod windows;
 
 use crate::generate::DeploymentKind;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::StagedFiles;
-use dynflare_config::{Environment, Installation};
+use dynflare_config::{Environment, Installation, SERVICE_CONFIG, chosen_config_path};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_messages::problem::Problem;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The commands of `dynflare service`.
 #[derive(clap::Subcommand, Debug, PartialEq, Eq)]
@@ -95,12 +98,12 @@ pub struct ConfigChange {
 pub type ConfigChanger<'c> = &'c dyn Fn(bool) -> Result<ConfigChange, Exit>;
 
 /// The kind of `dynflare generate` for the init system of this system, if `dynflare service`
-/// supports it.
+/// supports it. Windows has no `sudo`, so only an administrator gets one there.
 pub fn init_system_kind() -> Option<DeploymentKind> {
     #[cfg(unix)]
     return init_system::InitSystem::find().map(|init_system| init_system.kind);
-    #[cfg(not(unix))]
-    None
+    #[cfg(windows)]
+    dynflare_config::is_root().then_some(DeploymentKind::Windows)
 }
 
 /// A configuration that `dynflare init` has written for the service.
@@ -134,7 +137,6 @@ pub enum ServiceInstallation {
     },
 }
 
-#[cfg(unix)]
 pub use from_setup::{
     add_names, install_again, install_new_config, install_without_password, is_missing,
 };
@@ -142,61 +144,13 @@ pub use from_setup::{
 pub use systemd::has_additions;
 #[cfg(unix)]
 pub use tasks::{apply_saved_config, check_page_is_possible, let_page_save, share_files};
-#[cfg(not(unix))]
-pub use unsupported::upgrade_before_task;
-#[cfg(not(unix))]
-pub use unsupported::{
-    add_names, apply_saved_config, check_page_is_possible, install_again, install_new_config,
-    install_without_password, is_missing, let_page_save,
-};
 #[cfg(unix)]
 pub use upgrade::upgrade_before_task;
-
-/// The same functions for systems without a supported init system, where the setup never offers a
-/// service.
-#[cfg(not(unix))]
-#[expect(missing_docs, reason = "the same interface as on Unix")]
-mod unsupported {
-    use super::{Environment, Exit, Invocation, NewServiceConfig, Output, ServiceInstallation};
-    use dynflare_command::output_file::WrittenFiles;
-    use dynflare_edit::EditError;
-    use dynflare_edit::draft::ConfigDraft;
-
-    /// Does nothing.
-    pub fn upgrade_before_task(_: &Invocation, _: &Environment) {}
-
-    pub fn check_page_is_possible(_: &ConfigDraft) -> Result<(), EditError> {
-        Ok(())
-    }
-
-    pub use check_page_is_possible as let_page_save;
-
-    pub fn add_names(_: &[String], _: &Output) -> Exit {
-        Exit::Failed
-    }
-
-    pub fn is_missing(_: &[String]) -> bool {
-        false
-    }
-
-    pub fn install_again(_: &Output) -> Exit {
-        Exit::Failed
-    }
-
-    pub fn apply_saved_config(_: &ConfigDraft, _: &WrittenFiles, _: &Output) -> Option<String> {
-        None
-    }
-
-    pub fn install_new_config(_: NewServiceConfig, _: &Output) -> Exit {
-        Exit::Failed
-    }
-
-    pub fn install_without_password(_: NewServiceConfig, _: &Output) -> ServiceInstallation {
-        ServiceInstallation::Failed {
-            errors: "this system has no supported init system".to_owned(),
-        }
-    }
-}
+#[cfg(windows)]
+pub use windows::tasks::{
+    apply_saved_config, check_page_is_possible, has_additions, let_page_save, prepare_config_dir,
+    upgrade_before_task,
+};
 
 /// Runs the command, if this system has a supported init system.
 pub fn run(
@@ -212,21 +166,46 @@ pub fn run(
         return output.fail(&problem, Exit::Failed);
     }
 
-    #[cfg(unix)]
-    if let Some(init_system) = init_system::InitSystem::find() {
-        return commands::run(init_system, command, invocation, environment, output, change_config);
+    // The command in a later error has no `--config`, so this comes first.
+    if matches!(command, ServiceCommand::Uninstall { purge: true })
+        && let Err(problem) = check_chosen_config(invocation, environment)
+    {
+        return output.fail(&problem, Exit::Usage);
     }
 
-    let _ = (command, invocation, environment, change_config);
-    let hint = if cfg!(windows) {
-        "run `dynflare generate windows --output .`, which shows how to start Dynflare with the \
-         system"
+    #[cfg(windows)]
+    return windows::run(command, invocation, environment, output, change_config);
+
+    #[cfg(unix)]
+    if let Some(init_system) = init_system::InitSystem::find() {
+        commands::run(init_system, command, invocation, environment, output, change_config)
     } else {
-        "run `dynflare generate cron`, which creates a line for your crontab"
+        let problem = Problem::error("cannot manage services on this system")
+            .with_cause("found neither systemd, OpenRC, procd nor launchd")
+            .with_hint("run `dynflare generate cron`, which creates a line for your crontab");
+        output.fail(&problem, Exit::Failed)
+    }
+}
+
+/// Fails if the user has chosen another configuration than the one that `--purge` deletes.
+fn check_chosen_config(invocation: &Invocation, environment: &Environment) -> Result<(), Problem> {
+    let Some(path) = chosen_config_path(environment, &invocation.arguments) else { return Ok(()) };
+    let is_same_file = path
+        .canonicalize()
+        .is_ok_and(|path| Path::new(SERVICE_CONFIG).canonicalize().is_ok_and(|own| own == path));
+    if is_same_file || Installation::current().is_service_config(&path) {
+        return Ok(());
+    }
+
+    let hint = if invocation.arguments.file().is_some() {
+        "to delete the files of the service, leave out `--config`"
+    } else {
+        "to delete the files of the service, unset DYNFLARE_CONFIG"
     };
-    let cause = "found neither systemd, OpenRC, procd nor launchd";
-    output.fail(
-        &Problem::error("cannot manage services on this system").with_cause(cause).with_hint(hint),
-        Exit::Failed,
-    )
+    Err(Problem::error(format!("cannot purge {}", path.display()))
+        .with_cause(format!(
+            "`--purge` only deletes the service's own {SERVICE_CONFIG} and state directory"
+        ))
+        .with_hint(hint)
+        .with_line("nothing was changed"))
 }

@@ -138,7 +138,7 @@ fn print_next_hint(imported: &ImportedConfig, arguments: &ImportArgs, output: &O
     output.hint(&check_advice(path));
     if let Some(host) = container::host() {
         print_container_start(host, imported, path, output);
-    } else if cfg!(unix) {
+    } else {
         output.hint(&format!("to start the service, run `sudo dynflare service install {config}`"));
     }
 }

@@ -5,7 +5,7 @@
 
 use crate::import::secrets_folder;
 use dynflare_command::output_file::{FileMode, FileToWrite};
-use dynflare_config::SERVICE_CONFIG_DIR;
+use dynflare_config::UNIX_SERVICE_CONFIG_DIR;
 use dynflare_import::{ImportedConfig, SecretPlacement};
 use dynflare_install::generate::{self, DeploymentKind};
 use std::path::{Path, PathBuf};
@@ -35,7 +35,9 @@ fn drop_in(imported: &ImportedConfig) -> String {
         "# Only needed without the user `dynflare`.\n[Service]\nDynamicUser=yes\n".to_owned();
 
     let names = imported.secrets.iter().map(|secret| &secret.file);
-    text.extend(names.map(|name| format!("LoadCredential={name}:{SERVICE_CONFIG_DIR}/{name}\n")));
+    text.extend(
+        names.map(|name| format!("LoadCredential={name}:{UNIX_SERVICE_CONFIG_DIR}/{name}\n")),
+    );
     text
 }
 

@@ -37,7 +37,8 @@ impl StartMethod {
         use DeploymentKind::{Compose, Cron, Kubernetes};
         let own = service::init_system_kind();
         let others = if own.is_some() { &[Compose, Cron, Kubernetes] } else { DeploymentKind::ALL };
-        let others = others.iter().copied().map(Self::Files);
+        let others = others.iter().copied().filter(|kind| cfg!(unix) || *kind != Cron);
+        let others = others.map(Self::Files);
         own.map(Self::Service).into_iter().chain([Self::Manual]).chain(others).collect()
     }
 

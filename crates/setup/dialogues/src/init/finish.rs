@@ -76,6 +76,10 @@ pub(super) async fn write(
     if let Some(existing) = find_existing(choices, terminal) {
         return Err(file_exists_error(&existing));
     }
+    #[cfg(windows)]
+    if matches!(choices.start, StartMethod::Service(_)) {
+        dynflare_install::service::prepare_config_dir(draft)?;
+    }
     let mut saved = output_file::write(&files)?;
 
     // Loads only the written files, as a later start of the program does.
@@ -263,9 +267,9 @@ fn report_written(
         })),
         OutputFormat::Text => {
             for file in files.iter().filter(is_shown) {
-                let is_private =
+                let is_new_secret =
                     file.mode == FileMode::Secret && written.new_files.contains(&file.path);
-                let mode = if is_private { " (only you can read it)" } else { "" };
+                let mode = if is_new_secret { describe_readers(&file.path) } else { "" };
                 output.line(&format!("wrote {}{mode}", file.path.display()));
             }
             for (path, backup) in &written.backups {
@@ -277,6 +281,19 @@ fn report_written(
             }
         }
     }
+}
+
+/// Who can read a new secret.
+#[cfg(unix)]
+fn describe_readers(_: &Path) -> &'static str {
+    " (only you can read it)"
+}
+
+/// On Windows, a new file gets the rights of its folder.
+#[cfg(windows)]
+fn describe_readers(path: &Path) -> &'static str {
+    let is_private = dynflare_net::windows::access::FileAccess::is_private(path);
+    if is_private { " (other users cannot read it, except administrators)" } else { "" }
 }
 
 /// The next steps for a user who starts Dynflare by hand.

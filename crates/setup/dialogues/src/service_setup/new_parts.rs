@@ -19,9 +19,7 @@ use dynflare_edit::providers;
 use dynflare_edit::signals::until_interrupted;
 use dynflare_install::argument_settings::{arguments_for, set_arguments};
 use dynflare_install::generate::{SelectedConfig, absolute_path, connection_warnings};
-use dynflare_install::service::configuration::{
-    lock, service_arguments, sudo_home, with_service_rights,
-};
+use dynflare_install::service::daemon::{lock, service_arguments, sudo_home, with_service_rights};
 use dynflare_install::service::{ConfigChange, has_additions};
 use dynflare_messages::shell::quote_path;
 use itertools::Itertools as _;
@@ -231,9 +229,12 @@ fn find_source(
         return Ok(ConfigSource::Installed);
     }
     user_config(environment).map(ConfigSource::File).ok_or_else(|| {
-        let hint =
+        let hint = if cfg!(windows) {
+            "run `dynflare init`, which also installs the service"
+        } else {
             "run `dynflare init`, which also installs the service, or give the hostname to update: \
-             `sudo CLOUDFLARE_API_TOKEN=… dynflare service install home.example.org`";
+             `sudo CLOUDFLARE_API_TOKEN=… dynflare service install home.example.org`"
+        };
         vec![
             Diagnostic::without_location("there is no configuration for the service")
                 .with_hint(hint),

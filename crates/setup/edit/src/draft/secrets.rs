@@ -171,10 +171,11 @@ impl ConfigDraft {
         self.previous.as_deref().and_then(ConfigEditor::from_bytes).unwrap_or_default()
     }
 
-    /// The directory for new files, relative to that of the configuration. The service cannot
-    /// create any next to it.
+    /// The directory for new files, relative to that of the configuration. On Unix, the service
+    /// cannot create any next to it.
     pub(super) fn new_files_dir(&self) -> &'static Path {
-        let is_managed = self.is_of_service()
+        let is_managed = cfg!(unix)
+            && self.is_of_service()
             && !is_root()
             && output_file::check_writable(Path::new(MANAGED_DIR)).is_ok();
         Path::new(if is_managed { "managed" } else { "" })

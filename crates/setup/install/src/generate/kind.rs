@@ -1,6 +1,6 @@
 //! The kinds of deployment, and their files in `etc/`.
 
-use dynflare_config::SERVICE_CONFIG;
+use dynflare_config::UNIX_SERVICE_CONFIG;
 use dynflare_messages::shell;
 use dynflare_net::suggest::did_you_mean;
 use dynflare_net::xml;
@@ -112,8 +112,8 @@ impl DeploymentKind {
             Self::Compose | Self::Kubernetes => DEFAULT_PROGRAM.to_owned(),
             Self::Cron => shell::quote_for_crontab(program),
             Self::Launchd | Self::Windows => xml::escaped(program),
-            Self::Openrc => shell::quote(&quote_for_eval(program)),
-            Self::Procd => shell::quote(program),
+            Self::Openrc => shell::quote_for_unix(&quote_for_eval(program)),
+            Self::Procd => shell::quote_for_unix(program),
             Self::Systemd if self.install_command(program).is_some() => {
                 INSTALLED_PROGRAM.to_owned()
             }
@@ -133,11 +133,11 @@ impl DeploymentKind {
             Self::Cron => {
                 with_arguments(text, &format!("--config {}", shell::quote_for_crontab(&config)))
             }
-            Self::Launchd => text.replace(SERVICE_CONFIG, &xml::escaped(&config)),
+            Self::Launchd => text.replace(UNIX_SERVICE_CONFIG, &xml::escaped(&config)),
             Self::Openrc => {
-                text.replace(SERVICE_CONFIG, &quote_in_string(&quote_for_eval(&config)))
+                text.replace(UNIX_SERVICE_CONFIG, &quote_in_string(&quote_for_eval(&config)))
             }
-            Self::Procd => text.replace(SERVICE_CONFIG, &shell::quote(&config)),
+            Self::Procd => text.replace(UNIX_SERVICE_CONFIG, &shell::quote_for_unix(&config)),
             Self::Windows => text.replace(WINDOWS_CONFIG, &xml::escaped(&config)),
         }
     }
@@ -155,8 +155,9 @@ impl DeploymentKind {
     /// The command that installs the program where the service can run it, if it cannot run it at
     /// this path.
     pub(super) fn install_command(self, program: &str) -> Option<String> {
-        (self == Self::Systemd && is_hidden_from_service(Path::new(program)))
-            .then(|| format!("install -m 755 {} {INSTALLED_PROGRAM}", shell::quote(program)))
+        (self == Self::Systemd && is_hidden_from_service(Path::new(program))).then(|| {
+            format!("install -m 755 {} {INSTALLED_PROGRAM}", shell::quote_for_unix(program))
+        })
     }
 }
 
@@ -180,7 +181,7 @@ pub fn absolute_path(path: &Path) -> PathBuf {
 /// Quotes a word in a variable that `openrc-run` expands without quotes and passes to `eval`. That
 /// would join consecutive spaces, so an empty text separates them.
 fn quote_for_eval(word: &str) -> String {
-    shell::quote(word).replace("  ", " '' ").replace("  ", " '' ")
+    shell::quote_for_unix(word).replace("  ", " '' ").replace("  ", " '' ")
 }
 
 /// Escapes a text inside the double quotes of a shell script.

@@ -1,7 +1,10 @@
 //! What the user must do with the files of a deployment.
 
 use crate::generate::kind::{DeploymentKind, EXAMPLE_SECRET, absolute_path, current_program};
-use dynflare_config::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, read_config_text, secret_files};
+use dynflare_config::{
+    UNIX_SERVICE_CONFIG as SERVICE_CONFIG, UNIX_SERVICE_CONFIG_DIR as SERVICE_CONFIG_DIR,
+    read_config_text, secret_files,
+};
 use dynflare_messages::shell;
 use std::path::{Path, PathBuf};
 

@@ -1,33 +1,24 @@
 //! Runs the commands with the init system of this system.
 
 use crate::generate::absolute_path;
-use crate::service::configuration::{self, with_service_rights};
-use crate::service::init_system::{InitSystem, succeeds, wait_until};
-use crate::service::install::{self, InstallReport, StartPolicy};
+use crate::service::init_system::{InitSystem, succeeds};
+use crate::service::install::{self, StartPolicy};
+use crate::service::report::ServiceState;
 use crate::service::{
     ConfigChange, ConfigChanger, ServiceCommand, files, sudo_marker, systemd, uninstall, upgrade,
 };
-use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
-use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::options::{Invocation, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::privileges::sandbox::is_root;
+use dynflare_command::privileges::service_secrets;
 use dynflare_command::reader_files;
-use dynflare_command::runtime::block_on;
-use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::{privileges::service_secrets, status};
-use dynflare_config::{Environment, SERVICE_CONFIG, Setting, is_service_restarting};
+use dynflare_config::{Environment, is_service_restarting};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;
-use serde_json::json;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
-
-/// How long to wait for the first check after the start. A check may take longer if a provider is
-/// slow.
-const FIRST_CHECK_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Runs the command. Changes need root.
 pub(super) fn run(
@@ -38,13 +29,6 @@ pub(super) fn run(
     output: &Output,
     change_config: ConfigChanger<'_>,
 ) -> Exit {
-    // The command in the next error has no `--config`, so this comes first.
-    if matches!(command, ServiceCommand::Uninstall { purge: true })
-        && let Err(problem) = uninstall::check_chosen_config(invocation, environment)
-    {
-        return output.fail(&problem, Exit::Usage);
-    }
-
     let is_reading = matches!(command, ServiceCommand::Status | ServiceCommand::Logs { .. });
     if !is_reading && invocation.steps == StepMode::Apply && !is_root() {
         let command = sudo_command(command, invocation, environment);
@@ -109,39 +93,8 @@ fn install(
         install::run(init_system, draft, StartPolicy::Enable, marker, invocation, output)?;
     reader_files::use_service(environment);
 
-    let mut steps = installed.steps;
-    if output.detail.is_brief()
-        && output.format == OutputFormat::Text
-        && invocation.steps == StepMode::Apply
-    {
-        steps = vec![format!("the service uses {SERVICE_CONFIG}, and also starts with the system")];
-    }
-    let report = InstallReport {
-        steps: [change.steps, steps].concat(),
-        notes: [change.notes, installed.notes].concat(),
-    };
-    report.print(output);
-
-    match (output.format, invocation.steps) {
-        (OutputFormat::Json, _) => {}
-        (OutputFormat::Text, StepMode::Show) => output.line("nothing was changed"),
-        (OutputFormat::Text, StepMode::Apply) => {
-            // The status shows whether the check is still in progress, or the daemon has ended
-            // again.
-            wait_until(FIRST_CHECK_TIMEOUT, || {
-                configuration::daemon_status(init_system)
-                    .is_none_or(|status| has_first_result(&status))
-            });
-            show_records(init_system, output);
-        }
-    }
+    installed.print_with_records(change, init_system.state_dir(), invocation, output);
     Ok(())
-}
-
-/// Whether the first check has ended. A slow provider answers after that.
-fn has_first_result(status: &serde_json::Value) -> bool {
-    let mut records = status["records"].as_array().into_iter().flatten();
-    !status["round"].is_null() && records.all(|record| record["unanswered"].is_null())
 }
 
 /// The same command with `sudo`.
@@ -181,68 +134,15 @@ fn sudo_install_command(invocation: &Invocation, environment: &Environment) -> S
     words.join(" ")
 }
 
-/// Prints the status of the daemon.
-fn show_records(init_system: &InitSystem, output: &Output) {
-    let show = |environment: &Environment| {
-        let state_dirs = StateDirs::of(&Setting::from_default(Some(configuration::state_dir(
-            init_system,
-            environment,
-        ))));
-        let arguments = configuration::service_arguments();
-
-        let daemon_config = DaemonConfig::find(environment, &arguments);
-        block_on(
-            output.format,
-            status::run(
-                &status::Args::default(),
-                &state_dirs,
-                daemon_config,
-                &arguments,
-                environment,
-                output,
-            ),
-        )
-    };
-    if let Err(problem) = with_service_rights(show) {
-        output.problem(&problem);
-    }
-}
-
 fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
     let is_started = succeeds(init_system.is_running);
     let is_running = is_started && !is_service_restarting();
     let is_enabled = init_system.is_enabled.map(succeeds);
-    let exit = Exit::success_if(is_running);
-    if output.format == OutputFormat::Json {
-        output.json(&json!({
-            "running": is_running, "starts_with_system": is_enabled, "exit": exit.code()
-        }));
-        return exit;
-    }
+    let is_installed = is_enabled == Some(true) || Path::new(init_system.definition_path).exists();
+    let is_restarting = is_started && !is_running;
 
-    let start = match is_enabled {
-        _ if is_started && !is_running => ", because it has ended, but will be restarted soon",
-        Some(true) if !is_running => ", but will start with the system",
-        Some(true) => ", and starts with the system",
-        Some(false) => ", and does not start with the system",
-        None => "",
-    };
-    let state = if is_running { "running" } else { "not running" };
-    output.line(&format!("the service is {state}{start}"));
-
-    if !is_running {
-        let hint = if is_enabled == Some(true) || Path::new(init_system.definition_path).exists() {
-            "`sudo dynflare service logs` may show the reason"
-        } else {
-            "to install it, run `sudo dynflare service install`"
-        };
-        output.hint(hint);
-    } else if is_root() {
-        show_records(init_system, output);
-    } else {
-        output.hint("for the status of the records, run `sudo dynflare service status`");
-    }
-    exit
+    let state = ServiceState { is_installed, is_running, is_restarting, is_enabled };
+    state.print(init_system.state_dir(), output)
 }
 
 /// Continues as the program that shows the log, so that both end together, also after a signal.

@@ -1,26 +1,16 @@
 //! Reads and checks the configuration of the service, with the rights that the service has.
 
-use crate::argument_settings::arguments_for;
+use crate::service::daemon::{ask_for_status, service_arguments, with_service_rights};
 use crate::service::init_system::InitSystem;
 use crate::service::systemd::{has_additions, is_lost_at_restart};
-use dynflare_command::exit::Exit;
 use dynflare_command::failure::to_diagnostic;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
 use dynflare_command::output_file::{FileMode, FileToWrite};
-use dynflare_command::privileges::service_identity::{IdentityScope, with_rights_for};
-use dynflare_command::runtime::try_block_on;
 use dynflare_config::{
-    self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment,
-    Installation, Origin, SERVICE_CONFIG, SecretsToRead, Settings,
+    self as config, ConfigEditor, ConfigNotice, Diagnostic, Environment, Installation, Origin,
+    SERVICE_CONFIG, SecretsToRead, Settings,
 };
-use dynflare_daemon::status_server::control::{ControlRequest, ask};
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_edit::transaction::lock_for_saving;
-use dynflare_engine::config_lock::ConfigLock;
-use dynflare_messages::problem::Problem;
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -40,47 +30,6 @@ pub(super) struct ServiceConfig {
     pub(super) notes: Vec<String>,
 }
 
-/// The arguments that select the configuration of the service.
-pub fn service_arguments() -> ConfigArguments {
-    arguments_for(Path::new(SERVICE_CONFIG))
-}
-
-/// Runs `work` as the service's user if that can change the configuration. It gets no variables of
-/// this command.
-pub fn with_service_rights<T: Send>(
-    work: impl FnOnce(&Environment) -> T + Send,
-) -> Result<T, Problem> {
-    with_rights_for(
-        Path::new(SERVICE_CONFIG),
-        (&Environment::default(), &[]),
-        IdentityScope::Thread,
-        work,
-    )
-}
-
-/// The state directory of the service, which its configuration can set.
-pub(super) fn state_dir(init_system: &InitSystem, environment: &Environment) -> PathBuf {
-    let (configured, _) = config::state_dir(environment, &service_arguments());
-    match configured.value {
-        Some(directory) if matches!(configured.origin, Origin::File { .. }) => directory,
-        _ => init_system.state_dir().to_owned(),
-    }
-}
-
-/// The status of the service, if it answers.
-pub(super) fn daemon_status(init_system: &InitSystem) -> Option<serde_json::Value> {
-    with_service_rights(|environment| ask_for_status(init_system, environment)).ok()?
-}
-
-fn ask_for_status(
-    init_system: &InitSystem,
-    environment: &Environment,
-) -> Option<serde_json::Value> {
-    let directory = state_dir(init_system, environment);
-    let answer = try_block_on(OutputFormat::Text, ask(&directory, ControlRequest::Status)).ok()?;
-    answer.ok()
-}
-
 /// The files of a draft. The service can read a new configuration, whatever root's umask is.
 fn changed_files(draft: &ConfigDraft) -> Vec<FileToWrite> {
     let mut files = draft.files();
@@ -90,23 +39,6 @@ fn changed_files(draft: &ConfigDraft) -> Vec<FileToWrite> {
         }
     }
     files
-}
-
-/// Waits until the running service writes no record, and no other command changes its
-/// configuration. The error is the exit code after a reported failure.
-pub fn lock(draft: &ConfigDraft, output: &Output) -> Result<ConfigLock, Exit> {
-    let locked =
-        try_block_on(output.format, lock_for_saving(&draft.environment, &service_arguments()))?;
-    locked.map_err(|error| error.report("the service was not changed", output))
-}
-
-/// The home directory of the user who runs this command with `sudo`, according to `/etc/passwd`
-/// (passwd(5)).
-pub fn sudo_home(environment: &Environment) -> Option<String> {
-    let user = environment.get("SUDO_USER")?;
-    let users = fs::read_to_string("/etc/passwd").ok()?;
-    let line = users.lines().find(|line| line.split(':').next() == Some(user))?;
-    line.split(':').nth(5).map(str::to_owned)
 }
 
 /// Checks the configuration of the service, or the draft that replaces it, as the service will load
@@ -221,7 +153,7 @@ fn check_service_accepts(
     }
 
     std::thread::sleep(RELOAD_TIME);
-    let status = ask_for_status(init_system, environment).unwrap_or_default();
+    let status = ask_for_status(init_system.state_dir(), environment).unwrap_or_default();
     let Some(reason) = status["config_mistake"].as_str() else { return Ok(()) };
     let error =
         Diagnostic::without_location(format!("the service rejects its configuration: {reason}"));

@@ -1,7 +1,8 @@
 //! The files that `dynflare service install` creates. A list of them makes it possible to delete
 //! exactly these files.
 
-use crate::service::init_system::{InitSystem, wait_until};
+use crate::service::daemon::wait_until;
+use crate::service::init_system::InitSystem;
 use dynflare_command::output_file::{self, FileError, FileToWrite, WrittenFiles, paths_in};
 use dynflare_command::privileges::service_access::can_share;
 use dynflare_command::privileges::service_secrets::{SECRET_LIST, files_of_server};

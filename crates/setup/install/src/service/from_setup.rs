@@ -1,14 +1,20 @@
 //! Runs `service install` and `add` as root for the setup, and cleans up afterwards.
 
 use crate::generate::absolute_path;
+#[cfg(unix)]
 use crate::service::files::{self, CreatedFiles};
+#[cfg(unix)]
 use crate::service::init_system::{InitSystem, succeeds};
+#[cfg(windows)]
+use crate::service::windows::created_files::adopt;
 use crate::service::{NewServiceConfig, ServiceInstallation};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::other_instances;
 use dynflare_command::output::Output;
-use dynflare_command::output_file::{FileError, WrittenFiles};
+use dynflare_command::output_file::FileError;
+#[cfg(unix)]
+use dynflare_command::output_file::WrittenFiles;
 use dynflare_command::privileges::sandbox::is_root;
 use dynflare_command::reader_files;
 use dynflare_config::{Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR};
@@ -49,10 +55,12 @@ fn install_command(config: &NewServiceConfig) -> RootCommand {
 fn complete_command_line(config: &NewServiceConfig) -> String {
     let files = config.obsolete.iter().map(|path| shell::quote_path(path)).join(" ");
     let line = install_command(config).line;
-    if config.obsolete.is_empty() { line } else { format!("{line} && rm {files}") }
+    // cmd and PowerShell have no common way to join two commands.
+    if config.obsolete.is_empty() || cfg!(windows) { line } else { format!("{line} && rm {files}") }
 }
 
 /// Lets `service uninstall --purge` also delete the files that a command has written as root.
+#[cfg(unix)]
 pub(super) fn adopt(written: &WrittenFiles, output: &Output) {
     let _lock = files::lock();
     let Some(init_system) = InitSystem::find() else { return };
@@ -142,6 +150,7 @@ pub fn install_without_password(config: NewServiceConfig, output: &Output) -> Se
             output.line(text);
         }
     };
+    #[cfg(unix)]
     if !is_root() && !succeeds(&["sudo", "--non-interactive", "true"]) {
         let line = complete_command_line(&config);
         print(&format!("\nTo install the service, run: {line}"));
@@ -218,7 +227,14 @@ pub fn add_names(names: &[String], output: &Output) -> Exit {
 /// Whether this machine could have the service, and nothing else updates the names. `command_names`
 /// are those of all commands.
 pub fn is_missing(command_names: &[String]) -> bool {
-    InitSystem::find().is_some_and(|init_system| init_system.existing_definition().is_none())
+    #[cfg(unix)]
+    let has_no_service =
+        InitSystem::find().is_some_and(|init_system| init_system.existing_definition().is_none());
+    #[cfg(windows)]
+    let has_no_service = !dynflare_net::windows::service::is_installed()
+        && !crate::service::windows::has_scheduled_task();
+
+    has_no_service
         && Installation::current().container().is_none()
         && other_instances::find(command_names, &[]).is_empty()
 }

@@ -1,11 +1,12 @@
 //! The init systems that `dynflare service` supports: where their files are, and their commands.
 
 use crate::generate::DeploymentKind;
+use crate::service::daemon::wait_until;
 use crate::service::systemd::PACKAGED_UNITS;
 use InitSystemCommand::{May, Must, Repeat};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// An init system.
 pub(super) struct InitSystem {
@@ -190,18 +191,6 @@ impl InitSystem {
     pub(super) fn state_dir(&self) -> &'static Path {
         Path::new(self.state_dirs[0])
     }
-}
-
-/// Returns whether the condition is met in time.
-pub(super) fn wait_until(timeout: Duration, mut is_met: impl FnMut() -> bool) -> bool {
-    let end = Instant::now() + timeout;
-    while !is_met() {
-        if Instant::now() > end {
-            return false;
-        }
-        std::thread::sleep(Duration::from_millis(100));
-    }
-    true
 }
 
 impl InitSystemCommand {

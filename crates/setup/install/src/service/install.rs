@@ -2,17 +2,19 @@
 //! and shows the result.
 
 use crate::generate::DeploymentKind;
-use crate::service::configuration::{self, ServiceConfig, daemon_status};
+use crate::service::configuration::{self, ServiceConfig};
+use crate::service::daemon::{self, daemon_status, wait_until};
 use crate::service::files::{self, CreatedFiles};
 use crate::service::init_system::{
-    InitSystem, InitSystemCommand, START_TIMEOUT, printed_text, succeeds, wait_until,
+    InitSystem, InitSystemCommand, START_TIMEOUT, printed_text, succeeds,
 };
+use crate::service::report::InstallReport;
 use crate::service::steps::{EarlierFiles, InstallStep, undo_instructions};
 use crate::service::systemd;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
 use dynflare_command::obsolete_units::obsolete_units;
-use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::options::{Invocation, StepMode};
 use dynflare_command::other_instances;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{self, FileError, FileToWrite, StagedFiles, WrittenFiles};
@@ -24,7 +26,6 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_messages::shell::{self, INSTALLED_PROGRAMS};
 use itertools::Itertools as _;
-use serde_json::json;
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::lchown;
@@ -50,14 +51,6 @@ pub(super) enum StartPolicy {
     Restart,
     /// It does not start.
     KeepStopped,
-}
-
-/// What an installation has done, or would do.
-#[derive(Default)]
-pub(super) struct InstallReport {
-    pub(super) steps: Vec<String>,
-    /// What the user should know.
-    pub(super) notes: Vec<String>,
 }
 
 /// What the installation does.
@@ -86,7 +79,7 @@ pub(super) fn run(
 ) -> Result<InstallReport, Exit> {
     // A task takes the two locks in the same order.
     let config_lock = match draft {
-        Some(draft) if invocation.steps == StepMode::Apply => configuration::lock(draft, output)?,
+        Some(draft) if invocation.steps == StepMode::Apply => daemon::lock(draft, output)?,
         _ => ConfigLock::default(),
     };
     let _lock = files::lock();
@@ -114,25 +107,6 @@ pub(super) fn run(
         }
     };
     Ok(InstallReport { steps, notes: plan.config.notes })
-}
-
-impl InstallReport {
-    pub(super) fn print(&self, output: &Output) {
-        let Self { steps, notes } = self;
-        match output.format {
-            OutputFormat::Json => {
-                output.json(&json!({ "steps": steps, "notes": notes, "exit": 0 }));
-            }
-            OutputFormat::Text => {
-                for step in steps {
-                    output.line(step);
-                }
-                for note in notes {
-                    output.error(&format!("note: {note}"));
-                }
-            }
-        }
-    }
 }
 
 impl InstallPlan {
@@ -268,7 +242,10 @@ impl InstallPlan {
             "the previous files were restored, but the service does not start with them either, \
              and updates no records"
                 .to_owned()
-        } else if was_running && done.is_empty() && daemon_status(self.init_system).is_none() {
+        } else if was_running
+            && done.is_empty()
+            && daemon_status(self.init_system.state_dir()).is_none()
+        {
             "no file was changed, but the service was stopped, and updates no records until it \
              starts again"
                 .to_owned()
@@ -365,7 +342,9 @@ impl InstallPlan {
         let must_wait = !self.init_system.is_systemd()
             && !self.is_foreign
             && self.policy != StartPolicy::KeepStopped;
-        if must_wait && !wait_until(START_TIMEOUT, || daemon_status(self.init_system).is_some()) {
+        if must_wait
+            && !wait_until(START_TIMEOUT, || daemon_status(self.init_system.state_dir()).is_some())
+        {
             return Err(self.start_error("it was started, but does not answer"));
         }
         Ok(())

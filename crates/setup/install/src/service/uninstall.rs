@@ -1,56 +1,28 @@
 //! `dynflare service uninstall`: stops the service, and deletes the files that `service install`
 //! has created.
 
-use crate::service::configuration;
+use crate::service::daemon;
 use crate::service::files::{self, CreatedFiles};
 use crate::service::init_system::{InitSystem, InitSystemCommand, succeeds};
+use crate::service::report::print_removal;
 use dynflare_command::exit::Exit;
-use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::options::{Invocation, StepMode};
 use dynflare_command::other_instances;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{FileError, paths_in};
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
-use dynflare_config::{
-    Environment, Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR, chosen_config_path,
-};
+use dynflare_config::{Environment, SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::INSTALLED_PROGRAMS;
 use dynflare_net::atomic_file;
 use dynflare_net::error::os_error_text;
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
-use serde_json::json;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 /// Where the steps of `dynflare generate systemd` install the optional unit for the status page.
 const SOCKET_UNIT: &str = "/etc/systemd/system/dynflare.socket";
-
-/// Fails if the user has chosen another configuration than the one that `--purge` deletes.
-pub(super) fn check_chosen_config(
-    invocation: &Invocation,
-    environment: &Environment,
-) -> Result<(), Problem> {
-    let Some(path) = chosen_config_path(environment, &invocation.arguments) else { return Ok(()) };
-    let is_same_file = path
-        .canonicalize()
-        .is_ok_and(|path| Path::new(SERVICE_CONFIG).canonicalize().is_ok_and(|own| own == path));
-    if is_same_file || Installation::current().is_service_config(&path) {
-        return Ok(());
-    }
-
-    let hint = if invocation.arguments.file().is_some() {
-        "to delete the files of the service, leave out `--config`"
-    } else {
-        "to delete the files of the service, unset DYNFLARE_CONFIG"
-    };
-    Err(Problem::error(format!("cannot purge {}", path.display()))
-        .with_cause(format!(
-            "`--purge` only deletes the service's own {SERVICE_CONFIG} and state directory"
-        ))
-        .with_hint(hint)
-        .with_line("nothing was changed"))
-}
 
 /// Removes the service. With `purge`, also its configuration and its state.
 pub(super) fn run(
@@ -72,7 +44,7 @@ pub(super) fn run(
     if !is_installed && created.unneeded(purge).is_empty() {
         let note = "nothing to remove: `dynflare service install` has not installed the service";
         let notes = describe_kept_files(init_system, &created, purge, environment);
-        return Ok(report(&[note.to_owned()], &notes, output));
+        return Ok(print_removal(&[note.to_owned()], &notes, output));
     }
 
     let mut steps = Vec::new();
@@ -84,7 +56,7 @@ pub(super) fn run(
             created.unneeded(purge).iter().map(|path| format!("delete {}", path.display())),
         );
         steps.push("nothing was changed".to_owned());
-        return Ok(report(&steps, &[], output));
+        return Ok(print_removal(&steps, &[], output));
     }
 
     check_can_delete(&created.unneeded(purge))?;
@@ -110,7 +82,7 @@ pub(super) fn run(
     for other in other_instances::find(&invocation.command_names, &[]) {
         notes.push(format!("{} still updates records; {}", other.name, other.removal));
     }
-    Ok(report(&steps, &notes, output))
+    Ok(print_removal(&steps, &notes, output))
 }
 
 /// Fails if one of the files is on a read-only file system. The service would otherwise lose its
@@ -142,8 +114,8 @@ fn stop(init_system: &InitSystem) -> Result<(), Problem> {
 
 /// What the user may also want to delete.
 fn other_files(created: &CreatedFiles, environment: &Environment) -> Vec<String> {
-    let home = configuration::sudo_home(environment)
-        .or_else(|| environment.get("HOME").map(str::to_owned));
+    let home =
+        daemon::sudo_home(environment).or_else(|| environment.get("HOME").map(str::to_owned));
 
     let mut files = Vec::new();
     if let Some(home) = home {
@@ -196,16 +168,4 @@ fn describe_kept_files(
         notes.push(format!("kept {}, which `service install` did not create", join_and(&foreign)));
     }
     notes
-}
-
-fn report(steps: &[String], notes: &[String], output: &Output) -> Exit {
-    match output.format {
-        OutputFormat::Json => output.json(&json!({ "steps": steps, "notes": notes, "exit": 0 })),
-        OutputFormat::Text => {
-            for line in steps.iter().chain(notes) {
-                output.line(line);
-            }
-        }
-    }
-    Exit::Success
 }

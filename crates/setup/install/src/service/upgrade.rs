@@ -5,7 +5,8 @@
 
 use crate::service::files::{self, CreatedFiles};
 use crate::service::init_system::{InitSystem, succeeds};
-use crate::service::install::{self, InstallReport, StartPolicy};
+use crate::service::install::{self, StartPolicy};
+use crate::service::report::InstallReport;
 use dynflare_command::exit::Exit;
 use dynflare_command::obsolete_units::obsolete_units;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};

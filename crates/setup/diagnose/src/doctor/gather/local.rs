@@ -4,6 +4,8 @@ use crate::findings::{Finding, files};
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::error::os_error_text;
+#[cfg(windows)]
+use dynflare_net::windows::access::{FileAccess, FileAudience};
 use std::io::ErrorKind;
 use std::path::Path;
 
@@ -15,6 +17,10 @@ pub(super) fn check_files(
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
     let modes: Vec<_> = settings.files().iter().map(|path| (path.clone(), mode(path))).collect();
+    // An access list can name any other account, which is neither private nor public.
+    #[cfg(windows)]
+    let has_all_secrets =
+        has_all_secrets && modes.iter().all(|(path, _)| FileAccess::is_private(path));
     let mut findings = files::judge_permissions(&modes, notices, has_all_secrets, cleaner);
 
     findings.push(match &settings.state_dir.value {
@@ -32,10 +38,11 @@ fn mode(path: &Path) -> Option<u32> {
     Some(metadata.mode())
 }
 
-/// Other systems have no such permission bits.
-#[cfg(not(unix))]
-fn mode(_: &Path) -> Option<u32> {
-    None
+/// The permission bit that lets every user write, according to the access list.
+#[cfg(windows)]
+fn mode(path: &Path) -> Option<u32> {
+    let access = FileAccess::of(&std::fs::File::open(path).ok()?).ok()?;
+    Some(if access.writers == FileAudience::Everyone { 0o002 } else { 0 })
 }
 
 /// Whether the state directory exists, or why it cannot be used. The check does not write to it.

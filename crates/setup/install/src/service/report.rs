@@ -1,0 +1,175 @@
+//! What the commands of `dynflare service` print, which is the same on every system.
+
+use crate::service::ConfigChange;
+use crate::service::daemon::{self, daemon_status, wait_until, with_service_rights};
+use dynflare_command::daemon_config::DaemonConfig;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::output::Output;
+use dynflare_command::runtime::block_on;
+use dynflare_command::state_dirs::StateDirs;
+use dynflare_command::status;
+use dynflare_config::{Environment, SERVICE_CONFIG, Setting, is_root};
+use serde_json::json;
+use std::path::Path;
+use std::time::Duration;
+
+/// How long to wait for the first check after the start. A check may take longer if a provider is
+/// slow.
+const FIRST_CHECK_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// What an installation has done, or would do.
+#[derive(Default)]
+pub(super) struct InstallReport {
+    pub(super) steps: Vec<String>,
+    /// What the user should know.
+    pub(super) notes: Vec<String>,
+}
+
+impl InstallReport {
+    pub(super) fn print(&self, output: &Output) {
+        let Self { steps, notes } = self;
+        match output.format {
+            OutputFormat::Json => {
+                output.json(&json!({ "steps": steps, "notes": notes, "exit": 0 }));
+            }
+            OutputFormat::Text => {
+                for step in steps {
+                    output.line(step);
+                }
+                for note in notes {
+                    output.error(&format!("note: {note}"));
+                }
+            }
+        }
+    }
+
+    /// Prints the result of `service install`, and the records after the service's first check.
+    pub(super) fn print_with_records(
+        self,
+        change: ConfigChange,
+        state_dir: &Path,
+        invocation: &Invocation,
+        output: &Output,
+    ) {
+        let mut steps = self.steps;
+        if output.detail.is_brief()
+            && output.format == OutputFormat::Text
+            && invocation.steps == StepMode::Apply
+        {
+            steps =
+                vec![format!("the service uses {SERVICE_CONFIG}, and also starts with the system")];
+        }
+        let report = Self {
+            steps: [change.steps, steps].concat(),
+            notes: [change.notes, self.notes].concat(),
+        };
+        report.print(output);
+
+        match (output.format, invocation.steps) {
+            (OutputFormat::Json, _) => {}
+            (OutputFormat::Text, StepMode::Show) => output.line("nothing was changed"),
+            (OutputFormat::Text, StepMode::Apply) => {
+                // The status shows whether the check is still in progress, or the daemon has ended
+                // again.
+                wait_until(FIRST_CHECK_TIMEOUT, || {
+                    daemon_status(state_dir).is_none_or(|status| has_first_result(&status))
+                });
+                show_records(state_dir, output);
+            }
+        }
+    }
+}
+
+/// Whether the first check has ended. A slow provider answers after that.
+fn has_first_result(status: &serde_json::Value) -> bool {
+    let mut records = status["records"].as_array().into_iter().flatten();
+    !status["round"].is_null() && records.all(|record| record["unanswered"].is_null())
+}
+
+/// What the init system knows about the service.
+#[derive(Clone, Copy)]
+pub(super) struct ServiceState {
+    pub(super) is_installed: bool,
+    pub(super) is_running: bool,
+    /// Whether it has ended, and the init system waits before the next start.
+    pub(super) is_restarting: bool,
+    /// Whether it starts with the system, if that is known.
+    pub(super) is_enabled: Option<bool>,
+}
+
+impl ServiceState {
+    /// Prints the result of `service status`.
+    pub(super) fn print(self, state_dir: &Path, output: &Output) -> Exit {
+        let Self { is_installed, is_running, is_restarting, is_enabled } = self;
+        let exit = Exit::success_if(is_running);
+        if output.format == OutputFormat::Json {
+            output.json(&json!({
+                "running": is_running, "starts_with_system": is_enabled, "exit": exit.code()
+            }));
+            return exit;
+        }
+
+        let start = match is_enabled {
+            _ if is_restarting => ", because it has ended, but will be restarted soon",
+            Some(true) if !is_running => ", but will start with the system",
+            Some(true) => ", and starts with the system",
+            Some(false) => ", and does not start with the system",
+            None => "",
+        };
+        let state = if is_running { "running" } else { "not running" };
+        output.line(&format!("the service is {state}{start}"));
+
+        if !is_running {
+            let hint = if is_installed {
+                "`sudo dynflare service logs` may show the reason"
+            } else {
+                "to install it, run `sudo dynflare service install`"
+            };
+            output.hint(hint);
+        } else if is_root() {
+            show_records(state_dir, output);
+        } else {
+            output.hint("for the status of the records, run `sudo dynflare service status`");
+        }
+        exit
+    }
+}
+
+/// Prints the status of the daemon.
+fn show_records(state_dir: &Path, output: &Output) {
+    let show = |environment: &Environment| {
+        let state_dirs =
+            StateDirs::of(&Setting::from_default(Some(daemon::state_dir(state_dir, environment))));
+        let arguments = daemon::service_arguments();
+
+        let daemon_config = DaemonConfig::find(environment, &arguments);
+        block_on(
+            output.format,
+            status::run(
+                &status::Args::default(),
+                &state_dirs,
+                daemon_config,
+                &arguments,
+                environment,
+                output,
+            ),
+        )
+    };
+    if let Err(problem) = with_service_rights(show) {
+        output.problem(&problem);
+    }
+}
+
+/// Prints the result of `service uninstall`.
+pub(super) fn print_removal(steps: &[String], notes: &[String], output: &Output) -> Exit {
+    match output.format {
+        OutputFormat::Json => output.json(&json!({ "steps": steps, "notes": notes, "exit": 0 })),
+        OutputFormat::Text => {
+            for line in steps.iter().chain(notes) {
+                output.line(line);
+            }
+        }
+    }
+    Exit::Success
+}

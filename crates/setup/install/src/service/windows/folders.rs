@@ -1,0 +1,117 @@
+//! The folders of the service, and who may use them.
+//!
+//! | folder | the service may | other users may |
+//! |---|---|---|
+//! | of the binary | run it | run it |
+//! | of the configuration | read its files, and change them if the web UI is on | list it |
+//! | of the state | change its files | do nothing |
+//!
+//! Administrators and the system may do everything. No folder inherits rights, because every user
+//! can read and create files below `C:\ProgramData`.
+
+use crate::service::windows::at_path;
+use dynflare_command::output_file::paths_in;
+use dynflare_config::windows_owner::check_owner;
+use dynflare_config::{SERVICE_CONFIG_DIR, SERVICE_STATE_DIR};
+use dynflare_net::windows::access::{AccessInheritance, set_access};
+use dynflare_net::windows::service::{ACCOUNT_SID, PROGRAM};
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+
+/// Full access for the system and administrators, also to the files (`OI`) and folders (`CI`)
+/// below.
+const FULL_ACCESS: &str = "(A;OICI;FA;;;SY)(A;OICI;FA;;;BA)";
+
+/// "Read & execute".
+const READ: &str = "0x1200a9";
+
+/// The same with `FILE_ADD_FILE` and `FILE_ADD_SUBDIRECTORY`. It does not allow deleting or
+/// renaming the folder.
+const READ_AND_ADD: &str = "0x1200af";
+
+/// "Modify".
+const MODIFY: &str = "0x1301bf";
+
+/// What the service may do with the files in a folder.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ServiceRights {
+    Read,
+    Change,
+}
+
+impl ServiceRights {
+    /// The rights for the folder of a configuration.
+    pub(super) fn for_config(has_page: bool) -> Self {
+        if has_page { Self::Change } else { Self::Read }
+    }
+
+    /// The entries of the access list.
+    fn entries(self) -> String {
+        match self {
+            Self::Read => format!("(A;OICI;{READ};;;{ACCOUNT_SID})"),
+            Self::Change => {
+                format!("(A;;{READ_AND_ADD};;;{ACCOUNT_SID})(A;OICIIO;{MODIFY};;;{ACCOUNT_SID})")
+            }
+        }
+    }
+}
+
+/// The folder of the service's binary.
+pub(super) fn program_dir() -> &'static Path {
+    Path::new(PROGRAM).parent().expect("invariant: the path has a folder")
+}
+
+/// Fails if one of the folders, or something in it, belongs to another user.
+pub(super) fn check_owners() -> io::Result<()> {
+    for folder in [Path::new(SERVICE_CONFIG_DIR), program_dir()] {
+        visit(folder, &check_owner)?;
+    }
+    Ok(())
+}
+
+/// Creates the folder of the binary if it is missing, and sets its rights.
+pub(super) fn protect_program_dir() -> io::Result<()> {
+    protect(program_dir(), &format!("(A;OICI;{READ};;;BU){}", ServiceRights::Read.entries()))
+}
+
+/// The same for the folder of the configuration, and the state directory in it.
+pub(super) fn protect_config_dir(rights: ServiceRights) -> io::Result<()> {
+    // With the list of files, the commands of other users can see that there is a service.
+    protect(Path::new(SERVICE_CONFIG_DIR), &format!("(A;;{READ};;;BU){}", rights.entries()))?;
+    protect(Path::new(SERVICE_STATE_DIR), &ServiceRights::Change.entries())
+}
+
+fn protect(folder: &Path, entries: &str) -> io::Result<()> {
+    match fs::create_dir(folder) {
+        Err(error) if error.kind() != ErrorKind::AlreadyExists => {
+            return Err(at_path(folder)(error));
+        }
+        _ => check_owner(folder)?,
+    }
+    set_access(folder, &format!("{FULL_ACCESS}{entries}"), AccessInheritance::Disabled)
+        .map_err(at_path(folder))?;
+
+    // Until now, another user may have been able to create a file. And one that was moved here has
+    // kept its rights. The state directory has its own list, and the service may be using it.
+    let inherit = |path: &Path| {
+        check_owner(path)?;
+        set_access(path, "(A;;FA;;;BA)", AccessInheritance::Enabled).map_err(at_path(path))
+    };
+    for path in paths_in(folder) {
+        if path != Path::new(SERVICE_STATE_DIR) {
+            visit(&path, &inherit)?;
+        }
+    }
+    Ok(())
+}
+
+/// Calls `action` for a path and everything below it. It must fail for a link. Missing files are
+/// skipped, because a running service deletes its temporary ones.
+fn visit(path: &Path, action: &dyn Fn(&Path) -> io::Result<()>) -> io::Result<()> {
+    match action(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        result => result?,
+    }
+    paths_in(path).try_for_each(|inner| visit(&inner, action))
+}
