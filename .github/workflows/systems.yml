@@ -1,4 +1,5 @@
 # Builds the program on macOS, Windows, FreeBSD and ARM, and runs the demo and the tests that are portable.
+# On Windows, it also tests the service.
 name: systems
 on:
   push:
@@ -26,6 +27,11 @@ jobs:
       # The other unit tests need the testkit, which only compiles on Linux, or addresses such as 127.0.0.2.
       - run: cargo test --locked --lib
         if: runner.os == 'Linux'
+      # Tests what Wine cannot show: the service's account, its permissions, and the restart after a crash.
+      - run: .github/windows-service.ps1 target/debug/dynflare.exe
+        if: runner.os == 'Windows'
+        shell: pwsh
+        timeout-minutes: 15
 
   freebsd:
     runs-on: ubuntu-24.04

@@ -1,6 +1,6 @@
 //! Installation: `dynflare service`, the files that `dynflare generate` creates, Kubernetes
-//! manifests, the container image, the packages for OpenWrt, NixOS and Home Assistant, and the
-//! tasks for a release.
+//! manifests, the container image, the packages for OpenWrt, NixOS and Home Assistant, Windows,
+//! and the tasks for a release.
 
 mod docker;
 mod generate;
@@ -17,6 +17,8 @@ mod openwrt;
 mod release;
 #[cfg(target_os = "linux")]
 mod service;
+#[cfg(target_os = "linux")]
+mod windows;
 
 use std::path::Path;
 

@@ -38,12 +38,18 @@ const DENY: &[&str] =
 /// Builds the tests of all suites. The pattern also selects the system tests.
 const BUILD: &[&str] = &["test", "--workspace", "--no-run", "--lib", "--bins", "--test=*"];
 
+/// Builds the program for the test under Wine, if this machine can.
+const WINDOWS_BUILD: &str = "tests/system/install/windows/build.sh";
+
 /// The packages that can replace a part of the C compiler.
 const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
 
 /// Installs what the tests need; the error names what could not be installed.
 pub(crate) fn install() -> Result<(), String> {
-    let missing = install_all(PackageInstaller::after_question());
+    let mut missing = install_all(PackageInstaller::after_question());
+    // The tests have no network, in which cargo could download the crates for Windows.
+    missing.extend(show_output(build_command(WINDOWS_BUILD).arg("--fetch")).err());
+
     if missing.is_empty() { Ok(()) } else { Err(missing.join("\n")) }
 }
 
@@ -74,6 +80,7 @@ pub(crate) fn run() -> Result<(), String> {
             build_command("tests/system/install/small-program.sh").arg(target_folder()),
         );
     }
+    report.check("program for Windows", build_command(WINDOWS_BUILD).arg(target_folder()));
     if downloads::cargo_deny().exists() {
         report.check("dependencies", Command::new(downloads::cargo_deny()).args(DENY));
     }

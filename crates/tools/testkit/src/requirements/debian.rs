@@ -98,7 +98,10 @@ pub const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/bin/umount", "mount"),
     ("/usr/bin/unshare", "util-linux"),
     ("/usr/bin/wg", "wireguard-tools"),
+    ("/usr/bin/wine", "wine"),
+    ("/usr/bin/wineserver", "wine"),
     ("/usr/bin/wireguard-go", "wireguard-go"),
+    ("/usr/bin/x86_64-w64-mingw32-gcc", "gcc-mingw-w64-x86-64-win32"),
     ("/usr/bin/zsh", "zsh"),
     ("/usr/lib/systemd/systemd", "systemd"),
     ("/usr/sbin/chroot", "coreutils"),
@@ -139,6 +142,8 @@ pub const FILES: &[(&str, &str)] = &[
     // recommends.
     ("/usr/share/doc/dbus/copyright", "dbus"),
     ("/usr/share/doc/libnss-systemd/copyright", "libnss-systemd"),
+    // The 64-bit part of Wine.
+    ("/usr/lib/wine/wine64", "wine64"),
     // For Docker.
     ("/usr/share/doc/libdevmapper1.02.1/copyright", "libdevmapper1.02.1"),
     // The names of protocols, for ddclient and nft.

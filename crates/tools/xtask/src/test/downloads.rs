@@ -9,6 +9,8 @@ enum Source {
     /// Installs these packages of conda-forge with `micromamba`, the only way to get some servers
     /// without a container.
     Conda(&'static [&'static str]),
+    /// The same for one package without its dependencies.
+    CondaFiles(&'static str),
     /// Unpacks these packages of Debian, because installing them would start a service.
     Debian(&'static [&'static str]),
     /// Creates a virtual environment with pip, which the others share.
@@ -88,6 +90,8 @@ const DOWNLOADS: &[(&str, Source, &[&str])] = &[
         ),
         &[],
     ),
+    // The source code of the standard library, which is compiled for Windows.
+    ("rust-src", Source::CondaFiles("rust-src=1.95.0"), &[]),
     ("web-servers", Source::Conda(&["caddy=2.11.2", "traefik=3.7.1"]), &[]),
     // The first brings the JSON Schemas of schemastore.org.
     ("workflow", Source::Pypi(&["check-jsonschema==0.40.0", "zizmor==1.33.1"]), &[]),
@@ -117,7 +121,7 @@ fn download(folder: &Path, source: &Source, finish: &[&str]) -> Result<(), Strin
             packages.join("\n")
         }
         Source::Pip => "pip".to_owned(),
-        Source::Npm(manifest) => (*manifest).to_owned(),
+        Source::CondaFiles(text) | Source::Npm(text) => (*text).to_owned(),
         Source::NpmFiles(package, files) => format!("{package}\n{}", files.join("\n")),
     };
     if fs::read_to_string(&complete).is_ok_and(|installed| installed == wanted) {
@@ -127,13 +131,8 @@ fn download(folder: &Path, source: &Source, finish: &[&str]) -> Result<(), Strin
     let _ = fs::remove_dir_all(folder);
     fs::create_dir_all(folder).map_err(|error| error.to_string())?;
     match source {
-        Source::Conda(packages) => {
-            // With a relative path, it installs nothing.
-            let prefix = folder.display().to_string();
-            let install = ["create", "--yes", "--quiet", "--prefix", &prefix];
-            let channel = ["--override-channels", "--channel", "conda-forge"];
-            run("micromamba", &[&install[..], &channel, packages].concat(), folder)?;
-        }
+        Source::Conda(packages) => install_from_conda(packages, folder)?,
+        Source::CondaFiles(package) => install_from_conda(&["--no-deps", package], folder)?,
         Source::Debian(packages) => {
             let download = [&["download"], *packages].concat();
             // A new system has no lists of packages.
@@ -179,6 +178,14 @@ fn download(folder: &Path, source: &Source, finish: &[&str]) -> Result<(), Strin
     }
     // Written last, because this file marks a complete installation.
     fs::write(complete, wanted).map_err(|error| error.to_string())
+}
+
+fn install_from_conda(arguments: &[&str], folder: &Path) -> Result<(), String> {
+    // With a relative path, it installs nothing.
+    let prefix = folder.display().to_string();
+    let install = ["create", "--yes", "--quiet", "--prefix", &prefix];
+    let channel = ["--override-channels", "--channel", "conda-forge"];
+    run("micromamba", &[&install[..], &channel, arguments].concat(), folder)
 }
 
 fn run(program: &str, arguments: &[&str], folder: &Path) -> Result<(), String> {
