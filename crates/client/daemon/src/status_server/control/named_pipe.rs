@@ -26,6 +26,8 @@ use tokio::net::windows::named_pipe::{ClientOptions, NamedPipeServer, ServerOpti
 use tokio::sync::{Mutex, watch};
 use tokio::task::JoinSet;
 
+pub use ControlPipe as ControlSocket;
+
 /// The file in the state directory that identifies the pipe.
 pub const NAME: &str = "control.pipe";
 
@@ -39,13 +41,13 @@ const BUSY_DELAY: Duration = Duration::from_millis(20);
 
 /// The daemon's end of the pipe. Dropping it removes the file.
 #[derive(Debug)]
-pub struct ControlSocket {
+pub struct ControlPipe {
     path: PathBuf,
     _file: File,
     _task: JoinSet<()>,
 }
 
-impl ControlSocket {
+impl ControlPipe {
     /// Creates the pipe, and its file in the state directory. Needs a tokio runtime.
     pub fn start(
         folder: &Path,
