@@ -43,7 +43,13 @@ fn as_root(arguments: &[&str]) -> RootCommand {
 
     let mut command = Command::new(words[0]);
     command.args(&words[1..]);
-    RootCommand { command, line: words.into_iter().map(shell::quote).join(" ") }
+
+    let mut quoted = words.into_iter().map(shell::quote).collect_vec();
+    if cfg!(windows) {
+        // PowerShell needs more than quotes to start a program.
+        quoted[0].clone_from(&shell::CommandReader::current().program.path);
+    }
+    RootCommand { command, line: quoted.join(" ") }
 }
 
 fn install_command(config: &NewServiceConfig) -> RootCommand {

@@ -24,6 +24,7 @@ const FAILURE_MEMORY: Duration = Duration::from_secs(3600);
 /// How long the service may take to start or to stop. A virus scanner first reads a new binary.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
+const ERROR_INVALID_LEVEL: i32 = 124;
 const ERROR_SERVICE_ALREADY_RUNNING: i32 = 1056;
 
 /// Creates the service, or gives an existing one the settings of this version.
@@ -57,7 +58,12 @@ pub(super) fn register() -> io::Result<()> {
 fn configure(service: &Service) -> windows_service::Result<()> {
     service.set_description(DESCRIPTION)?;
     // The daemon also tries again after an error at its start, such as an invalid configuration.
-    service.set_failure_actions_on_non_crash_failures(true)?;
+    match service.set_failure_actions_on_non_crash_failures(true) {
+        // Wine lacks this setting.
+        Err(windows_service::Error::Winapi(error))
+            if error.raw_os_error() == Some(ERROR_INVALID_LEVEL) => {}
+        result => result?,
+    }
 
     let restart = |seconds| ServiceAction {
         action_type: ServiceActionType::Restart,
