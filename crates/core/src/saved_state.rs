@@ -12,8 +12,6 @@ use crate::dns_state::DnsState;
 use crate::incident::Incidents;
 use crate::known_zones::{KnownZones, ZoneQuery};
 use crate::left_name::LeftName;
-use crate::map_changes::apply_changes;
-use crate::name::DomainName;
 use crate::notice::ShownNotices;
 use crate::plan::{KnownValues, ObservedRecords, PlanEffect, PlannedChange, Steps};
 use crate::record::{AccountRrSetKey, contains_content, without};
@@ -28,6 +26,7 @@ use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+mod all_fields;
 mod apps;
 mod details;
 mod dns;
@@ -62,9 +61,6 @@ pub const STATE_FILE_NAME: &str = "memory.json";
 
 /// How long a change is stored, in seconds.
 pub const KEPT_FOR: u64 = 24 * 60 * 60;
-
-/// How long it is stored that a deleted record was proxied, in seconds.
-const PROXY_KEPT_FOR: u64 = 90 * 24 * 60 * 60;
 
 /// How many changes of one record set are stored, and how many unconfirmed values.
 pub const KEPT: usize = 32;
@@ -513,44 +509,6 @@ impl SavedState {
         }
     }
 
-    /// Removes the state of deleted records, unless `is_used` accepts their name. The names of
-    /// services may change often. A recent change is kept, because the safety checks limit their
-    /// number. A proxied record is kept for 90 days, so that an app that returns after a holiday
-    /// does not reveal the address.
-    pub fn forget_deleted_records(&mut self, now: u64, is_used: impl Fn(&DomainName) -> bool) {
-        self.places.retain(|key, entry| {
-            let has_values =
-                !entry.published.is_empty() || !entry.intended.is_empty() || entry.sent.is_some();
-            let is_recent = |change: &PastChange| change.at.abs_diff(now) < KEPT_FOR;
-            let was_recently_proxied = self.details.get(key).is_some_and(|details| details.proxied)
-                && entry.written.is_some_and(|at| at.abs_diff(now) < PROXY_KEPT_FOR);
-
-            has_values
-                || entry.changes.iter().any(is_recent)
-                || was_recently_proxied
-                || is_used(&key.key.name)
-        });
-
-        let is_kept =
-            |key: &AccountRrSetKey| self.places.contains_key(key) || is_used(&key.key.name);
-        self.details.retain(|key, _| is_kept(key));
-        self.wordings.retain(|key, _| is_kept(key));
-        self.dns.retain(|key, _| is_kept(key));
-        self.dns_states.retain(|key, _| is_kept(key));
-        self.waits.retain(|key, _| is_kept(key));
-        self.unmanaged.retain(|key, _| is_kept(key));
-        self.other_addresses.retain(|key, _| is_kept(key));
-        self.jobs.retain(|key, _| is_kept(key));
-        self.outdated.retain(|key, _| is_kept(key));
-        self.adopted.retain(|key, _| is_kept(key));
-        self.left_alone.retain(|key, _| is_used(&key.key.name));
-    }
-
-    /// Removes the state of a record set.
-    pub fn forget(&mut self, key: &AccountRrSetKey) {
-        self.places.remove(key);
-    }
-
     /// Removes what is too old to matter.
     pub fn prune(&mut self, now: u64) {
         for entry in self.places.values_mut() {
@@ -561,55 +519,6 @@ impl SavedState {
         self.stops.retain(|_, suspension| suspension.remaining(now).is_some());
     }
 
-    /// Whether later processes would make the same decisions and notifications with both states.
-    /// The history of sources is ignored, as are failures without a notification.
-    pub fn is_equivalent_to(&self, other: &Self) -> bool {
-        self.places == other.places
-            && self.uplinks == other.uplinks
-            && self.routes == other.routes
-            && self.wide_votes == other.wide_votes
-            && self.stops == other.stops
-            && self.refusals == other.refusals
-            && self.waits == other.waits
-            && self.notices == other.notices
-            && self.services == other.services
-            && self.details == other.details
-            && self.wordings == other.wordings
-            && self.has_same_dns(other)
-            && self.unmanaged == other.unmanaged
-            && self.other_addresses == other.other_addresses
-            && self.kept == other.kept
-            && self.dropped == other.dropped
-            && self.jobs == other.jobs
-            && self.outdated == other.outdated
-            && self.adopted == other.adopted
-            && self.left_alone == other.left_alone
-            && self.troubles.has_same_notifications(&other.troubles)
-    }
-
-    /// What another machine needs to continue the work: the state of the records, of their
-    /// providers and of the services that request them. The rest describes the network of this
-    /// machine, or what its log contains.
-    #[must_use]
-    pub fn shared_part(&self) -> Self {
-        let mut shared = Self::default();
-        shared.adopt_shared_part(self.clone());
-        shared
-    }
-
-    /// Replaces that part by the state of another machine.
-    pub fn adopt_shared_part(&mut self, shared: Self) {
-        let Self { places, stops, troubles, services, details, unmanaged, refusals, .. } = shared;
-        (self.places, self.stops, self.troubles, self.services) =
-            (places, stops, troubles, services);
-        (self.details, self.unmanaged, self.refusals) = (details, unmanaged, refusals);
-        self.wordings = shared.wordings;
-        self.kept = shared.kept;
-        self.dropped = shared.dropped;
-        self.outdated = shared.outdated;
-        self.adopted = shared.adopted;
-    }
-
     /// All entries in order, for saving.
     pub fn entries(&self) -> impl Iterator<Item = (&AccountRrSetKey, &SavedRrSetState)> {
         self.places.iter()
@@ -618,18 +527,6 @@ impl SavedState {
     /// Restores a saved entry.
     pub fn restore(&mut self, key: AccountRrSetKey, entry: SavedRrSetState) {
         self.places.insert(key, entry);
-    }
-
-    /// Applies the changes of the record sets and of their failures between `before` and `after`.
-    #[doc(hidden)]
-    pub fn merge_records(&mut self, before: &Self, after: &Self) {
-        apply_changes(&mut self.places, &before.places, &after.places);
-        apply_changes(&mut self.stops.0, &before.stops.0, &after.stops.0);
-        apply_changes(&mut self.refusals, &before.refusals, &after.refusals);
-        apply_changes(&mut self.troubles.0, &before.troubles.0, &after.troubles.0);
-        apply_changes(&mut self.outdated, &before.outdated, &after.outdated);
-        apply_changes(&mut self.adopted, &before.adopted, &after.adopted);
-        apply_changes(&mut self.left_alone, &before.left_alone, &after.left_alone);
     }
 
     /// The entry of a record set, which is created if it is missing.

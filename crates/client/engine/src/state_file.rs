@@ -18,7 +18,6 @@ use std::path::{Path, PathBuf};
 use thiserror::Error;
 
 mod idle;
-mod merge;
 #[cfg(test)]
 mod tests;
 
@@ -244,8 +243,8 @@ impl StateFile {
         let (bytes, is_unmerged) = match changed_file {
             // Two cron jobs may run at the same time, so only the changes since the file was read
             // are applied.
-            Some(current) => {
-                let merged = merge::merge(current, base, saved_state);
+            Some(mut merged) => {
+                merged.merge(base, saved_state);
                 (render(&merged), merged == *saved_state)
             }
             None => (render(saved_state), true),
@@ -285,16 +284,18 @@ impl StateFile {
 
     /// Applies the changes that other processes have made in the file since it was last read or
     /// written to `saved_state`.
-    pub fn refresh(&mut self, saved_state: SavedState) -> SavedState {
+    pub fn refresh(&mut self, mut saved_state: SavedState) -> SavedState {
         if self.contains_base() {
             return saved_state;
         }
         let Ok(Some(current)) = load(&self.path) else { return saved_state };
-        let saved_state = match &self.base {
-            Some(base) => merge::merge(saved_state, base, &current),
+        if let Some(base) = &self.base {
+            saved_state.merge(base, &current);
+        } else {
             // The file can be read for the first time. What this process knows is newer.
-            None => merge::merge(current.clone(), &SavedState::default(), &saved_state),
-        };
+            let own = std::mem::replace(&mut saved_state, current.clone());
+            saved_state.merge(&SavedState::default(), &own);
+        }
         self.base = Some(current);
         self.base_hash = None;
         saved_state

@@ -1,7 +1,6 @@
 //! What is stored about a record in addition to its values: its options, and what the status shows
 //! about it.
 
-use crate::map_changes::apply_changes;
 use crate::record::{AccountRrSetKey, RecordAttributes};
 use crate::saved_state::SavedState;
 #[cfg(feature = "serde")]
@@ -115,49 +114,5 @@ impl SavedState {
         let proxy_off = saved.as_ref().and_then(|saved| saved.proxied).filter(|proxied| !proxied);
         *saved =
             Some(RecordAttributes { proxied: options.proxied.or(proxy_off), ..options.clone() });
-    }
-
-    /// Gives a record set the values and details that it has in `other`. If it has none there, it
-    /// is forgotten.
-    pub fn reset_record(&mut self, key: &AccountRrSetKey, other: &Self) {
-        self.places.remove(key);
-        self.places.extend(other.places.get(key).map(|entry| (key.clone(), entry.clone())));
-
-        self.details.remove(key);
-        self.details.extend(other.details(key).map(|details| (key.clone(), details.clone())));
-        self.wordings.remove(key);
-        self.wordings.extend(other.wordings.get(key).map(|wording| (key.clone(), wording.clone())));
-        self.note_dns_state(key, other.dns_state(key));
-
-        self.note_seen_addresses(key, other.other_addresses.get(key).cloned().unwrap_or_default());
-        match other.kept.get(key) {
-            Some(kept) => self.note_kept(key, kept.clone()),
-            None => self.forget_kept(key),
-        }
-
-        self.dropped.remove(key);
-        self.dropped.extend(other.dropped.get(key).map(|entry| (key.clone(), entry.clone())));
-
-        self.jobs.remove(key);
-        self.jobs.extend(other.job(key).map(|job| (key.clone(), job.clone())));
-    }
-
-    /// Applies the changes of details between `before` and `after`.
-    pub fn merge_details(&mut self, before: &Self, after: &Self) {
-        apply_changes(&mut self.details, &before.details, &after.details);
-        apply_changes(&mut self.wordings, &before.wordings, &after.wordings);
-        apply_changes(&mut self.waits, &before.waits, &after.waits);
-        apply_changes(&mut self.other_addresses, &before.other_addresses, &after.other_addresses);
-        apply_changes(&mut self.kept, &before.kept, &after.kept);
-        apply_changes(&mut self.dropped, &before.dropped, &after.dropped);
-        apply_changes(&mut self.jobs, &before.jobs, &after.jobs);
-        apply_changes(&mut self.large_zones, &before.large_zones, &after.large_zones);
-        self.merge_dns(before, after);
-
-        for key in before.unmanaged.keys().chain(after.unmanaged.keys()) {
-            if before.unmanaged_values(key) != after.unmanaged_values(key) {
-                self.note_unmanaged(key, after.unmanaged_values(key).to_vec());
-            }
-        }
     }
 }
