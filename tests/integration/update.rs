@@ -13,11 +13,11 @@ mod ownership;
 mod paused;
 #[cfg(unix)]
 mod provider_facts;
-mod proxied_wildcard;
 mod push;
 mod record_policies;
 #[cfg(unix)]
 mod refusals;
 mod resilience;
+mod revealed_address;
 mod sessions;
 mod zones;

@@ -81,8 +81,12 @@ async fn a_name_needs_no_ipv6() {
 #[dynflare_testkit::test]
 async fn accepts_several_names_with_options_wildcards_and_other_scripts() {
     let lab = world().await;
-    let names =
-        ["home.example.org?proxied=true", "*.example.org", "nas.lab.example.org", "bücher.example"];
+    let names = [
+        "home.example.org?proxied=true",
+        "*.example.org?proxied=false",
+        "nas.lab.example.org",
+        "bücher.example",
+    ];
     run_with(&lab, "203.0.113.7\n", &names).await.exits(0).warns("");
     let home = lab.cloudflare.records("example.org");
     let home = home.iter().find(|record| record.name == "home.example.org").expect("the record");

@@ -14,6 +14,7 @@ pub mod round;
 pub mod state;
 pub mod state_file;
 mod system;
+pub mod zone_listing;
 
 pub use dynflare_net::clock::unix_now as now;
 pub use system::seed;

@@ -77,11 +77,11 @@ fn address_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> 
         .collect()
 }
 
-/// The warning about a new name below a proxied wildcard.
+/// The warning about a new record that publishes an address which the proxy has hidden.
 fn revealed_address_warning(event: &RecordEvent) -> Option<Explanation> {
-    let wildcard = event.provider.proxied_wildcard()?;
+    let proxied = event.provider.bypassed_proxy()?;
     let cause = format!(
-        "unlike {wildcard}, this hostname does not use Cloudflare's proxy, so its IP address \
+        "unlike {proxied}, this hostname does not use Cloudflare's proxy, so its IP address \
              becomes public"
     );
     let step = match &event.entry.service {

@@ -22,9 +22,9 @@ pub struct ReadableFacts {
     pub non_addresses: Vec<String>,
     /// Whether an address record of this name is proxied after the round, if that is known.
     pub is_name_proxied: Option<bool>,
-    /// The proxied wildcard that has answered for the name, if this new record reveals its address
-    /// unasked.
-    pub proxied_wildcard: Option<DomainName>,
+    /// If this new record reveals its address unasked: the proxied wildcard that has answered for
+    /// the name, or a proxied hostname with the same address.
+    pub bypassed_proxy: Option<DomainName>,
     /// What has happened to an app because its hostname existed before.
     pub app_finding: Option<AppFinding>,
 }
@@ -88,9 +88,9 @@ impl ProviderFacts {
         self.readable()?.is_name_proxied
     }
 
-    /// See [`ReadableFacts::proxied_wildcard`].
-    pub fn proxied_wildcard(&self) -> Option<&DomainName> {
-        self.readable()?.proxied_wildcard.as_ref()
+    /// See [`ReadableFacts::bypassed_proxy`].
+    pub fn bypassed_proxy(&self) -> Option<&DomainName> {
+        self.readable()?.bypassed_proxy.as_ref()
     }
 
     /// See [`ReadableFacts::app_finding`].

@@ -16,7 +16,7 @@ use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::restrictions::{RecordsInDoubt, RestrictionFacts};
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
 use crate::round::readable::{
-    non_addresses, proxied_names, proxied_wildcards, read_back, saved_results,
+    non_addresses, proxied_names, read_back, revealed_addresses, saved_results,
 };
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::batch::UpdateBatch;
@@ -91,7 +91,7 @@ impl<'a> ListedZone<'a> {
         self.update_postponed_apps(apps, postponed, &mut events).await;
 
         proxied_names::note_proxied_names(&self.listing, &mut events);
-        proxied_wildcards::note_proxied_wildcards(&self.zone, &self.listing, &mut events).await;
+        revealed_addresses::note_revealed_addresses(&self.zone, &mut events).await;
         events
     }
 

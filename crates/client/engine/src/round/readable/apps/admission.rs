@@ -49,7 +49,7 @@ impl AdmittedApp {
         let has_proxy = event.is_proxied() == Some(true);
         if let ProviderFacts::Readable(facts) = &mut event.provider {
             facts.app_finding = self.finding;
-            facts.proxied_wildcard = self.lost_proxy.filter(|_| !has_proxy);
+            facts.bypassed_proxy = self.lost_proxy.filter(|_| !has_proxy);
         }
     }
 }
