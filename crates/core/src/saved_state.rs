@@ -39,6 +39,7 @@ mod release;
 #[cfg(test)]
 mod tests;
 mod unfinished;
+mod watch;
 mod wide_votes;
 
 use apps::Adoption;
@@ -52,6 +53,8 @@ pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRe
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
 #[doc(hidden)]
 pub use release::ReleaseScope;
+#[doc(hidden)]
+pub use watch::{HostnameWatch, LeftBehindName, RecordListKind, ZoneFindings};
 #[doc(hidden)]
 pub use wide_votes::WideVoteResults;
 
@@ -246,6 +249,8 @@ pub struct SavedState {
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
     large_zones: BTreeMap<ZoneQuery, LargeZone>,
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    watch: HostnameWatch,
 }
 
 impl SavedState {

@@ -39,6 +39,7 @@ impl SavedState {
             outdated,
             adopted,
             left_alone,
+            watch,
             // `has_same_dns` compares these, without their times.
             dns: _,
             dns_states: _,
@@ -69,6 +70,7 @@ impl SavedState {
             && *outdated == other.outdated
             && *adopted == other.adopted
             && *left_alone == other.left_alone
+            && *watch == other.watch
             && troubles.has_same_notifications(&other.troubles)
     }
 
@@ -97,6 +99,7 @@ impl SavedState {
             dropped,
             outdated,
             adopted,
+            watch,
             // These describe the network of the other machine.
             uplinks: _,
             routes: _,
@@ -127,6 +130,7 @@ impl SavedState {
         self.dropped = dropped;
         self.outdated = outdated;
         self.adopted = adopted;
+        self.watch = watch;
     }
 
     /// Applies all changes between `before` and `after`. Two processes that have read the same
@@ -141,6 +145,7 @@ impl SavedState {
             notices,
             zones,
             services,
+            watch,
             // `merge_records` handles these.
             places: _,
             stops: _,
@@ -168,6 +173,7 @@ impl SavedState {
         routes.merge(&before.routes, &after.routes);
         wide_votes.merge(&before.wide_votes, &after.wide_votes);
         notices.merge(&before.notices, &after.notices);
+        watch.merge(&before.watch, &after.watch);
 
         for (uplink, family, last_seen) in after.uplinks.observations() {
             if before.uplinks.observation(uplink, family) != Some(last_seen) {
@@ -249,6 +255,7 @@ impl SavedState {
             // `forget_ended_services` decides about these.
             services: _,
             // These are not about single records.
+            watch: _,
             uplinks: _,
             routes: _,
             wide_votes: _,
@@ -311,6 +318,7 @@ impl SavedState {
             adopted: _,
             left_alone: _,
             // These are not about single records.
+            watch: _,
             uplinks: _,
             routes: _,
             wide_votes: _,
@@ -355,6 +363,7 @@ impl SavedState {
             adopted: _,
             left_alone: _,
             // These are not about single records.
+            watch: _,
             uplinks: _,
             routes: _,
             wide_votes: _,

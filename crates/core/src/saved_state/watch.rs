@@ -1,0 +1,341 @@
+//! What is stored to notice hostnames that a change of address has left behind: this machine's
+//! recent addresses, when each zone was listed, and what the user was told.
+//!
+//! Cron jobs for different zones can share one state. An address is therefore not removed after a
+//! listing. Instead, each zone has the time of its last one, which shows the addresses that it has
+//! covered. All times are in seconds since 1970-01-01 UTC.
+
+use crate::address::Family;
+use crate::known_zones::ZoneQuery;
+use crate::map_changes::apply_changes;
+use crate::name::DomainName;
+use crate::record::RecordType;
+use crate::saved_state::SavedState;
+#[cfg(feature = "serde")]
+use crate::serialization::{is_default, rows};
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::net::IpAddr;
+
+#[cfg(test)]
+mod tests;
+
+const HOUR: u64 = 60 * 60;
+const DAY: u64 = 24 * HOUR;
+
+/// How long after a change an address is searched for. By then, a router or an hourly client has
+/// updated its own hostnames.
+const WAIT: u64 = HOUR + 5 * 60;
+
+/// The shortest time between two listings of a zone.
+const LISTING_INTERVAL: u64 = HOUR;
+
+/// How long an address waits for a successful listing, and how long the result of one is shown.
+const MAX_AGE: u64 = 7 * DAY;
+
+/// How long a hostname must be missing from the results before it is announced again.
+const QUIET_TIME: u64 = 30 * DAY;
+
+/// How many replaced addresses are saved, apart from those that a hostname still has.
+const MAX_WAITING: usize = 100;
+
+/// The state of the search for hostnames that were left behind.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+pub struct HostnameWatch {
+    addresses: BTreeMap<IpAddr, OwnAddress>,
+    #[cfg_attr(feature = "serde", serde(with = "rows", skip_serializing_if = "is_default"))]
+    zones: BTreeMap<ZoneQuery, WatchedZone>,
+    /// When a listing has last shown each hostname that the user was told about.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    announced: BTreeMap<DomainName, u64>,
+}
+
+/// An address that this machine has detected, and that a record has had.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+struct OwnAddress {
+    /// When another address has replaced it. `None` while it is current.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    replaced: Option<u64>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+struct WatchedZone {
+    /// When the last listing began, even if it failed.
+    tried: u64,
+    /// When the last successful one began.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    listed: Option<u64>,
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    found: ZoneFindings,
+}
+
+/// The hostnames of one zone that were left behind.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+pub struct ZoneFindings {
+    /// Those that are saved.
+    pub hostnames: Vec<LeftBehindName>,
+    /// How many more there are.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub unsaved: usize,
+    /// The previous addresses of all of them.
+    addresses: BTreeSet<IpAddr>,
+    /// The option `zone_id`, if the user's entries need it.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub zone_id: Option<String>,
+    /// Where the user adds them. `dynflare status` may lack the variables of a cron job.
+    pub list: RecordListKind,
+}
+
+/// A hostname that still has a previous address of this machine.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct LeftBehindName {
+    /// The hostname.
+    pub name: DomainName,
+    /// Its types with a current or a previous address.
+    pub types: Vec<RecordType>,
+    /// Its previous addresses, at most one of each family.
+    pub addresses: Vec<IpAddr>,
+}
+
+/// Where a job lists its hostnames.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(
+    feature = "serde",
+    derive(serde::Serialize, serde::Deserialize),
+    serde(rename_all = "kebab-case")
+)]
+pub enum RecordListKind {
+    /// In the configuration file.
+    #[default]
+    File,
+    /// In the environment variable with this name.
+    Variable(String),
+    /// On the command line.
+    Arguments,
+    /// On the Configuration tab of the app in Home Assistant.
+    ConfigurationTab,
+}
+
+impl ZoneFindings {
+    /// The result of a listing.
+    pub fn new(
+        hostnames: Vec<LeftBehindName>,
+        zone_id: Option<String>,
+        list: RecordListKind,
+    ) -> Self {
+        let addresses = hostnames.iter().flat_map(|name| &name.addresses).copied().collect();
+        Self { hostnames, unsaved: 0, addresses, zone_id, list }
+    }
+
+    /// The number of hostnames, including the unsaved ones.
+    pub fn count(&self) -> usize {
+        self.hostnames.len() + self.unsaved
+    }
+
+    fn clear_if_solved(&mut self) {
+        if self.count() == 0 || self.addresses.is_empty() {
+            *self = Self::default();
+        }
+    }
+}
+
+impl HostnameWatch {
+    /// How many hostnames are saved for all zones together. The others are only counted.
+    pub const MAX_HOSTNAMES: usize = 50;
+
+    /// The addresses that records have now.
+    pub fn current_addresses(&self) -> BTreeSet<IpAddr> {
+        let current = self.addresses.iter().filter(|(_, own)| own.replaced.is_none());
+        current.map(|(address, _)| *address).collect()
+    }
+
+    /// The addresses that others have replaced, even if that has only just happened.
+    pub fn previous_addresses(&self) -> BTreeSet<IpAddr> {
+        self.replacements().map(|(address, _)| address).collect()
+    }
+
+    /// Notes that a record has an address which this machine has detected.
+    pub fn note_published(&mut self, address: IpAddr) {
+        self.addresses.entry(address).or_default();
+        self.note_detected(address);
+    }
+
+    /// Notes that this machine has an address. If it is a previous one, the hostnames that have
+    /// kept it work again.
+    pub fn note_detected(&mut self, address: IpAddr) {
+        let Some(own) = self.addresses.get_mut(&address) else { return };
+        if own.replaced.take().is_none() {
+            return;
+        }
+
+        for WatchedZone { found, .. } in self.zones.values_mut() {
+            found.addresses.remove(&address);
+            found.hostnames.retain_mut(|hostname| {
+                hostname.addresses.retain(|other| *other != address);
+                !hostname.addresses.is_empty()
+            });
+            found.clear_if_solved();
+        }
+    }
+
+    /// Notes that another address has replaced a current one.
+    pub fn note_replaced(&mut self, address: IpAddr, now: u64) {
+        if let Some(own) = self.addresses.get_mut(&address) {
+            own.replaced.get_or_insert(now);
+        }
+    }
+
+    /// Forgets the replaced addresses of a family, unless a listing has found a hostname with them.
+    pub fn forget_waiting_addresses(&mut self, family: Family) {
+        for (address, _) in self.unfound_replacements() {
+            if Family::of(address) == family {
+                self.addresses.remove(&address);
+            }
+        }
+    }
+
+    /// Whether any zone may need a listing, now or later.
+    pub fn has_previous_addresses(&self) -> bool {
+        self.replacements().next().is_some()
+    }
+
+    /// Whether a zone should be listed now.
+    pub fn is_due(&self, zone: &ZoneQuery, now: u64) -> bool {
+        let was_just_tried = self.last_attempt(zone).is_some_and(|tried| {
+            // The clock may have been ahead.
+            tried.abs_diff(now) < LISTING_INTERVAL
+        });
+        !was_just_tried && !self.sought_addresses(zone, now).is_empty()
+    }
+
+    /// When the last listing of a zone began.
+    pub fn last_attempt(&self, zone: &ZoneQuery) -> Option<u64> {
+        self.zones.get(zone).map(|watched| watched.tried)
+    }
+
+    /// The addresses that a listing searches for: those whose wait has ended since the zone was
+    /// last listed, and those that it had then.
+    pub fn sought_addresses(&self, zone: &ZoneQuery, now: u64) -> BTreeSet<IpAddr> {
+        let watched = self.zones.get(zone);
+        let last_listing = watched.and_then(|watched| watched.listed).filter(|at| *at <= now);
+
+        let mut sought = BTreeSet::new();
+        for (address, replaced) in self.replacements() {
+            let due = replaced.saturating_add(WAIT);
+            let is_new = last_listing.is_none_or(|at| at < due) && replaced.abs_diff(now) < MAX_AGE;
+            let was_found = watched.is_some_and(|zone| zone.found.addresses.contains(&address));
+            if due <= now && (is_new || was_found) {
+                sought.insert(address);
+            }
+        }
+        sought
+    }
+
+    /// Notes that a listing begins.
+    pub fn note_attempt(&mut self, zone: &ZoneQuery, now: u64) {
+        self.zones.entry(zone.clone()).or_default().tried = now;
+    }
+
+    /// Notes the result of a listing that began at `started`. Returns the part of it that the user
+    /// has not been told yet, which counts as announced from now on.
+    pub fn note_listing(
+        &mut self,
+        zone: &ZoneQuery,
+        mut found: ZoneFindings,
+        started: u64,
+    ) -> ZoneFindings {
+        let mut has_new_unsaved = false;
+        let others = self.findings().filter(|(other, _)| *other != zone);
+        let saved_elsewhere: usize = others.map(|(_, found)| found.hostnames.len()).sum();
+        let room = Self::MAX_HOSTNAMES.saturating_sub(saved_elsewhere).min(found.hostnames.len());
+        for hostname in found.hostnames.split_off(room) {
+            found.unsaved += 1;
+            match self.announced.get_mut(&hostname.name) {
+                Some(last_seen) => *last_seen = started,
+                None => has_new_unsaved = true,
+            }
+        }
+        found.hostnames.shrink_to_fit();
+        found.clear_if_solved();
+
+        let mut news = found.clone();
+        news.hostnames.retain(|one| self.announced.insert(one.name.clone(), started).is_none());
+        if !has_new_unsaved {
+            news.unsaved = 0;
+        }
+
+        let watched = self.zones.entry(zone.clone()).or_default();
+        watched.listed = Some(started);
+        watched.found = found;
+        news
+    }
+
+    /// The zones with hostnames that were left behind, in order.
+    pub fn findings(&self) -> impl Iterator<Item = (&ZoneQuery, &ZoneFindings)> {
+        let findings = self.zones.iter().map(|(zone, watched)| (zone, &watched.found));
+        findings.filter(|(_, found)| found.count() > 0)
+    }
+
+    /// Removes what is too old to matter.
+    pub fn prune(&mut self, now: u64) {
+        let is_recent = |at: u64| at.abs_diff(now) < MAX_AGE;
+
+        self.announced.retain(|_, last_seen| last_seen.abs_diff(now) < QUIET_TIME);
+        self.zones.retain(|_, watched| is_recent(watched.tried));
+        for watched in self.zones.values_mut() {
+            if !watched.listed.is_some_and(is_recent) {
+                watched.found = ZoneFindings::default();
+            }
+        }
+
+        let mut waiting = self.unfound_replacements();
+        waiting.sort_by_key(|(_, replaced)| core::cmp::Reverse(*replaced));
+        for (position, (address, replaced)) in waiting.into_iter().enumerate() {
+            if position >= MAX_WAITING || !is_recent(replaced) {
+                self.addresses.remove(&address);
+            }
+        }
+    }
+
+    /// Applies the changes between `before` and `after`.
+    pub(super) fn merge(&mut self, before: &Self, after: &Self) {
+        let Self { addresses, zones, announced } = self;
+        apply_changes(addresses, &before.addresses, &after.addresses);
+        apply_changes(zones, &before.zones, &after.zones);
+        apply_changes(announced, &before.announced, &after.announced);
+    }
+
+    /// The previous addresses, each with the time at which it was replaced.
+    fn replacements(&self) -> impl Iterator<Item = (IpAddr, u64)> {
+        self.addresses.iter().filter_map(|(address, own)| Some((*address, own.replaced?)))
+    }
+
+    /// Those of them that no hostname is known to have.
+    fn unfound_replacements(&self) -> Vec<(IpAddr, u64)> {
+        let found: BTreeSet<_> = self.findings().flat_map(|(_, found)| &found.addresses).collect();
+        self.replacements().filter(|(address, _)| !found.contains(address)).collect()
+    }
+}
+
+#[doc(hidden)]
+impl SavedState {
+    /// The state of the search for hostnames that were left behind.
+    pub fn watch(&self) -> &HostnameWatch {
+        &self.watch
+    }
+
+    /// The same, for changing it.
+    pub fn watch_mut(&mut self) -> &mut HostnameWatch {
+        &mut self.watch
+    }
+}
