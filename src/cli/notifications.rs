@@ -3,7 +3,7 @@
 
 use dynflare_config::Settings;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::{HostnameWatch, SavedState};
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 use dynflare_net::secret::Secret;
@@ -53,7 +53,7 @@ impl Notifications {
         let secrets = settings.secrets();
         let cleaner = Cleaner::new(secrets.clone());
         let (notifier, outcomes) = Notifier::start(&settings.notify, network, cleaner.clone());
-        notifier.reserve_capacity(settings.records.len());
+        notifier.reserve_capacity(notified_records(settings));
 
         let targets: BTreeSet<String> = settings.notify.keys().cloned().collect();
         let mut losses = MessageLosses::read(settings.state_dir.value.as_deref());
@@ -83,7 +83,7 @@ impl Notifications {
             &round_setup::network(settings),
             self.cleaner.clone(),
         );
-        self.notifier.reserve_capacity(settings.records.len());
+        self.notifier.reserve_capacity(notified_records(settings));
 
         self.reported.clear();
         self.targets = settings.notify.keys().cloned().collect();
@@ -412,6 +412,11 @@ fn delivery_fault(outcome: &DeliveryOutcome) -> Option<Fault> {
             Some(Fault::new(FaultClass::RateLimited, message))
         }
     }
+}
+
+/// For how many records a check can have events. Hostnames that were left behind get some, too.
+fn notified_records(settings: &Settings) -> usize {
+    settings.records.len() + HostnameWatch::MAX_HOSTNAMES
 }
 
 #[cfg(test)]

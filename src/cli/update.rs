@@ -1,6 +1,7 @@
 //! `dynflare`, `dynflare update`, `dynflare plan`: one round.
 
 mod app_notes;
+mod left_behind;
 mod notes;
 mod notifying;
 mod printing;
@@ -177,7 +178,13 @@ async fn save_and_notify(
     let has_news = saving::has_news_for_daemon(run, &outcome.round.records);
     outcome.notes.extend(replicas::note_about_change(settings, &outcome.round.records));
 
-    let evaluation = saving::save(outcome, settings, setup, state, output);
+    let mut warnings = Vec::new();
+    if let Some(news) = left_behind::watch(run, &outcome.round).await {
+        outcome.notes.push(news.note.problem().to_string());
+        warnings = news.warnings;
+    }
+
+    let evaluation = saving::save(outcome, warnings, settings, setup, state, output);
     let events = evaluation.events.iter().chain(&evaluation.remembered_events);
     outcome.recovered = events.filter(|event| event.details.is_recovered()).cloned().collect();
     notifying::notify(notifications, evaluation, run.app_problems.failures.clone(), state);

@@ -39,7 +39,7 @@ pub(super) fn warning_texts(warnings: &[HistoryEvent]) -> Vec<String> {
     let mut texts = Vec::new();
     for warning in warnings {
         if let Some(record) = &warning.record
-            && let HistoryEventDetails::Warning { cause, hint } = &warning.details
+            && let HistoryEventDetails::Warning { cause, hint, .. } = &warning.details
         {
             texts.push(record_warning(&record.to_string(), cause, hint.clone()).to_string());
         }

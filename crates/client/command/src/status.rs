@@ -83,6 +83,9 @@ impl Args {
         let is_included = self.filter();
         status.records.retain(|record| is_included(&record.record));
         status.other_addresses.retain(|note| is_included(&note.record));
+        if !self.names.is_empty() {
+            status.left_behind = None;
+        }
         status
     }
 }

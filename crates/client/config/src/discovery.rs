@@ -216,7 +216,7 @@ impl DiscoverySettings {
     }
 
     /// Whether `exclude` contains a name for this account in particular.
-    pub(super) fn is_excluded_at(&self, account: &str, name: &DomainName) -> bool {
+    pub fn is_excluded_at(&self, account: &str, name: &DomainName) -> bool {
         let applies = |excluded: &ExcludedName| excluded.account.as_deref() == Some(account);
         self.excluded.iter().any(|excluded| applies(excluded) && excluded.covers(name))
     }

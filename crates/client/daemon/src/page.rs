@@ -15,6 +15,7 @@ mod frame;
 mod history;
 mod icon;
 mod incidents;
+mod left_behind;
 mod other_addresses;
 mod outage;
 mod overview;
@@ -87,6 +88,7 @@ pub fn status_page(page: PageContent<'_>) -> PageBody {
         @if state != OverallStatus::Starting {
             (timeline::render_timeline(page))
             (records::render_names(page))
+            (left_behind::render_left_behind(page))
             (other_addresses::render_other_addresses(page))
         }
     };

@@ -313,8 +313,7 @@ impl RecordTracker {
             .filter_map(|warning| known.iter().find(|one| one.cause == warning.cause));
         self.status.explanations = of_warnings.cloned().chain(explanation).collect();
 
-        let warning =
-            |RecordWarning { cause, hint, .. }| HistoryEventDetails::Warning { cause, hint };
+        let warning = |RecordWarning { cause, hint, .. }| HistoryEventDetails::warning(cause, hint);
         news.into_iter()
             .map(|news| HistoryEvent::new(now, self.status.record.clone(), warning(news)))
             .collect()
@@ -403,6 +402,7 @@ impl RecordTracker {
             Some(warning) => HistoryEventDetails::Warning {
                 cause: format!("updates work again, but {}", warning.cause),
                 hint: warning.hint,
+                left_behind: None,
             },
         };
         HistoryEvent::new(at, self.status.record.clone(), details)

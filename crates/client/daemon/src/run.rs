@@ -6,6 +6,7 @@
 mod credentials;
 mod first_screen;
 mod forwarded_https;
+mod left_behind;
 mod other_addresses;
 mod problems;
 mod regular_check;
@@ -39,6 +40,7 @@ use dynflare_engine::confirm::Confirmer;
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::round::{Interrupt, ManagedRecord, RoundOutcome};
 use dynflare_engine::state::StateHandle;
+use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_provider::{CredentialPermissions, RequestBudgets};
@@ -77,6 +79,11 @@ enum BackgroundOutcome {
     Withdrawn(Vec<RecordEvent>),
     /// The answer about the credential of this account.
     PermissionsRead(String, Box<CredentialPermissions>),
+    /// The zones in which hostnames may have been left behind, and when their listing began.
+    ZonesListed {
+        listings: Vec<ZoneListing>,
+        started: u64,
+    },
     /// A platform may still not answer.
     OutageHasLasted {
         since: u64,
@@ -234,6 +241,7 @@ impl Daemon {
         };
         daemon.note_config_status();
         daemon.compare_state_with_config();
+        daemon.find_left_behind();
         daemon.snapshot.send_replace(daemon.recorder.status(daemon.clock.now()));
         (daemon, receiver)
     }
@@ -277,6 +285,7 @@ impl Daemon {
         self.save_and_report(kind, &actions, now);
         if is_check || kind == EventKind::NewConfig {
             self.report_other_addresses();
+            self.find_left_behind();
         }
         actions
     }
@@ -378,6 +387,10 @@ impl Daemon {
             BackgroundOutcome::PermissionsRead(account, permissions) => {
                 self.report_permissions(&account, &permissions);
                 self.publish_status();
+                None
+            }
+            BackgroundOutcome::ZonesListed { listings, started } => {
+                self.report_left_behind(&listings, started);
                 None
             }
             BackgroundOutcome::OutageHasLasted { since } => {

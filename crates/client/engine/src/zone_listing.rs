@@ -1,6 +1,5 @@
 //! All hostnames of a zone, with their addresses and aliases.
 
-use crate::event::RecordEvent;
 use dynflare_core::decision::covering_keys;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordType};
@@ -48,11 +47,6 @@ impl ZoneListing {
             }
             records.push(record);
         }
-    }
-
-    /// Whether a planned record is in this zone.
-    pub fn contains(&self, event: &RecordEvent) -> bool {
-        event.account == self.account && event.zone.as_ref() == Some(&self.zone)
     }
 
     /// The addresses of the hostnames with the proxy, or of those without it.

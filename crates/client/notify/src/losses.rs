@@ -207,8 +207,7 @@ impl MessageLosses {
         }
 
         let problem = self.warning(target, now)?;
-        let details =
-            HistoryEventDetails::Warning { cause: problem.sentence(), hint: problem.hint };
+        let details = HistoryEventDetails::warning(problem.sentence(), problem.hint);
         Some(HistoryEvent::new(now, None, details))
     }
 

@@ -139,7 +139,10 @@ impl NotificationMessage {
             | HistoryEventDetails::Recovered { .. }
             | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => (None, false),
-            HistoryEventDetails::Warning { hint, .. } => (hint.as_deref(), true),
+            // Another device may still update a hostname that was left behind.
+            HistoryEventDetails::Warning { hint, left_behind, .. } => {
+                (hint.as_deref(), left_behind.is_none())
+            }
             HistoryEventDetails::Failing { hint, .. } => (
                 hint.as_deref()
                     .or(Some("run `dynflare status` to see whether the problem continues")),
@@ -306,7 +309,7 @@ fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
     let texts: Vec<&mut String> = match &mut event.details {
         HistoryEventDetails::Changed { from, to } => from.iter_mut().flatten().chain(to).collect(),
         HistoryEventDetails::Options { change, to } => to.iter_mut().chain([change]).collect(),
-        HistoryEventDetails::Warning { cause, hint }
+        HistoryEventDetails::Warning { cause, hint, .. }
         | HistoryEventDetails::Refused { cause, hint }
         | HistoryEventDetails::Failing { cause, hint, .. } => {
             hint.iter_mut().chain([cause]).collect()

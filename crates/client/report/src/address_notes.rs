@@ -28,6 +28,7 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_provider::push::OmittedFamily;
 use dynflare_provider::update_url;
 use itertools::Itertools as _;
+pub(crate) use jobs::is_from_configuration_tab;
 pub use jobs::may_have_other_job;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;

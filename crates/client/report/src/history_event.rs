@@ -132,6 +132,10 @@ pub enum HistoryEventDetails {
         /// What the user can do.
         #[serde(skip_serializing_if = "Option::is_none")]
         hint: Option<String>,
+        /// Only set if the record still has a previous address, and Dynflare does not update it:
+        /// the number of such hostnames that are announced together. This warning is not urgent.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        left_behind: Option<usize>,
     },
     /// The record has failed often enough to count as an incident.
     Failing {
@@ -186,6 +190,11 @@ pub enum HistoryEventDetails {
 }
 
 impl HistoryEventDetails {
+    /// An ordinary warning, which is urgent.
+    pub fn warning(cause: String, hint: Option<String>) -> Self {
+        Self::Warning { cause, hint, left_behind: None }
+    }
+
     /// Describes the event in one line, without the record. `at` is its time in seconds since
     /// 1970-01-01 UTC.
     pub fn sentence(&self, at: u64) -> String {

@@ -90,7 +90,7 @@ pub fn render(
             | HistoryEventDetails::ConfigRight => {
                 (StandardStream::Out, DetailLevel::Changes, event.sentence())
             }
-            HistoryEventDetails::Warning { cause, hint } => {
+            HistoryEventDetails::Warning { cause, hint, .. } => {
                 let record = event.record.as_ref().map(ToString::to_string).unwrap_or_default();
                 (
                     StandardStream::Err,

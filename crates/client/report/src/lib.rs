@@ -24,6 +24,7 @@ pub mod history_event;
 pub mod human;
 pub mod journal;
 pub mod json;
+pub mod left_behind;
 pub mod nat;
 pub mod network_state;
 pub mod outcome_text;
@@ -32,6 +33,7 @@ pub mod round_text;
 pub mod status;
 pub mod style;
 pub mod time_format;
+pub mod unlisted_names;
 pub mod warning;
 pub mod words;
 

@@ -7,6 +7,7 @@ use crate::address_notes::AddressNote;
 use crate::detection::{DetectionReport, LocalRoute};
 use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::history_event::{HistoryEvent, StoredBallot, family_number};
+use crate::left_behind::LeftBehindNote;
 use crate::style::Style;
 use crate::{time_format, words};
 use dynflare_core::dns_finding::DnsFinding;
@@ -94,6 +95,9 @@ pub struct DaemonStatus {
     /// The addresses that visitors may get besides those in `records`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_addresses: Vec<AddressNote>,
+    /// The hostnames that are not in `records`, and still have a previous address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub left_behind: Option<LeftBehindNote>,
 }
 
 /// The configuration that a daemon has read last, whether it has accepted it or not.

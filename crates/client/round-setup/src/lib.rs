@@ -2,7 +2,9 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
+pub mod due_zones;
 pub mod open_adapters;
+pub mod zone_listing;
 
 use crate::open_adapters::OpenAdapters;
 pub use crate::open_adapters::open;

@@ -69,11 +69,6 @@ impl OwnAddresses {
         }
     }
 
-    /// Whether this machine has an address of this family to publish.
-    pub(crate) fn has_family(&self, family: Family) -> bool {
-        self.current.iter().any(|address| Family::of(*address) == family)
-    }
-
     fn note_detection(&mut self, report: &DetectionReport) {
         self.looked_up.insert(report.family());
         if !report.is_held() {

@@ -6,6 +6,7 @@ use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
 use dynflare_notify::losses::MessageLosses;
 use dynflare_report::address_notes::{self, AddressNote, LookedUpRecords};
 use dynflare_report::history;
+use dynflare_report::left_behind::{self, LeftBehindNote};
 use dynflare_report::status::last_run::LastRunRecords;
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
 use itertools::Itertools;
@@ -19,6 +20,7 @@ pub(super) struct LastRun {
     pub(super) records: LastRunRecords,
     pub(super) problems: Vec<DaemonProblem>,
     pub(super) other_addresses: Vec<AddressNote>,
+    pub(super) left_behind: Option<LeftBehindNote>,
     /// The configuration file, if the saved records are all from one.
     pub(super) job_file: Option<PathBuf>,
     /// Whether its process has ended properly, and neither hangs nor has crashed.
@@ -57,6 +59,7 @@ impl LastRun {
             records: LastRunRecords::new(&saved_state, history.events, configured.as_ref()),
             problems,
             other_addresses: address_notes::find(&saved_state, settings, &LookedUpRecords::new()),
+            left_behind: left_behind::find(&saved_state, settings),
             warning,
         }
     }
@@ -65,6 +68,7 @@ impl LastRun {
         DaemonStatus {
             problems: self.problems.clone(),
             other_addresses: self.other_addresses.clone(),
+            left_behind: self.left_behind.clone(),
             ..self.records.status(self.at)
         }
     }

@@ -137,6 +137,11 @@ impl<'a> SavedStatus<'a> {
         if !notes.is_empty() {
             value["other_addresses"] = json!(notes);
         }
+        if let Some(note) =
+            self.last_run.left_behind.as_ref().filter(|_| arguments.names.is_empty())
+        {
+            value["left_behind"] = json!(note);
+        }
 
         output.json(&value);
         self.print_notes();

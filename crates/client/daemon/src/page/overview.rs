@@ -9,6 +9,7 @@ use crate::page::{PageButton, PageContent, ago, capitalize, detection, records, 
 use dynflare_core::quantity::pluralize;
 use dynflare_messages::duration::format_wait;
 use dynflare_report::address_notes::text::count_clauses;
+use dynflare_report::left_behind::LeftBehindNote;
 use dynflare_report::status::{
     AddressStatus, AddressVerdict, DaemonStatus, RecordCondition, RecordState,
 };
@@ -68,7 +69,9 @@ pub(super) fn render_overview(
         return render_start(page);
     }
     let (icon, summary) = summarize(page.status, state, problems);
-    let counts = count_clauses(&page.status.other_addresses).join("; ");
+    let mut counts = count_clauses(&page.status.other_addresses);
+    counts.extend(page.status.left_behind.as_ref().map(LeftBehindNote::summary));
+    let counts = counts.join("; ");
     let buttons = [PageButton::add_name(), PageButton::check_now(!problems.is_empty())];
     html! {
         section.card.overview #overview aria-labelledby="overview-title" {

@@ -72,6 +72,7 @@ fn take_news(
             Some(HistoryEventDetails::Warning {
                 cause: problem.cause,
                 hint: problem.hint.map(|hint| hint.steps().to_owned()),
+                left_behind: None,
             })
         }
         Some(DnsNews::Recovered { since }) => {
@@ -85,7 +86,7 @@ fn take_news(
             let cause = format!("{}; the update was sent again", words::note(correction, cleaner)?);
             let hint =
                 "if this happens again, stop other devices that update this hostname".to_owned();
-            Some(HistoryEventDetails::Warning { cause, hint: Some(hint) })
+            Some(HistoryEventDetails::warning(cause, Some(hint)))
         }
         None => None,
     }

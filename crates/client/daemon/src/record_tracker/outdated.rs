@@ -48,6 +48,7 @@ impl RecordTracker {
         let details = HistoryEventDetails::Warning {
             cause: warning.cause,
             hint: warning.hint.map(String::from),
+            left_behind: None,
         };
         Some(HistoryEvent::new(now, self.status.record.clone(), details))
     }

@@ -68,7 +68,7 @@ impl Daemon {
             let is_new = self.state.lock().notices.note_shown(&notice, now);
             self.save_state_if_changed();
 
-            let details = HistoryEventDetails::Warning { cause, hint: Some(hint) };
+            let details = HistoryEventDetails::warning(cause, Some(hint));
             let event = HistoryEvent::new(now, subject.clone(), details);
             if is_new {
                 self.notify_incidents(&[event]);

@@ -109,7 +109,10 @@ impl MissingAlarm {
                 | HistoryEventDetails::Refused { cause, hint },
                 Some(RecordCondition::Failing),
             )
-            | (HistoryEventDetails::Warning { cause, hint }, Some(RecordCondition::WrongInDns)) => {
+            | (
+                HistoryEventDetails::Warning { cause, hint, .. },
+                Some(RecordCondition::WrongInDns),
+            ) => {
                 (*cause, *hint) = problem?;
             }
             // The status describes the lost address in other words.
@@ -120,7 +123,7 @@ impl MissingAlarm {
             (HistoryEventDetails::Warning { cause, .. }, _)
                 if record?.problems().any(|(current, _)| current == cause) => {}
             // Another version may have described the same warning in other words.
-            (HistoryEventDetails::Warning { cause, hint }, _)
+            (HistoryEventDetails::Warning { cause, hint, .. }, _)
                 if !self.wording.is_current() && !record?.warnings.is_empty() =>
             {
                 (*cause, *hint) = problem?;
@@ -241,7 +244,7 @@ mod tests {
 
     #[test]
     fn a_missing_warning_of_an_earlier_version_is_sent_in_the_new_words() {
-        let details = HistoryEventDetails::Warning { cause: "old words".into(), hint: None };
+        let details = HistoryEventDetails::warning("old words".into(), None);
         let event = HistoryEvent::new(1, RecordIdentity::default(), details);
         let saved = json!({ "target": "phone", "due": 2, "event": event });
         let mut alarm: MissingAlarm = serde_json::from_value(saved).expect("an alarm");

@@ -6,6 +6,7 @@ use crate::message::wording;
 use dynflare_core::address::Family;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::left_behind;
 use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::words::{capitalize, group, join_and, join_some, pluralize};
 use std::collections::BTreeSet;
@@ -28,6 +29,11 @@ pub(super) fn title_and_text(
     match &events[0].details {
         HistoryEventDetails::Failing { cause, .. } | HistoryEventDetails::Refused { cause, .. } => {
             (format!("Cannot update {}", news.exact_subject()), news.problem(cause, hint))
+        }
+        // Its cause already names the hostnames.
+        HistoryEventDetails::Warning { cause, left_behind: Some(count), .. } => {
+            let text = [Some(cause.as_str()), hint].into_iter().flatten().map(sentence);
+            (left_behind::headline(*count, &hostnames), text.collect::<Vec<_>>().join(" "))
         }
         HistoryEventDetails::Warning { cause, .. } => {
             (format!("{hostnames} {needs} your attention"), news.problem(cause, hint))

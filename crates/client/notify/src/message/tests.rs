@@ -368,7 +368,7 @@ fn no_known_secret_is_in_a_message() {
 fn warnings_with_a_command_for_each_name_share_a_message() {
     let outdated = |name: &str| {
         let hint = Some(format!("set {name}"));
-        of_record(name, "AAAA", HistoryEventDetails::Warning { cause: "no IPv6".into(), hint })
+        of_record(name, "AAAA", HistoryEventDetails::warning("no IPv6".into(), hint))
     };
     let events = [outdated("a.example.org"), outdated("b.example.org")];
 

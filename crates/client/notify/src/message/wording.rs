@@ -58,6 +58,10 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
         HistoryEventDetails::Options { change, .. } => {
             (format!("{short} changed"), format!("{full}: {change}"))
         }
+        HistoryEventDetails::Warning { cause, left_behind: Some(_), .. } => {
+            let has = subject.verb("has", "have");
+            (format!("{short} still {has} your old IP address"), cause.clone())
+        }
         HistoryEventDetails::Warning { cause, .. } => (attention, format!("{full}: {cause}")),
         HistoryEventDetails::Failing { cause, .. } if events[0].record.is_none() => (
             "dynflare has a problem".to_owned(),

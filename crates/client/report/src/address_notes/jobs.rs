@@ -33,7 +33,7 @@ fn of_settings(settings: &Settings) -> RecordJob {
 }
 
 /// Whether the hostnames on Home Assistant's Configuration tab replace those of the web UI.
-pub(super) fn is_from_configuration_tab(settings: &Settings) -> bool {
+pub(crate) fn is_from_configuration_tab(settings: &Settings) -> bool {
     container::is_home_assistant() && matches!(settings.records_origin, Origin::Argument(_))
 }
 

@@ -40,7 +40,7 @@ pub fn take_warnings(
 
             state.note_outdated_warning(&record.key, now);
             let hint = Some(advice::for_stranded_records(&records, settings));
-            let details = HistoryEventDetails::Warning { cause: CAUSE.to_owned(), hint };
+            let details = HistoryEventDetails::warning(CAUSE.to_owned(), hint);
             warnings.push(HistoryEvent::new(now, RecordIdentity::from(&record.key), details));
         }
     }

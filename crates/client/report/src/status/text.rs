@@ -6,6 +6,7 @@ use crate::dns_text::{difference_error, remark};
 use crate::existing_names::grouped_lines;
 use crate::fault_text::waiting_hint;
 use crate::human::DetailLevel;
+use crate::left_behind::LeftBehindNote;
 use crate::record_problem::{ListLength, WAITS_FOR_USER, describe_records};
 use crate::status::name_rows::name_rows;
 use crate::status::{
@@ -42,6 +43,7 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
         blocks.extend(record_table(status, now));
         blocks.extend(left_names(status, detail));
         blocks.extend(address_notes::text::block(&status.other_addresses, detail));
+        blocks.extend(status.left_behind.iter().flat_map(LeftBehindNote::blocks));
         blocks.extend(answer_table(status));
         blocks.extend(trigger_table(status, now));
         blocks.push(Block::Text(daemon_text(status, now)));
@@ -49,6 +51,7 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
         blocks.extend(record_list(status, now));
         blocks.extend(left_names(status, detail));
         blocks.extend(address_notes::text::block(&status.other_addresses, detail));
+        blocks.extend(status.left_behind.iter().flat_map(LeftBehindNote::blocks));
     }
 
     let addresses =
@@ -81,7 +84,7 @@ pub fn last_run_blocks(
     }
 
     let state = if failures.is_empty() {
-        summary(status, now)
+        full_summary(status, now)
     } else {
         Style::Bad.paint("no hostname is updated until this is corrected")
     };
@@ -92,6 +95,7 @@ pub fn last_run_blocks(
     blocks.extend(record_list(status, now));
     blocks.extend(left_names(status, detail));
     blocks.extend(address_notes::text::block(&status.other_addresses, detail));
+    blocks.extend(status.left_behind.iter().flat_map(LeftBehindNote::blocks));
 
     for (rtype, text) in [("A", "no IPv4"), ("AAAA", "no IPv6")] {
         let mut of_type = status
@@ -143,7 +147,7 @@ fn headline(status: &DaemonStatus, now: u64) -> String {
         status.round.as_ref().map(|round| format!("last checked {}", format_ago(round.at, now)));
     let next = status.next_check("next check", now);
     let is_starting = status.is_starting() && !status.records.iter().any(is_failing);
-    let state = if is_starting { "starting".to_owned() } else { summary(status, now) };
+    let state = if is_starting { "starting".to_owned() } else { full_summary(status, now) };
     format!("{state} · {}", last.into_iter().chain([next]).join(", "))
 }
 
@@ -153,6 +157,14 @@ pub fn result_text(status: &DaemonStatus, now: u64) -> String {
     let known = status.addresses.iter().filter(|address| address.address.is_some());
     parts.extend(known.map(|address| address_text(status, address)));
     parts.join(" · ")
+}
+
+/// The summary, and how many hostnames were left behind. Monitors do not get that number.
+fn full_summary(status: &DaemonStatus, now: u64) -> String {
+    match &status.left_behind {
+        Some(note) => format!("{}; {}", summary(status, now), note.summary()),
+        None => summary(status, now),
+    }
 }
 
 /// Whether the names are up to date, and how many have other addresses.

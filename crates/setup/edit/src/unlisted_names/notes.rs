@@ -2,9 +2,9 @@
 
 use crate::entries::list_names;
 use crate::unlisted_names::{MAX_OFFERED, UnlistedName};
-use dynflare_config::{Origin, Settings};
-use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_messages::shell::quote;
+use dynflare_config::Settings;
+use dynflare_messages::hint::Hint;
+use dynflare_report::unlisted_names;
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 
@@ -66,26 +66,6 @@ fn subject(names: &[&UnlistedName]) -> String {
 
 fn adding_hint(condition: &str, names: &[&UnlistedName], settings: &Settings) -> Hint {
     let entries = names.iter().take(MAX_OFFERED).map(|name| name.entry()).collect_vec();
-    let words = entries.iter().map(|entry| quote(entry)).join(" ");
-
-    let hint = match &settings.records_origin {
-        Origin::Variable(variable) => {
-            Hint::from(format!("{condition}, add `{}` to {variable}", entries.join(",")))
-        }
-        Origin::Argument(_) if !settings.has_record_list => {
-            Hint::from(format!("{condition}, add `{words}` to the hostnames in your command"))
-        }
-        Origin::Argument(_) | Origin::Default | Origin::File { .. } => {
-            let options = settings.same_options_clause(false);
-            let command = format!("{condition}, run `dynflare add {words}`{options}");
-            let pronoun = if names.len() == 1 { "it" } else { "them" };
-            Hint::command(command, HintAction::AddName(entries.join(" ")))
-                .with_advice(format!("{condition}, add {pronoun}"))
-        }
-    };
-
-    if names.len() > MAX_OFFERED {
-        return hint.and(format!("this adds the first {MAX_OFFERED} hostnames"));
-    }
-    hint
+    let list = unlisted_names::record_list(settings);
+    unlisted_names::adding_hint(condition, &entries, names.len(), &list, Some(settings))
 }

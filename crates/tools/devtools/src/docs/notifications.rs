@@ -170,6 +170,8 @@ Some fields depend on the event:
 | `change` | for `changed`, if options have changed |
 | `cause` | for `failing` and `refused`, and for `config` if the configuration is invalid |
 | `hint` | if there is something that you can do |
+| `left_behind` | for a warning about a hostname that still has your old IP address: the \
+number of such hostnames that are announced together |
 | `since` | for `failing` and `recovered` |
 | `skipped` | `true` for `recovered`, if there is no address for the record now |
 | `times` | for `failing` |

@@ -114,7 +114,7 @@ fn a_lasting_incident_also_has_the_cause_from_the_status() {
 
 #[test]
 fn a_recovery_without_an_alarm_ends_a_warning() {
-    let warning = HistoryEventDetails::Warning { cause: "DNS differs".into(), hint: None };
+    let warning = HistoryEventDetails::warning("DNS differs".into(), None);
     let events = [
         alarm("a", 0, "it is down"),
         HistoryEvent::new(400, subject("a"), warning),

@@ -1,0 +1,32 @@
+//! The hostnames that still have an old address, and that Dynflare does not update. Another device
+//! may update them later, so they do not look like a problem.
+
+use crate::page::{PageContent, paragraph, section, text, value};
+use dynflare_net::idn::to_unicode;
+use maud::{Markup, html};
+
+/// The section with these hostnames, or an empty element in its place.
+pub(super) fn render_left_behind(page: PageContent<'_>) -> Markup {
+    let Some(note) = &page.status.left_behind else {
+        return html! { div #left-behind {} };
+    };
+
+    let pronoun = if note.count == 1 { "it" } else { "them" };
+    let content = html! {
+        article.card.panel {
+            (paragraph(&format!("{}, and Dynflare does not update {pronoun}", note.summary())))
+            @if !note.records.is_empty() {
+                ul {
+                    @for one in &note.records {
+                        li {
+                            (text(&to_unicode(&one.record.name))) " points to "
+                            (value(&one.address.to_string()))
+                        }
+                    }
+                }
+            }
+            (page.frame.advice(&note.page_hint))
+        }
+    };
+    section("left-behind", "Hostnames with your old IP address", &content)
+}

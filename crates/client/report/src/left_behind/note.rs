@@ -1,0 +1,171 @@
+//! The words about hostnames that were left behind, which all reports share.
+
+use crate::block::Block;
+use crate::history_event::{HistoryEvent, HistoryEventDetails};
+use crate::unlisted_names::{adding_hint, with_zone_id};
+use crate::words::{join_and, join_some, pluralize};
+use dynflare_config::Settings;
+use dynflare_config::record::complete_notation;
+use dynflare_core::address::Family;
+use dynflare_core::known_zones::ZoneQuery;
+use dynflare_core::record::{AccountRrSetKey, RrSetKey};
+use dynflare_core::saved_state::ZoneFindings;
+use dynflare_messages::clean::Cleaner;
+use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::problem::Problem;
+use dynflare_messages::record::RecordIdentity;
+use itertools::Itertools as _;
+use serde::{Deserialize, Serialize};
+use std::net::IpAddr;
+
+/// How many hostnames a sentence names.
+const MAX_NAMED: usize = 5;
+
+/// How many hostnames the hint of a notification adds. Services cut off a longer text.
+const MAX_IN_NOTIFICATION: usize = 10;
+
+/// The hostnames that still have a previous address, and that Dynflare does not update.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeftBehindNote {
+    /// The number of hostnames. Only the first ones are in `records`.
+    pub count: usize,
+    /// Their records with a previous address.
+    pub records: Vec<LeftBehindRecord>,
+    /// How to add them.
+    pub hint: String,
+    /// The same with its action, for the page.
+    #[serde(skip)]
+    pub page_hint: Hint,
+}
+
+/// A record of such a hostname.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeftBehindRecord {
+    /// The record.
+    #[serde(flatten)]
+    pub record: RecordIdentity,
+    /// Its address.
+    pub address: IpAddr,
+}
+
+/// `cloud.example.org still has your old IP address`, or the same about a number of hostnames.
+pub fn headline(count: usize, first_name: &str) -> String {
+    if count == 1 {
+        format!("{first_name} still has your old IP address")
+    } else {
+        format!("{count} hostnames still have your old IP address")
+    }
+}
+
+impl LeftBehindNote {
+    /// `None` if the zones have no such hostnames.
+    pub(super) fn new(
+        zones: &[(ZoneQuery, ZoneFindings)],
+        settings: Option<&Settings>,
+    ) -> Option<Self> {
+        let (_, first) = zones.iter().find(|(_, found)| found.count() > 0)?;
+        let count = zones.iter().map(|(_, found)| found.count()).sum();
+
+        let mut entries = Vec::new();
+        let mut records = Vec::new();
+        for (ZoneQuery { account, name: zone }, found) in zones {
+            for hostname in &found.hostnames {
+                let entry = complete_notation(account, Some(zone), &hostname.types, &hostname.name);
+                entries.push(with_zone_id(&entry, found.zone_id.as_deref()));
+
+                for &address in &hostname.addresses {
+                    let rtype = Family::of(address).into();
+                    let key = RrSetKey { name: hostname.name.clone(), rtype };
+                    let key = AccountRrSetKey { account: account.clone(), key };
+                    records.push(LeftBehindRecord { record: RecordIdentity::from(&key), address });
+                }
+            }
+        }
+
+        let page_hint = if entries.is_empty() {
+            Hint::command("run `dynflare doctor` to list them", HintAction::Diagnose)
+        } else {
+            adding_hint(&condition(count), &entries, count, &first.list, settings)
+        };
+        Some(Self { count, records, hint: page_hint.to_string(), page_hint })
+    }
+
+    /// The number of hostnames in a few words, to follow that of the user's own ones.
+    pub fn summary(&self) -> String {
+        let verb = if self.count == 1 { "has" } else { "have" };
+        format!("{} still {verb} your old IP address", pluralize(self.count, "other hostname"))
+    }
+
+    /// The hostnames with their addresses, in one sentence.
+    pub fn message(&self) -> String {
+        let mut names = self.names().take(MAX_NAMED).map(str::to_owned).collect_vec();
+        if names.is_empty() {
+            return self.summary();
+        }
+        if self.count > names.len() {
+            names.push(format!("{} more", self.count - names.len()));
+        }
+
+        let addresses = self.records.iter().map(|record| record.address).unique().collect_vec();
+        let (verb, pronoun) = if self.count == 1 { ("points", "it") } else { ("point", "them") };
+        format!(
+            "{} still {verb} to {}, and Dynflare does not update {pronoun}",
+            join_and(&names),
+            join_some(&addresses)
+        )
+    }
+
+    /// The note for the output of a single run.
+    pub fn problem(&self) -> Problem {
+        Problem::note(self.headline()).with_cause(self.message()).with_hint(self.hint.as_str())
+    }
+
+    /// The same in one line, for the log.
+    pub fn sentence(&self) -> String {
+        format!("{}: {}; {}", self.headline(), self.message(), self.hint)
+    }
+
+    /// The list and the hint for `dynflare status`. The note may come from a daemon of another
+    /// version, so its texts are cleaned.
+    pub(crate) fn blocks(&self) -> Vec<Block> {
+        let clean = |text: &str| Cleaner::default().clean(text);
+        let row = |LeftBehindRecord { record, address }: &LeftBehindRecord| {
+            let name = format!("  {}", clean(&record.name));
+            vec![name, clean(&record.rtype), address.to_string(), "old IP address".to_owned()]
+        };
+
+        let list = Block::table(Vec::new(), self.records.iter().map(row).collect());
+        let note = Problem::note(clean(&self.message())).with_hint(clean(&self.hint));
+        list.into_iter().chain([Block::Text(note.to_string())]).collect()
+    }
+
+    /// One warning for each record. They have the same cause and hint, so people get one message.
+    pub(super) fn warnings(&self, now: u64) -> Vec<HistoryEvent> {
+        let hint = if self.count > MAX_IN_NOTIFICATION {
+            format!("{}, add them; `dynflare status` shows how", condition(self.count))
+        } else {
+            self.hint.clone()
+        };
+        let details = HistoryEventDetails::Warning {
+            cause: self.message(),
+            hint: Some(hint),
+            left_behind: Some(self.count),
+        };
+
+        let warning =
+            |one: &LeftBehindRecord| HistoryEvent::new(now, one.record.clone(), details.clone());
+        self.records.iter().map(warning).collect()
+    }
+
+    fn headline(&self) -> String {
+        headline(self.count, "1 hostname")
+    }
+
+    fn names(&self) -> impl Iterator<Item = &str> {
+        self.records.iter().map(|one| one.record.name.as_str()).dedup()
+    }
+}
+
+fn condition(count: usize) -> String {
+    format!("if no other device updates {}", if count == 1 { "it" } else { "them" })
+}
