@@ -4,6 +4,8 @@ mod changes;
 mod crontab;
 mod first_run;
 #[cfg(unix)]
+mod left_behind;
+#[cfg(unix)]
 mod name_only;
 mod options;
 mod original_program;

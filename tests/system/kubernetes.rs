@@ -3,5 +3,6 @@
 
 mod discovery;
 mod lease;
+mod left_behind;
 mod node;
 mod replica;

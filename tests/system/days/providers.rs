@@ -68,6 +68,11 @@ impl Providers {
         Self { faults, cloudflare, zone_id, records: Vec::new() }
     }
 
+    /// For records that [`AddressRecord`] cannot describe, such as proxied ones.
+    pub(super) fn cloudflare(&self) -> &FakeCloudflare {
+        &self.cloudflare
+    }
+
     pub(super) fn add_fault(&mut self, fault: ProviderFault) {
         self.faults.push(fault);
     }
