@@ -66,12 +66,17 @@ pub async fn detect_nat(detections: &[DetectionReport], router: Option<IpAddr>) 
             connection.reachability = Reachability::VpnOrProxy;
         }
         if connection.reachability == Reachability::CarrierGrade {
-            let ipv6 = interface::default_interface_addresses(Family::V6).await;
-            connection.has_ipv6 = ipv6.iter().any(|(address, _)| nat::is_global(*address));
+            connection.has_ipv6 = has_public_ipv6_interface().await;
         }
         reports.push(connection);
     }
     reports
+}
+
+/// Whether the interface with the IPv6 default route has an address that visitors can reach.
+pub async fn has_public_ipv6_interface() -> bool {
+    let addresses = interface::default_interface_addresses(Family::V6).await;
+    addresses.iter().any(|(address, _)| nat::is_global(*address))
 }
 
 /// The answers of all sources for these detection paths, requested in parallel.

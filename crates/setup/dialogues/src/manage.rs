@@ -135,8 +135,8 @@ async fn change(
         return Ok(());
     }
 
-    let questions = until_set(interrupt, Box::pin(prepare(command, answers, terminal)));
-    let StepOutcome { result, has_asked } = prompt::run_step(questions).await;
+    let preparation = until_set(interrupt, Box::pin(prepare(command, answers, terminal)));
+    let StepOutcome { result, has_asked } = prompt::run_step(preparation).await;
     let (mut edit, mut planned) = result?;
     if terminal.is_dry_run() {
         let end = format!("{}\nnothing was changed", edit.draft.differences());
@@ -151,7 +151,8 @@ async fn change(
 
     let lock = until_set(interrupt, terminal.lock(&edit.draft)).await?;
     if edit.draft.check_unchanged().is_err() && !has_asked {
-        // Another task was faster. The user must not be asked while checks wait for the lock.
+        // Another task was faster. The user must not be asked while checks wait for the lock,
+        // so after a question, the transaction fails instead.
         let terminal = TerminalSession { is_interactive: false, ..terminal.clone() };
         (edit, planned) =
             until_set(interrupt, Box::pin(prepare(command, answers, &terminal))).await?;

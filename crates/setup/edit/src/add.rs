@@ -136,9 +136,10 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Additio
 
     // The router may need a second, so it is asked while the providers are.
     let nat_check = needs_nat_check(&requests.new, options).then(|| NatCheck::start(&before));
-    Box::pin(write_typed_entries(&mut edit, requests, options, &accounts, &before)).await?;
+    let has_entries =
+        Box::pin(write_typed_entries(&mut edit, requests, options, &accounts, &before)).await?;
 
-    if edit.summary.is_empty() {
+    if !has_entries {
         // Only aliases were typed, and all were left out, so a new account is not needed either.
         let notes = edit.notes;
         edit = PreparedEdit::of_kind(TaskKind::Add, draft);
@@ -152,7 +153,8 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Additio
     Ok(addition)
 }
 
-/// Gathers the facts, and makes the first decision, which gives the questions.
+/// Gathers the facts, and makes the first decision, which gives the questions. For the setup,
+/// it also looks for the problems that the first update would have.
 async fn examine(
     addition: &mut Addition,
     options: &AddOptions,
@@ -187,13 +189,14 @@ fn needs_nat_check(new: &[NewEntry], options: &AddOptions) -> bool {
 }
 
 /// Gives each new hostname an account and an entry, and the existing ones their options.
+/// Returns whether any typed hostname has an entry now.
 async fn write_typed_entries(
     edit: &mut PreparedEdit,
     SortedRequests { new, existing, further_types }: SortedRequests,
     options: &AddOptions,
     accounts: &BTreeMap<String, &'static ProviderInfo>,
     before: &Settings,
-) -> Result<(), AddError> {
+) -> Result<bool, AddError> {
     debug_log::note_new_hostnames(new.iter().map(NewEntry::name));
     let new_names = new.iter().map(|entry| entry.name().clone()).collect_vec();
 
@@ -201,12 +204,14 @@ async fn write_typed_entries(
     AccountSearch { options, accounts, before, pending: new }.run(edit).await?;
 
     let added = [names_with_entry(edit, &new_names), further_types].concat();
-    if !added.is_empty() || !existing.is_empty() {
-        summarize(edit, &added, &existing, options, accounts.len());
+    if added.is_empty() && existing.is_empty() {
+        return Ok(false);
     }
+
+    summarize(edit, &added, &existing, options, accounts.len());
     options::change(edit, &existing, RemovalKind::DeleteRecords)?;
     note_other_accounts(edit, before);
-    Ok(())
+    Ok(true)
 }
 
 /// Whether there is anything to decide. A hostname that moves keeps its entry as it is.

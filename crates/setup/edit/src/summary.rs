@@ -16,11 +16,6 @@ impl TaskSummary {
         Self { start: format!("{verb} "), names: Some(names), end: String::new() }
     }
 
-    /// Whether the task does nothing.
-    pub(super) fn is_empty(&self) -> bool {
-        self.start.is_empty()
-    }
-
     pub(super) fn replace_names(&mut self, names: String) {
         self.names = Some(names);
     }

@@ -47,8 +47,8 @@ impl Addition {
 
     /// The change before any answer. If there are no questions, this is the final change.
     pub fn preview(&mut self) -> Result<PreparedEdit, EditError> {
+        // Only this copy gets the plan from the gathering, because the answers can take long.
         let edit = self.typed.clone();
-        // The answers can take long, so the change after them needs a new plan.
         self.typed.discard_plan();
 
         apply(&decide(&self.facts, self.audience, None)?, edit)

@@ -16,8 +16,9 @@ use dynflare_config::record::{full_name, parse_typed};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::RecordType;
+use dynflare_core::record::{AccountRrSetKey, RecordType};
 use dynflare_provider::Adapter;
+use dynflare_provider::registry::ProviderInfo;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,7 +36,8 @@ enum ChainEnd {
 }
 
 impl AccountTrial<'_> {
-    /// Leaves out or replaces the candidates that are aliases. Returns whether there are any.
+    /// Leaves out or replaces the candidates that are aliases. Returns whether the list may have
+    /// changed.
     pub(super) async fn resolve_aliases(
         &self,
         edit: &mut PreparedEdit,
@@ -68,7 +70,7 @@ impl AccountTrial<'_> {
                 })?;
             match end {
                 ChainEnd::Updated => edit.note(followed_name::left_out_note(&name, target)),
-                // The options may not suit the target, so the plan reports the alias instead.
+                // The options may not suit the target, so the alias stays, and the plan refuses it.
                 _ if has_options(&candidate.entry) => candidates.push(candidate),
                 ChainEnd::InAccount(replacement) => {
                     updated.insert(replacement.entry.name().to_string());
@@ -97,11 +99,20 @@ impl AccountTrial<'_> {
 
     /// The hostnames that have an entry with an address, or are going to get one.
     fn updated_names(&self, edit: &PreparedEdit, aliases: &Aliases) -> BTreeSet<String> {
-        let mut keys = self.before.all_records().map(RecordSettings::key).collect_vec();
-        keys.extend(edit.named.keys().map(|key| &key.key));
-        keys.retain(|key| key.rtype.is_address());
+        let mut keys =
+            self.before.all_records().map(RecordSettings::account_rrset_key).collect_vec();
+        keys.extend(edit.named.keys().cloned());
 
-        let mut names: BTreeSet<_> = keys.iter().map(|key| key.name.to_string()).collect();
+        // An entry in another account only counts if visitors get it, and not just the home network.
+        let is_public = |account: &str| {
+            edit.draft.provider_of(account).is_some_and(ProviderInfo::has_public_zones)
+        };
+        let counts = |key: &&AccountRrSetKey| {
+            key.key.rtype.is_address() && (key.account == self.account || is_public(&key.account))
+        };
+
+        let mut names: BTreeSet<_> =
+            keys.iter().filter(counts).map(|key| key.key.name.to_string()).collect();
         names.extend(self.options.records.iter().map(|record| full_name(record)));
         for alias in aliases.keys() {
             names.remove(alias.as_str());

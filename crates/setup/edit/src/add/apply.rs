@@ -60,8 +60,11 @@ fn update_named_records(
     entry: &ConfigEntry<'_>,
     edit: &mut PreparedEdit,
 ) -> NamedRecord {
-    let removed = entry.types.iter().filter_map(|rtype| edit.named.remove(&entry.key(*rtype)));
-    let mut named = removed.reduce(|first, _| first).unwrap_or_default();
+    // The records of one entry all have the same facts.
+    let mut named = NamedRecord::default();
+    for rtype in &entry.types {
+        named = edit.named.remove(&entry.key(*rtype)).unwrap_or(named);
+    }
     named.turns_proxy_off |= decided.proxy == ProxyDecision::Declined;
     named.has_matching_wildcard = decided.has_matching_wildcard;
 
@@ -91,6 +94,7 @@ fn proxy_options(proxy: ProxyDecision, named: &NamedRecord) -> EntryOptions {
     if proxy == ProxyDecision::On {
         options.push("proxied", "true");
         if !named.has_option("ttl") {
+            // An empty value removes the option.
             options.push("ttl", "");
         }
     }

@@ -114,12 +114,13 @@ pub(super) fn decide<'f>(
             for entry in decision.entries.iter_mut().filter(|entry| entry.is_proxied()) {
                 entry.limit_to(types::choose_for_proxy(entry.hostname, facts));
             }
+            // Before the answer, the question itself explains the proxy.
             if answers.is_some() {
                 proxy::note_result(&mut decision);
             }
 
             offer::ask(&mut decision, facts, answers);
-            decision.note_matching_wildcards(facts);
+            decision.mark_matching_wildcards(facts);
         }
         AddAudience::Script => {
             proxy::warn(&mut decision, facts);
@@ -133,7 +134,7 @@ pub(super) fn decide<'f>(
     Ok(decision)
 }
 
-/// The user has not typed the target, so it may only be added if that changes nothing now.
+/// The user has not typed the target, so it is only added if it already leads to this machine.
 fn check_alias_target(alias: &DomainName, target: &NewHostname) -> Result<(), RefusedAlias> {
     let records = || target.records.values();
     if records().any(|record| record.content == RecordContent::OwnAddress) {
@@ -147,7 +148,7 @@ fn check_alias_target(alias: &DomainName, target: &NewHostname) -> Result<(), Re
 impl<'f> AddDecision<'f> {
     /// `*.example.org` is often an alias of `example.org`, so the addresses of a wildcard are only
     /// known from the listing of its zone.
-    fn note_matching_wildcards(&mut self, facts: &AddFacts) {
+    fn mark_matching_wildcards(&mut self, facts: &AddFacts) {
         let mut desired: BTreeMap<&DomainName, BTreeSet<_>> = BTreeMap::new();
         for entry in &self.entries {
             let addresses = entry.records().flat_map(|record| record.desired.iter().copied());
@@ -171,11 +172,7 @@ impl<'f> AddDecision<'f> {
         }
 
         for (limit, hostnames) in by_limit {
-            // The advice names the first hostname. Behind CGNAT, it would add a dead A record, or
-            // contradict the note about the connection.
-            let has_all_addresses =
-                hostnames[0].records.values().all(|record| !record.desired.is_empty());
-            let can_add_other = has_all_addresses && !facts.is_behind_cgnat();
+            let can_add_other = types::could_have_both(hostnames[0], facts);
             self.notes.push(AddNote::OneType { limit, hostnames, can_add_other });
         }
     }
@@ -190,8 +187,11 @@ impl<'f> AddDecision<'f> {
         }
 
         for unread in &facts.unread_zones {
-            if !matches!(&unread.subject, ListingSubject::TypedZone(zone) if !needed.contains(zone))
-            {
+            let matters = match &unread.subject {
+                ListingSubject::TypedZone(zone) => needed.contains(zone),
+                ListingSubject::FurtherZone(_) | ListingSubject::Account => true,
+            };
+            if matters {
                 self.notes.push(AddNote::UnreadZone(unread));
             }
         }
@@ -205,7 +205,7 @@ impl<'f> AddDecision<'f> {
         }
 
         // A dead A record does the most harm to a proxied hostname, so the advice names that one.
-        let with_ipv4 = self.entries.iter().filter(|entry| entry.types.contains(&RecordType::A));
+        let with_ipv4 = self.entries.iter().filter(|entry| entry.publishes_public_ipv4());
         if let Some(entry) = with_ipv4.min_by_key(|entry| !entry.is_proxied()) {
             self.notes.push(AddNote::Connection(nat, entry.hostname));
         }
@@ -232,6 +232,11 @@ impl<'f> DecidedEntry<'f> {
 
     fn is_proxied(&self) -> bool {
         self.hostname.is_proxied || self.proxy == ProxyDecision::On
+    }
+
+    fn publishes_public_ipv4(&self) -> bool {
+        let ipv4 = self.hostname.records.get(&RecordType::A);
+        self.types.contains(&RecordType::A) && ipv4.is_some_and(|record| record.has_public_address)
     }
 
     /// The planned records of the types that it keeps.

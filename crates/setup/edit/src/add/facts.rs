@@ -21,7 +21,11 @@ pub(super) struct AddFacts {
     pub(super) unread_zones: Vec<UnreadZone>,
     /// The other hostnames with one of our addresses, in the zones that were not in use before.
     pub(super) unlisted: Vec<UnlistedName>,
+    /// They also have an IP version that only the unlisted hostnames use.
     pub(super) addresses: OwnAddresses,
+    /// Whether an interface has a public IPv6 address. This needs no request, so it is also known
+    /// if no hostname has IPv6.
+    pub(super) has_ipv6_interface: bool,
     /// How IPv4 is connected, if that is known.
     pub(super) nat: Option<NatReport>,
     /// Whether CGNAT or a VPN gives other connections the same address.
@@ -39,7 +43,7 @@ pub(super) struct NewHostname {
     /// The alias that the user has typed instead of this hostname.
     pub(super) typed_alias: Option<DomainName>,
     pub(super) zone: Option<DomainName>,
-    /// Whether the account has no hostname in this zone yet.
+    /// Whether it gets the public address, and the account has no hostname in its zone yet.
     pub(super) is_first_in_zone: bool,
     pub(super) type_request: TypeRequest,
     /// Whether the user has decided about the proxy with the option `proxied`.
@@ -126,6 +130,14 @@ impl AddFacts {
     pub(super) fn zone_of(&self, hostname: &NewHostname) -> Option<&ZoneFacts> {
         self.zones.iter().find(|ZoneFacts { listing, .. }| {
             listing.account == hostname.account && hostname.zone.as_ref() == Some(&listing.zone)
+        })
+    }
+
+    /// Whether the listing of a hostname's zone has failed.
+    pub(super) fn is_zone_unread(&self, hostname: &NewHostname) -> bool {
+        self.unread_zones.iter().any(|unread| match &unread.subject {
+            ListingSubject::TypedZone(zone) => hostname.zone.as_ref() == Some(zone),
+            ListingSubject::FurtherZone(_) | ListingSubject::Account => false,
         })
     }
 

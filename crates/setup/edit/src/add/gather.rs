@@ -17,6 +17,7 @@ use crate::own_addresses::{OwnAddresses, has_public_address};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::zone_listing::{self, ListingError, ZoneListing};
 use crate::{EditError, lookup, unlisted_names};
+use dynflare_command::detection::has_public_ipv6_interface;
 use dynflare_config::{RecordSelector, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::dns_finding::has_only_local_addresses;
@@ -62,6 +63,8 @@ impl FactSources<'_> {
         let (in_use, searched): (Vec<_>, Vec<_>) = listings
             .into_iter()
             .partition(|listing| used_domains.contains(&listing.account, &listing.zone));
+
+        // This also looks up an IP version that only those other hostnames have.
         let state = self.edit.saved_state()?;
         let mut addresses = OwnAddresses::of_round(self.events);
         let unlisted = unlisted_names::find(&searched, &mut addresses, self.settings, &state).await;
@@ -72,6 +75,7 @@ impl FactSources<'_> {
             unread_zones: self.unread_zones(errors, further),
             unlisted,
             addresses,
+            has_ipv6_interface: has_public_ipv6_interface().await,
             is_address_shared: nat_warning::is_address_shared(nat.as_ref(), self.events),
             nat,
             others_have_only_ipv4: has_only_ipv4(self.before),

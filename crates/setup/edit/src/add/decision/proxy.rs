@@ -5,8 +5,9 @@
 //! a warning.
 
 use crate::add::decision::{AddDecision, AddNote, DecidedEntry, ProxyDecision};
-use crate::add::facts::{AddFacts, RecordFacts, ZoneFacts};
+use crate::add::facts::{AddFacts, NewHostname, RecordFacts, ZoneFacts};
 use crate::add::questions::{AddAnswers, ProxyQuestion};
+use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -85,7 +86,7 @@ fn new_direct_hostnames<'a, 'f>(
 fn is_address_hidden(entry: &DecidedEntry<'_>, zone: &ZoneFacts, facts: &AddFacts) -> bool {
     let mut revealing = entry.records().filter(|record| record.may_reveal_address(entry.hostname));
     revealing.any(|record| {
-        let own = addresses_of_connection(record, facts);
+        let own = addresses_of_connection(record, entry.hostname, facts);
         if zone.has_any(&own) {
             own.is_disjoint(&zone.direct)
         } else {
@@ -94,12 +95,19 @@ fn is_address_hidden(entry: &DecidedEntry<'_>, zone: &ZoneFacts, facts: &AddFact
     })
 }
 
-/// The addresses that a zone may have for the connection to which this record leads.
-fn addresses_of_connection(record: &RecordFacts, facts: &AddFacts) -> BTreeSet<IpAddr> {
+/// The addresses that a zone may have for the connection to which this record leads. A hostname with
+/// both types counts as public once either address is, because its owner does not hide the home.
+fn addresses_of_connection(
+    record: &RecordFacts,
+    hostname: &NewHostname,
+    facts: &AddFacts,
+) -> BTreeSet<IpAddr> {
     let mut addresses = record.desired.clone();
     if record.has_public_address {
         addresses.extend(&facts.addresses.current);
         addresses.extend(&facts.addresses.previous);
     }
+
+    addresses.retain(|address| hostname.records.contains_key(&Family::of(*address).into()));
     addresses
 }

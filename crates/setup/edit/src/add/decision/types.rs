@@ -38,7 +38,8 @@ impl TypeLimit {
     }
 }
 
-/// The first limit that applies.
+/// The first limit that applies: that of the existing records, of the other hostnames, or of a
+/// broken IPv6.
 pub(super) fn choose(
     hostname: &NewHostname,
     facts: &AddFacts,
@@ -57,6 +58,7 @@ pub(super) fn choose(
         }
     }
 
+    // Broken IPv6 only overrules a given A+AAAA if the same command also leaves some types open.
     if has_broken_ipv6(hostname) && facts.has_hostname_without_types() {
         return Some(TypeLimit::BrokenIpv6);
     }
@@ -87,13 +89,22 @@ pub(super) fn choose_for_proxy(hostname: &NewHostname, facts: &AddFacts) -> Opti
     }
 }
 
+/// Whether it makes sense to advise both types for a hostname that only gets one. Behind CGNAT, that
+/// would add a dead A record, or contradict the note about the connection.
+pub(super) fn could_have_both(hostname: &NewHostname, facts: &AddFacts) -> bool {
+    let has_ipv6 = hostname.records.contains_key(&RecordType::Aaaa) || facts.has_ipv6_interface;
+    let has_planned_addresses = hostname.records.values().all(|record| !record.desired.is_empty());
+    has_ipv6 && has_planned_addresses && !facts.is_behind_cgnat()
+}
+
 fn for_existing_records(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimit> {
     use RecordContent::{Nothing, OtherAddress, OwnAddress};
 
     let ipv6 = public_ipv6(hostname, facts);
     let needs_ipv6 = facts.is_behind_cgnat() && !ipv6.is_empty();
-    // An AAAA record would not help the proxy, and must not reveal an address that the proxy hides.
-    let can_gain_ipv6 = !hostname.is_proxied && !facts.hides_everywhere(&ipv6);
+    // An AAAA record would not help the proxy, and must not reveal an address that it may hide.
+    let can_gain_ipv6 =
+        !hostname.is_proxied && !facts.hides_everywhere(&ipv6) && !facts.is_zone_unread(hostname);
 
     match (hostname.content(RecordType::A), hostname.content(RecordType::Aaaa)) {
         // Duck DNS gives each new hostname an A record, so this need not be the user's choice.

@@ -6,8 +6,10 @@
 use crate::add::AddAudience;
 use crate::add::decision::tests::home::Home;
 use crate::add::decision::{AddNote, decide};
+use crate::add::facts::{AddFacts, ListingSubject, UnreadZone};
 use crate::add::questions::{AddQuestions, OfferDefault};
 use crate::unlisted_names::MAX_OFFERED;
+use dynflare_core::record::RecordType;
 use dynflare_testkit::home_zones::{describe, parse};
 use itertools::Itertools as _;
 
@@ -157,4 +159,39 @@ fn a_script_is_warned_about_a_revealed_address() {
     let facts = Home::new("@=4+").facts("vpn");
     let notes = decide(&facts, AddAudience::Script, None).expect("accepted").notes;
     assert!(notes.iter().any(|note| matches!(note, AddNote::RevealedAddress(_))));
+}
+
+#[test]
+fn ipv6_is_not_advised_without_an_interface_if_the_other_hostnames_have_none() {
+    for has_ipv6_interface in [false, true] {
+        let mut facts = Home::new("").facts("nas");
+        facts.hostnames[0].records.remove(&RecordType::Aaaa);
+        let facts = AddFacts { has_ipv6_interface, others_have_only_ipv4: true, ..facts };
+
+        let notes = decide(&facts, AddAudience::Script, None).expect("accepted").notes;
+        let is_expected = |note: &AddNote<'_>| match note {
+            AddNote::OneType { can_add_other, .. } => *can_add_other == has_ipv6_interface,
+            _ => false,
+        };
+        assert!(notes.iter().any(is_expected));
+    }
+}
+
+#[test]
+fn a_public_ipv6_address_does_not_count_for_a_hostname_with_only_ipv4() {
+    let mut facts = Home::new("@=4+ nas=6").facts("vpn");
+    facts.hostnames[0].records.remove(&RecordType::Aaaa);
+
+    let questions = decide(&facts, AddAudience::Person, None).expect("accepted").questions;
+    assert_eq!(questions.proxies.len(), 1);
+}
+
+#[test]
+fn a_hostname_gains_no_ipv6_if_the_zone_may_hide_that_address() {
+    let mut facts = Home { is_behind_cgnat: true, ..Home::new("nas=4") }.facts("nas");
+    let subject = ListingSubject::TypedZone(facts.zones.remove(0).listing.zone);
+    facts.unread_zones.push(UnreadZone { subject, cause: String::new() });
+
+    let decision = decide(&facts, AddAudience::Person, None).expect("accepted");
+    assert_eq!(decision.entries[0].types, [RecordType::A]);
 }
