@@ -15,7 +15,7 @@ mod types;
 
 use crate::add::AddAudience;
 use crate::add::facts::{
-    AddFacts, ListingSubject, NewHostname, RecordContent, RecordFacts, UnreadZone,
+    AddFacts, ListingSubject, NewHostname, NewRecordFacts, RecordContent, UnreadZone,
 };
 use crate::add::questions::{AddAnswers, AddQuestions};
 use crate::unlisted_names::UnlistedName;
@@ -240,7 +240,7 @@ impl<'f> DecidedEntry<'f> {
     }
 
     /// The planned records of the types that it keeps.
-    fn records(&self) -> impl Iterator<Item = &RecordFacts> {
+    fn records(&self) -> impl Iterator<Item = &NewRecordFacts> {
         self.types.iter().filter_map(|rtype| self.hostname.records.get(rtype))
     }
 

@@ -52,7 +52,7 @@ pub(super) struct NewHostname {
     pub(super) is_proxied: bool,
     /// The records that were planned. An automatic entry lacks AAAA if the other hostnames only
     /// have IPv4, and this one has no AAAA record either.
-    pub(super) records: BTreeMap<RecordType, RecordFacts>,
+    pub(super) records: BTreeMap<RecordType, NewRecordFacts>,
 }
 
 /// Who chooses the record types of a hostname.
@@ -67,7 +67,7 @@ pub(super) enum TypeRequest {
 }
 
 /// One type of a new hostname.
-pub(super) struct RecordFacts {
+pub(super) struct NewRecordFacts {
     pub(super) content: RecordContent,
     /// The addresses that the provider lists for it.
     pub(super) existing: BTreeSet<IpAddr>,
@@ -208,7 +208,7 @@ impl ZoneFacts {
     }
 }
 
-impl RecordFacts {
+impl NewRecordFacts {
     /// Whether it publishes a public address without the proxy, although the user has not asked for
     /// that.
     pub(super) fn may_reveal_address(&self, hostname: &NewHostname) -> bool {

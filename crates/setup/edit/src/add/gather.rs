@@ -4,7 +4,7 @@
 use crate::add::account_search::with_parents;
 use crate::add::candidates::{address_types, has_only_ipv4};
 use crate::add::facts::{
-    AddFacts, FirstUpdate, ListingSubject, NewHostname, RecordContent, RecordFacts, TypeRequest,
+    AddFacts, FirstUpdate, ListingSubject, NewHostname, NewRecordFacts, RecordContent, TypeRequest,
     UnreadZone, ZoneFacts,
 };
 use crate::add::{AddAudience, AddOptions};
@@ -252,7 +252,7 @@ impl UsedDomains {
     }
 }
 
-fn record_facts(event: &RecordEvent, in_dns: &DnsAnswers) -> RecordFacts {
+fn record_facts(event: &RecordEvent, in_dns: &DnsAnswers) -> NewRecordFacts {
     let listed = event.existing.as_ref();
     let known = if event.provider.is_write_only() {
         in_dns.get(&event.account_rrset_key())
@@ -260,7 +260,7 @@ fn record_facts(event: &RecordEvent, in_dns: &DnsAnswers) -> RecordFacts {
         listed
     };
 
-    RecordFacts {
+    NewRecordFacts {
         content: known.map_or(RecordContent::Unknown, |set| content(event, &set.values)),
         existing: listed.map(|set| parse_addresses(&set.values)).unwrap_or_default(),
         desired: parse_addresses(event.desired_values()),

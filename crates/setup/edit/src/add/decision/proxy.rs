@@ -5,7 +5,7 @@
 //! a warning.
 
 use crate::add::decision::{AddDecision, AddNote, DecidedEntry, ProxyDecision};
-use crate::add::facts::{AddFacts, NewHostname, RecordFacts, ZoneFacts};
+use crate::add::facts::{AddFacts, NewHostname, NewRecordFacts, ZoneFacts};
 use crate::add::questions::{AddAnswers, ProxyQuestion};
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
@@ -98,7 +98,7 @@ fn is_address_hidden(entry: &DecidedEntry<'_>, zone: &ZoneFacts, facts: &AddFact
 /// The addresses that a zone may have for the connection to which this record leads. A hostname with
 /// both types counts as public once either address is, because its owner does not hide the home.
 fn addresses_of_connection(
-    record: &RecordFacts,
+    record: &NewRecordFacts,
     hostname: &NewHostname,
     facts: &AddFacts,
 ) -> BTreeSet<IpAddr> {

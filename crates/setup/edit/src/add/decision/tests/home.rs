@@ -3,7 +3,7 @@
 
 use crate::add::decision::{AddDecision, ProxyDecision};
 use crate::add::facts::{
-    AddFacts, FirstUpdate, NewHostname, RecordContent, RecordFacts, TypeRequest, ZoneFacts,
+    AddFacts, FirstUpdate, NewHostname, NewRecordFacts, RecordContent, TypeRequest, ZoneFacts,
 };
 use crate::file_edit::tests::draft;
 use crate::name_answer::ADDRESS_TYPES;
@@ -124,7 +124,7 @@ impl Home {
         }
     }
 
-    fn record_facts(&self, name: &str, rtype: RecordType) -> RecordFacts {
+    fn record_facts(&self, name: &str, rtype: RecordType) -> NewRecordFacts {
         let own = self.records.iter().filter(|one| one.name == name && one.rtype == rtype.as_str());
         let existing: BTreeSet<_> = own.map(|record| parse_address(&record.content)).collect();
         let desired: BTreeSet<_> = match rtype {
@@ -147,7 +147,7 @@ impl Home {
             FirstUpdate::Other
         };
 
-        RecordFacts {
+        NewRecordFacts {
             content,
             existing,
             desired,
