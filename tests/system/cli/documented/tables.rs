@@ -250,9 +250,9 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
 pub(crate) const FOREIGN: &[Foreign] = &[
     ("docs/development/systems.md", "printf '#!/bin/sh", CROSS, OTHER_SYSTEMS),
     ("docs/development/systems.md", "export CC_aarch64_apple_darwin=", CROSS, OTHER_SYSTEMS),
-    ("docs/guide/configuration.md", "ssh-keygen ", "it writes to the system", None),
-    ("docs/guide/configuration.md", "chown dynflare ", "it writes to the system", None),
-    ("docs/guide/configuration.md", "ssh-keyscan ", "it needs the reader's server", None),
+    ("docs/reference/port-tests.md", "ssh-keygen ", "it writes to the system", None),
+    ("docs/reference/port-tests.md", "chown dynflare ", "it writes to the system", None),
+    ("docs/reference/port-tests.md", "ssh-keyscan ", "it needs the reader's server", None),
     ("", "git clone ", DOWNLOAD, None),
     ("", "install -m 755 target/quick/dynflare /usr/local/bin/$", "it writes to the system", None),
     (
