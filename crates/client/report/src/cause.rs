@@ -1,6 +1,6 @@
 //! Explains why a record is not up to date, and what the user can do.
 
-use crate::detection::{DetectionReport, TemporaryAddress};
+use crate::detection::{DetectionReport, SourceOutcome, TemporaryAddress};
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::fault_text::explain_fault;
 use crate::network_state::{NetworkState, explain_dead_line, host_network_hint, no_connection};
@@ -521,7 +521,7 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
 /// How many services have failed with every source that was asked.
 fn count_failed_services(detection: &DetectionReport) -> usize {
     let finished = detection.count_services(|outcome| !outcome.is_not_needed());
-    finished - detection.count_services(|outcome| outcome.is_answered())
+    finished - detection.count_services(|outcome| matches!(outcome, SourceOutcome::Answered(_)))
 }
 
 /// What the most frequent answer lacks in a vote without a result.

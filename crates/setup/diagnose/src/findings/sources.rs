@@ -72,7 +72,7 @@ pub fn judge(report: &DetectionReport, pool: &Origin, cleaner: &Cleaner) -> Vec<
         );
     }
 
-    let answered = report.count_services(|outcome| outcome.is_answered());
+    let answered = report.count_services(|outcome| matches!(outcome, SourceOutcome::Answered(_)));
     // `quorum` reports that no source has responded.
     if answered == 0 {
         return findings;

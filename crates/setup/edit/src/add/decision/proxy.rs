@@ -43,7 +43,7 @@ pub(super) fn note_result(decision: &mut AddDecision<'_>) {
 }
 
 /// Adds the warning for a script.
-pub(super) fn warn<'f>(decision: &mut AddDecision<'f>, facts: &AddFacts) {
+pub(super) fn warn(decision: &mut AddDecision<'_>, facts: &AddFacts) {
     let mut names = Vec::new();
     for (entry, zone) in new_direct_hostnames(&decision.entries, facts) {
         // The plan has its own warning for a hostname that leaves a proxied wildcard.
