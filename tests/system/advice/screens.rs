@@ -43,7 +43,7 @@ impl User {
 async fn an_ordinary_day() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     user.check_screen("update-unchanged", "update").await;
-    user.check_screen("add", "add nas.example.org --type A").await;
+    user.check_screen("add", "add nas.example.org").await;
     user.check_screen("status", "status").await;
 
     (0..5).for_each(|source| user.lab.say(source, "203.0.113.8"));

@@ -23,9 +23,9 @@ pub(super) struct AddFacts {
     pub(super) unlisted: Vec<UnlistedName>,
     /// They also have an IP version that only the unlisted hostnames use.
     pub(super) addresses: OwnAddresses,
-    /// Whether an interface has a public IPv6 address. This needs no request, so it is also known
-    /// if no hostname has IPv6.
-    pub(super) has_ipv6_interface: bool,
+    /// Whether an interface has a public IPv6 address, or the user's own sources may report one. This
+    /// needs no request, so it is also known if no hostname has IPv6.
+    pub(super) may_have_ipv6: bool,
     /// How IPv4 is connected, if that is known.
     pub(super) nat: Option<NatReport>,
     /// Whether CGNAT or a VPN gives other connections the same address.

@@ -18,7 +18,7 @@ use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::zone_listing::{self, ListingError, ZoneListing};
 use crate::{EditError, lookup, unlisted_names};
 use dynflare_command::detection::has_public_ipv6_interface;
-use dynflare_config::{RecordSelector, Settings};
+use dynflare_config::{Origin, RecordSelector, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::fault::Fault;
@@ -75,7 +75,8 @@ impl FactSources<'_> {
             unread_zones: self.unread_zones(errors, further),
             unlisted,
             addresses,
-            has_ipv6_interface: has_public_ipv6_interface().await,
+            may_have_ipv6: self.settings.pool.origin != Origin::Default
+                || has_public_ipv6_interface().await,
             is_address_shared: nat_warning::is_address_shared(nat.as_ref(), self.events),
             nat,
             others_have_only_ipv4: has_only_ipv4(self.before),

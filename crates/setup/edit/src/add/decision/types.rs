@@ -92,7 +92,7 @@ pub(super) fn choose_for_proxy(hostname: &NewHostname, facts: &AddFacts) -> Opti
 /// Whether it makes sense to advise both types for a hostname that only gets one. Behind CGNAT, that
 /// would add a dead A record, or contradict the note about the connection.
 pub(super) fn could_have_both(hostname: &NewHostname, facts: &AddFacts) -> bool {
-    let has_ipv6 = hostname.records.contains_key(&RecordType::Aaaa) || facts.has_ipv6_interface;
+    let has_ipv6 = hostname.records.contains_key(&RecordType::Aaaa) || facts.may_have_ipv6;
     let has_planned_addresses = hostname.records.values().all(|record| !record.desired.is_empty());
     has_ipv6 && has_planned_addresses && !facts.is_behind_cgnat()
 }

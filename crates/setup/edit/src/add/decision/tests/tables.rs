@@ -163,14 +163,14 @@ fn a_script_is_warned_about_a_revealed_address() {
 
 #[test]
 fn ipv6_is_not_advised_without_an_interface_if_the_other_hostnames_have_none() {
-    for has_ipv6_interface in [false, true] {
+    for may_have_ipv6 in [false, true] {
         let mut facts = Home::new("").facts("nas");
         facts.hostnames[0].records.remove(&RecordType::Aaaa);
-        let facts = AddFacts { has_ipv6_interface, others_have_only_ipv4: true, ..facts };
+        let facts = AddFacts { may_have_ipv6, others_have_only_ipv4: true, ..facts };
 
         let notes = decide(&facts, AddAudience::Script, None).expect("accepted").notes;
         let is_expected = |note: &AddNote<'_>| match note {
-            AddNote::OneType { can_add_other, .. } => *can_add_other == has_ipv6_interface,
+            AddNote::OneType { can_add_other, .. } => *can_add_other == may_have_ipv6,
             _ => false,
         };
         assert!(notes.iter().any(is_expected));
