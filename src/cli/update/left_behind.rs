@@ -36,7 +36,11 @@ pub(super) async fn watch(
 async fn claim_due_zones(run: &SingleRun<'_>, round: &RoundOutcome, now: u64) -> Option<DueZones> {
     let SingleRun { settings, setup, state, .. } = run;
     let find_due = || {
-        let zones = round.records.iter().map(|event| Some(event.zone.as_ref()?.as_str()));
+        // A provider that refuses all updates in a zone gets no further requests for it.
+        let zones = round.records.iter().map(|event| match event.outcome.fault() {
+            Some(_) => None,
+            None => Some(event.zone.as_ref()?.as_str()),
+        });
         DueZones::find(settings, setup, zones, &state.lock(), now)
     };
 

@@ -6,6 +6,7 @@ use dynflare_core::lease::LeaseRole;
 use dynflare_engine::round::RoundOutcome;
 use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_report::left_behind;
+use dynflare_report::status::RecordCondition;
 use dynflare_round_setup::due_zones::DueZones;
 
 impl Daemon {
@@ -20,7 +21,12 @@ impl Daemon {
 
     /// Starts to list the zones that are due.
     pub(super) fn list_due_zones(&mut self, now: u64) {
-        let zones = self.recorder.records.iter().map(|record| record.status.zone.as_deref());
+        // A provider that refuses all updates in a zone gets no further requests for it.
+        let zones = self.recorder.records.iter().map(|record| {
+            let is_failing = record.status.condition() == RecordCondition::Failing;
+            if is_failing { None } else { record.status.zone.as_deref() }
+        });
+
         let mut state = self.state.lock();
         let Some(due) = DueZones::find(&self.settings, &self.setup, zones, &state, now) else {
             return;
