@@ -233,7 +233,7 @@ fn classic_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 
     Some(refusal.explained(
         "GoDaddy rejected the classic API key",
-        "create a personal access token, and use it instead; GoDaddy has announced the end of \
+        "create a personal access token, and set it as `token`; GoDaddy has announced the end of \
          classic keys for 31 December 2026",
     ))
 }
