@@ -27,7 +27,8 @@ fn in_own_network(file: &str) -> String {
 /// The last command in a text that contains `wanted`.
 #[track_caller]
 fn copy(text: &str, wanted: &str) -> String {
-    let text = text.replace("<code>", "`").replace("</code>", "`");
+    // The element of an address has attributes, and must be balanced, too.
+    let text = text.replace("<code>", "`").replace("<code ", "`").replace("</code>", "`");
     let spans = text.lines().flat_map(|line| line.split('`').skip(1).step_by(2));
     let command = spans.filter(|span| span.contains(wanted)).last().expect(&text);
     assert!(command.starts_with("docker "), "{command}");
