@@ -98,7 +98,16 @@ pub struct DaemonStatus {
     /// The hostnames that are not in `records`, and still have a previous address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_behind: Option<LeftBehindNote>,
+    /// Whether hostnames that are not in `records` follow the address (`update_unlisted`).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub updates_unlisted: bool,
+    /// Whether such hostnames are being updated now. The message about a change waits for them.
+    #[serde(skip)]
+    pub awaits_unlisted: bool,
 }
+
+/// What `status`, the web UI and `plan` say if `update_unlisted` is on.
+pub const UNLISTED_FOLLOW: &str = "unlisted hostnames at Cloudflare follow your IP address, too";
 
 /// The configuration that a daemon has read last, whether it has accepted it or not.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
