@@ -6,6 +6,7 @@ use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::words::{join_and, options_cause};
 use dynflare_core::address::Family;
+use dynflare_core::desired::Ownership;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::RecordAttributes;
 use dynflare_core::record_notation::split_options;
@@ -135,13 +136,27 @@ pub fn has_difference(event: &RecordEvent) -> bool {
 /// Whether a note shows such a difference.
 pub fn is_difference(event: &RecordEvent, note: &PlanNote) -> bool {
     match note {
-        PlanNote::Drift { .. } => true,
+        PlanNote::Drift { wanted, there, .. } => !is_only_earlier_comment(event, wanted, there),
         // Otherwise, the update was just sent again.
         PlanNote::Overwritten { .. } => event.dns.error().is_some() || event.dns.has_warning(),
         // A record without any desired value is reported as outdated, or its service has ended.
         PlanNote::NotCreated(_) => !event.desired_values().is_empty(),
         _ => false,
     }
+}
+
+/// Whether a record only differs in a comment that Dynflare has not written, as after an import
+/// from another client. Visitors never see the comment, so a note is enough.
+fn is_only_earlier_comment(
+    event: &RecordEvent,
+    wanted: &RecordAttributes,
+    there: &RecordAttributes,
+) -> bool {
+    let comment = there.comment.as_deref().unwrap_or_default();
+    let ownership = event.desired.as_ref().map(|desired| desired.owner.ownership_of(comment));
+    let other_options = RecordAttributes { comment: None, ..wanted.clone() };
+
+    ownership == Some(Ownership::None) && other_options.is_empty()
 }
 
 /// A warning as a message about these records.
