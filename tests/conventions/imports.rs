@@ -259,7 +259,7 @@ fn every_tls_client_has_the_same_configuration() {
         let folders = ["src", "crates"].iter().flat_map(|folder| files(folder, "rs"));
         folders.filter_map(named).collect()
     };
-    assert_eq!(found("ClientConfig::builder"), ["crates/base/net/src/tls.rs"]);
+    assert_eq!(found("ClientConfig::builder"), ["crates/base/net/src/connection/tls.rs"]);
     assert_eq!(found("ring::default_provider"), ["crates/base/tls/src/lib.rs"]);
 }
 

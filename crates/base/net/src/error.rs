@@ -1,8 +1,10 @@
 //! Network errors, with their messages, hints and fault classes.
 
-use crate::local_names::{is_default_device_name, is_local_name};
-use crate::resolv_conf::search_domain_hint;
-use crate::{http_date, resolv_conf};
+pub(crate) mod local_names;
+
+use crate::error::local_names::{is_default_device_name, is_local_name};
+use crate::system::resolv_conf::search_domain_hint;
+use crate::{system::resolv_conf, time::http_date};
 use dynflare_core::address::Family;
 use dynflare_core::dns_finding::is_local_address;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -410,7 +412,7 @@ pub(super) fn host_and_port(host: &str, port: u16) -> String {
 
 /// The system's error message, without the error number and the capital letter.
 pub fn os_error_text(error: &io::Error) -> String {
-    plain_os_error_text(error) + crate::process_limits::sandbox_remark(error)
+    plain_os_error_text(error) + crate::system::process_limits::sandbox_remark(error)
 }
 
 /// The same for a path that the sandbox always allows, so that it cannot be the cause.

@@ -5,13 +5,17 @@
 //! redirects and no decompression. The only retry is for a persistent connection that has closed:
 //! the request is sent again on a new one if it was not sent or changes nothing.
 
-use crate::connection_pool::{
+pub(crate) mod connection_pool;
+pub mod header_spelling;
+pub mod streamed_response;
+
+use crate::connection::proxy::Proxy;
+use crate::debug_log::DebugEntry;
+use crate::http::connection_pool::{
     ConnectionPool, ConnectionTarget, ExchangeProgress, PooledConnection, RequestError,
     convert_hyper_error, read_body,
 };
-use crate::debug_log::DebugEntry;
-use crate::header_spelling::HeaderSpelling;
-use crate::proxy::Proxy;
+use crate::http::header_spelling::HeaderSpelling;
 use crate::{
     BoxFuture, ConnectionRoute, NetError, Network, RequestEffect, RequestPhase, SocketBinding,
 };
@@ -24,7 +28,7 @@ use hyper::header::{
 use std::net::IpAddr;
 use std::time::Duration;
 
-pub use crate::base_url::{BaseUrl, BaseUrlError};
+pub use crate::connection::base_url::{BaseUrl, BaseUrlError};
 pub use hyper::{Method, header};
 
 /// The time limit of [`Client::preconnect`]. Requests have their own limits.

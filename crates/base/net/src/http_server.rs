@@ -4,11 +4,14 @@
 //! loads certificates. [`host_header`] and [`metrics`] are for status pages. A request body is only
 //! read if the service accepts forms.
 
+pub mod accept;
 pub mod client_address;
 pub mod connection_slots;
+pub mod forwarded;
 pub mod host_header;
 pub mod listen;
 pub mod metrics;
+pub mod proxy_protocol;
 pub mod tls;
 
 use crate::BoxFuture;
@@ -22,7 +25,7 @@ pub struct IncomingRequest<'a> {
     /// The remote end of the connection. Behind a proxy, this is the proxy.
     pub peer: SocketAddr,
     /// The content of the PROXY protocol header, if one was read.
-    pub proxy_header: Option<crate::proxy_protocol::ProxyHeader>,
+    pub proxy_header: Option<crate::http_server::proxy_protocol::ProxyHeader>,
     /// The request method.
     pub method: &'a hyper::Method,
     /// The path, without the query.

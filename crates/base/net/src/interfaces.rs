@@ -7,6 +7,7 @@
 
 #[cfg(target_os = "linux")]
 mod events;
+pub mod own_machine;
 #[cfg(any(not(target_os = "linux"), test))]
 mod portable;
 #[cfg(target_os = "linux")]

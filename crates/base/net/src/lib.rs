@@ -9,67 +9,48 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
-pub mod accept;
-pub mod atomic_file;
-pub mod base_url;
-pub mod clock;
-pub mod connect_back;
-mod connection_log;
-mod connection_pool;
+mod connection;
 pub mod debug_log;
-#[cfg(target_os = "linux")]
-pub mod descriptor;
-pub mod dial;
 pub mod dns;
-pub mod echo_signature;
-pub mod encoding;
-pub mod endpoint;
+mod echo;
 pub mod error;
-pub mod file_versions;
-pub mod forwarded;
-pub mod header_spelling;
-pub mod html;
+mod files;
 pub mod http;
-pub mod http_date;
 pub mod http_server;
-pub mod idn;
 pub mod interfaces;
-pub mod local_address;
-mod local_names;
-pub mod own_machine;
-pub mod port_probe;
-pub mod process_limits;
 pub mod program;
-pub mod proxy;
-pub mod proxy_protocol;
-mod request_counter;
-pub mod resolv_conf;
-pub mod resolve;
 pub mod resource;
-pub mod rotating_file;
 pub mod secret;
-pub mod server_clocks;
-pub mod socket_binding;
-pub mod streamed_response;
-pub mod stun;
-pub mod suggest;
-pub mod tls;
-pub mod udp;
-pub mod url_parts;
-#[cfg(windows)]
-pub mod windows;
-pub mod worker;
-pub mod xml;
+mod system;
+mod text;
+mod time;
 
-pub use base_url::BaseUrl;
-pub use connection_log::ConnectionLog;
-pub use endpoint::{Endpoint, EndpointError, TransportSecurity};
+// The folders only group the files. Other crates use the modules in them directly.
+pub use connection::{
+    base_url, dial, endpoint, local_address, port_probe, proxy, resolve, socket_binding, tls, udp,
+};
+pub use echo::{connect_back, echo_signature, stun};
+pub use files::{atomic_file, file_versions, rotating_file};
+pub use http::{header_spelling, streamed_response};
+pub use http_server::{accept, forwarded, proxy_protocol};
+pub use interfaces::own_machine;
+#[cfg(target_os = "linux")]
+pub use system::descriptor;
+#[cfg(windows)]
+pub use system::windows;
+pub use system::{process_limits, resolv_conf, worker};
+pub use text::{encoding, html, idn, suggest, url_parts, xml};
+pub use time::{clock, http_date, server_clocks};
+
+pub use connection::base_url::BaseUrl;
+pub use connection::connection_log::ConnectionLog;
+pub use connection::endpoint::{Endpoint, EndpointError, TransportSecurity};
+pub use connection::proxy::ProxyRules;
+pub use connection::request_counter::RequestCounter;
+pub use connection::socket_binding::{InterfaceName, SocketBinding};
 pub use error::{
     NetError, OWN_NAME_SERVERS, RequestEffect, RequestPhase, is_unanswered_lookup, name_server_list,
 };
-pub use proxy::ProxyRules;
-pub use request_counter::RequestCounter;
-pub use socket_binding::{InterfaceName, SocketBinding};
 
 use dynflare_core::address::Family;
 use socket2::SockRef;

@@ -6,7 +6,7 @@
 
 use crate::debug_log::DebugEntry;
 use crate::error::os_error_text;
-use crate::process_limits::{UNIT_INPUT_VARIABLE, check_may_start_program};
+use crate::system::process_limits::{UNIT_INPUT_VARIABLE, check_may_start_program};
 use dynflare_core::fault::{Fault, FaultClass};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;

@@ -3,7 +3,7 @@
 //! Each of them declares its resources. A single run cannot use a file, a socket or a program that
 //! is not declared.
 
-use crate::proxy::Proxy;
+use crate::connection::proxy::Proxy;
 use std::path::PathBuf;
 
 /// Something outside of this process.

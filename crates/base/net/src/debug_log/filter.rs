@@ -25,8 +25,8 @@ mod xml;
 
 pub(crate) use body::BodyKind;
 
-use crate::encoding;
 use crate::secret::{Secret, SecretMasker};
+use crate::text::encoding;
 use dynflare_core::name::DomainName;
 use names::KnownNames;
 use ring::hmac;

@@ -1,10 +1,10 @@
 //! Exchanges DNS messages with a server: over UDP with retransmissions, and over streams (RFC 1035
 //! §4.2, RFC 7766).
 
+use crate::connection::udp::{self, RetransmitTiming, connect_udp, udp_error};
 use crate::debug_log::DebugEntry;
 use crate::dns::query::{DnsQuery, DnsResponseMatch};
-use crate::udp::{self, RetransmitTiming, connect_udp, udp_error};
-use crate::{ConnectionRoute, NetError, RequestPhase, dial};
+use crate::{ConnectionRoute, NetError, RequestPhase, connection::dial};
 use domain::base::Message;
 use domain::base::iana::Rcode;
 use domain::dep::octseq::OctetsInto;

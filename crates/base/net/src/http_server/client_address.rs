@@ -5,9 +5,9 @@
 //! forwards the client's own `Forwarded` header unchanged, so reading both headers would let any
 //! client choose its address.
 
-use crate::forwarded;
+use crate::http_server::forwarded;
+use crate::http_server::proxy_protocol::ProxyHeader;
 use crate::http_server::{IncomingRequest, header_values};
-use crate::proxy_protocol::ProxyHeader;
 use dynflare_core::address::Prefix;
 use itertools::Itertools;
 use std::net::IpAddr;

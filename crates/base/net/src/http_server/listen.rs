@@ -6,12 +6,12 @@
 //! slots are free, each connection can only carry one request.
 
 use crate::ByteStream;
-use crate::accept::{AcceptLimits, accept_until};
+use crate::http_server::accept::{AcceptLimits, accept_until};
 use crate::http_server::connection_slots::{ConnectionSlot, ConnectionSlots};
+use crate::http_server::proxy_protocol::{self, ProxyHeader};
 use crate::http_server::tls::TlsIdentity;
 use crate::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
-use crate::proxy_protocol::{self, ProxyHeader};
-use crate::worker::essential;
+use crate::system::worker::essential;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{

@@ -2,8 +2,8 @@
 //! certificate from two PEM files, and loads it again when they change, for example after a
 //! renewal.
 
+use crate::connection::tls::read_certificates;
 use crate::error::os_error_text;
-use crate::tls::read_certificates;
 use crate::{BoxFuture, ByteStream};
 use parking_lot::Mutex;
 use rustls::pki_types::PrivateKeyDer;

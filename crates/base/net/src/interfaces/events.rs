@@ -1,9 +1,9 @@
 //! Receives the kernel's notifications about changes of interfaces, addresses, routes and routing
 //! rules.
 
-use crate::descriptor::Descriptor;
 use crate::interfaces::socket::{MAX_DATAGRAM_SIZE, receive};
 use crate::interfaces::wire::{NetworkChange, parse_network_changes};
+use crate::system::descriptor::Descriptor;
 use rustix::io::Errno;
 use rustix::net::netlink::SocketAddrNetlink;
 use rustix::net::{AddressFamily, SocketFlags, SocketType, bind, socket_with};

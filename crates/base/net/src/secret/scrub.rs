@@ -1,8 +1,8 @@
 //! Masks credentials in responses of a server, because an error page may repeat the request.
 
-use crate::encoding;
-use crate::encoding::to_base64;
 use crate::secret::Secret;
+use crate::text::encoding;
+use crate::text::encoding::to_base64;
 use dynflare_core::fault::Fault;
 
 /// Shorter credentials may occur inside any word, and masking them there would make a text

@@ -2,7 +2,7 @@
 //! APIs declare a wrong media type.
 
 use crate::debug_log::filter::{DebugFilter, Disclosure, cut_body, page};
-use crate::html;
+use crate::text::html;
 use itertools::Itertools;
 use std::borrow::Cow;
 

@@ -231,7 +231,7 @@ fn random_text(random: &mut Random, alphabet: &str, length: u64) -> String {
 /// Filters a text in every place where a server or a request can have it.
 fn in_every_place(filter: &DebugFilter, text: &str) -> String {
     let percent = encoding::percent(text);
-    let escaped = crate::xml::escaped(text);
+    let escaped = crate::text::xml::escaped(text);
     let nested = json!({ "message": format!("no {text} here"), "list": [{ "id": text }] });
 
     let mut shown = vec![

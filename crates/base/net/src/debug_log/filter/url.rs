@@ -2,7 +2,7 @@
 
 use crate::debug_log::filter::body::is_json;
 use crate::debug_log::filter::{DebugFilter, Disclosure, MAX_BODY, cut_body};
-use crate::encoding::{from_form, is_decimal};
+use crate::text::encoding::{from_form, is_decimal};
 
 impl DebugFilter {
     /// Filters a host with an optional port. Some webhooks have their key in a label.

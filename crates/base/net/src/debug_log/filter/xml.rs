@@ -1,4 +1,4 @@
-//! Filters XML. This does not use [`crate::xml`], which rejects what a reader most needs to see:
+//! Filters XML. This does not use [`crate::text::xml`], which rejects what a reader most needs to see:
 //! fragments without a root, and elements without an end. Some providers reply with those.
 
 use crate::debug_log::filter::long_lists::shorten;

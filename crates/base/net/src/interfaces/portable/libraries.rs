@@ -1,11 +1,11 @@
 //! Reads interfaces and their changes with system libraries.
 
+use crate::connection::local_address;
 use crate::interfaces::NetworkSnapshot;
 use crate::interfaces::portable::{
     DEPRECATED, DUPLICATE, LOOPBACK, RawInterface, RawInterfaceAddress, TEMPORARY, TENTATIVE, UP,
     build_snapshot,
 };
-use crate::local_address;
 use netdev::Interface;
 use std::io;
 use std::net::IpAddr;

@@ -1,0 +1,8 @@
+//! Encodings and formats of text. Nothing here uses the network or a file.
+
+pub mod encoding;
+pub mod html;
+pub mod idn;
+pub mod suggest;
+pub mod url_parts;
+pub mod xml;
