@@ -14,14 +14,14 @@ mod update_url;
 
 pub(super) use program_variables::all_credential_variables;
 
-use crate::diagnostic::Diagnostic;
-use crate::key::{ConfigKey, key_names};
-use crate::layers::Credentials;
-use crate::origin::ConfigLocation;
-use crate::reader::ConfigReader;
-use crate::secret::SecretReference;
-use crate::table::ConfigTable;
-use crate::value::LocatedValue;
+use crate::keys::key::{ConfigKey, key_names};
+use crate::keys::layers::Credentials;
+use crate::keys::reader::ConfigReader;
+use crate::secrets::secret::SecretReference;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
+use crate::values::table::ConfigTable;
+use crate::values::value::LocatedValue;
 use dynflare_messages::container;
 use dynflare_net::atomic_file::check_writable;
 use dynflare_net::secret::Secret;

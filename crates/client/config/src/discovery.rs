@@ -10,17 +10,17 @@ mod nginx_folder;
 
 pub use nginx_folder::NginxFolder;
 
-use crate::cluster::{ClusterSettings, SERVICE_ACCOUNT, cluster};
-use crate::diagnostic::Diagnostic;
-use crate::environment::Environment;
-use crate::key::{self, declare_keys};
-use crate::layers::Layers;
-use crate::names;
-use crate::origin::{ConfigInput, ConfigLocation};
-use crate::record::RecordSettings;
-use crate::relative_path::{beside_config, expand_home};
-use crate::table::ConfigTable;
-use crate::value::{LocatedValue, TableEntry};
+use crate::installed::cluster::{ClusterSettings, SERVICE_ACCOUNT, cluster};
+use crate::keys::key::{self, declare_keys};
+use crate::keys::layers::Layers;
+use crate::records::record::RecordSettings;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::environment::Environment;
+use crate::values::names;
+use crate::values::origin::{ConfigInput, ConfigLocation};
+use crate::values::relative_path::{beside_config, expand_home};
+use crate::values::table::ConfigTable;
+use crate::values::value::{LocatedValue, TableEntry};
 use dynflare_core::app_names::AppRules;
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::name::DomainName;

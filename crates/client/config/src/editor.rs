@@ -8,6 +8,8 @@
 mod comments;
 mod encoding;
 mod records;
+#[cfg(feature = "setup")]
+pub(crate) mod separate_secrets;
 
 use encoding::FileEncoding;
 use itertools::Itertools;

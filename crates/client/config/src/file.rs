@@ -1,13 +1,16 @@
 //! Finds and reads the configuration file. [`document`] converts its text to values.
 
-use crate::default_paths;
-use crate::diagnostic::Diagnostic;
-use crate::environment::Environment;
-use crate::installation::{Installation, is_root};
-use crate::layers::Layers;
-use crate::origin::{ConfigInput, ConfigLocation};
-use crate::relative_path::expand_home;
-use crate::secret::{is_readable_by_all, protect_hint};
+pub(crate) mod known_keys;
+pub(crate) mod mask;
+
+use crate::installed::default_paths;
+use crate::installed::installation::{Installation, is_root};
+use crate::keys::layers::Layers;
+use crate::secrets::secret::{is_readable_by_all, protect_hint};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::environment::Environment;
+use crate::values::origin::{ConfigInput, ConfigLocation};
+use crate::values::relative_path::expand_home;
 use dynflare_core::encoding::decode_text;
 use dynflare_messages::container;
 #[cfg(unix)]
@@ -184,7 +187,7 @@ pub fn read_config_bytes(path: &Path) -> Result<Vec<u8>, String> {
 fn load_bytes(path: &Path) -> Result<(Vec<u8>, bool), String> {
     let file = std::fs::File::open(path).map_err(|error| os_error_text(&error))?;
     #[cfg(windows)]
-    crate::windows_owner::check_config(path).map_err(|error| os_error_text(&error))?;
+    crate::installed::windows_owner::check_config(path).map_err(|error| os_error_text(&error))?;
     let is_public = is_readable_by_all(&file);
 
     let bytes = read_at_most(file, MAX_SIZE + 1).map_err(|error| os_error_text(&error))?;

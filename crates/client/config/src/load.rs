@@ -1,17 +1,22 @@
 //! Loads the configuration: collects its layers, and converts them to settings or to a list of all
 //! errors.
 
-use crate::arguments::ConfigArguments;
-use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::environment::{Environment, MissingFile};
-use crate::installation::Installation;
-use crate::layers::Layers;
-use crate::origin::{ConfigInput, Setting};
-use crate::paths::{self, NamedFile};
-use crate::proxies;
-use crate::reader::{ConfigReader, SecretAccess};
+pub(crate) mod arguments;
+pub(crate) mod leftover_variables;
+pub(crate) mod variables;
+
+use crate::file;
+use crate::installed::installation::Installation;
+use crate::keys::layers::Layers;
+use crate::keys::paths::{self, NamedFile};
+use crate::keys::proxies;
+use crate::keys::reader::{ConfigReader, SecretAccess};
+use crate::load::arguments::ConfigArguments;
 use crate::settings::Settings;
-use crate::{file, pasted, variables};
+use crate::values::diagnostic::{ConfigNotice, Diagnostic};
+use crate::values::environment::{Environment, MissingFile};
+use crate::values::origin::{ConfigInput, Setting};
+use crate::values::pasted;
 use dynflare_messages::shell::quote_path;
 use dynflare_net::secret::Secret;
 use dynflare_net::tls::system_certificate_paths;

@@ -4,11 +4,11 @@
 //! module reads their values.
 
 use crate::accounts::all_credential_variables;
-use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::proxies::parse_override;
-use crate::reader::{ConfigReader, SecretAccess};
-use crate::table::ConfigTable;
-use crate::value::{ConfigValue, LocatedValue};
+use crate::keys::proxies::parse_override;
+use crate::keys::reader::{ConfigReader, SecretAccess};
+use crate::values::diagnostic::{ConfigNotice, Diagnostic};
+use crate::values::table::ConfigTable;
+use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
 use dynflare_targets::kinds::{

@@ -26,13 +26,13 @@ pub use access::ServeAccountSettings;
 pub use settings::ServeSettings;
 pub use zones::{LocalZoneSettings, ServeZoneSettings, ZoneBackend};
 
-use crate::diagnostic::Diagnostic;
-use crate::key::{ConfigKey, key_names};
-use crate::key_index::is_word_with;
-use crate::names;
-use crate::reader::{ConfigReader, SecretAccess};
-use crate::table::ConfigTable;
-use crate::value::{ConfigValue, LocatedValue, TableEntry};
+use crate::keys::key::{ConfigKey, key_names};
+use crate::keys::key_index::is_word_with;
+use crate::keys::reader::{ConfigReader, SecretAccess};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::names;
+use crate::values::table::ConfigTable;
+use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_core::name::DomainName;
 
 /// The keys of all tables.

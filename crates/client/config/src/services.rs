@@ -3,16 +3,17 @@
 //! A domain can have several accounts, such as Cloudflare for visitors and Pi-hole for the home
 //! network. Each gets the name independently of the others, with the options of its own entry.
 
+pub(crate) mod discovery_advice;
 mod entry_records;
 mod options;
 mod stranded;
 
 pub use stranded::StrandedRecord;
 
-use crate::diagnostic::Diagnostic;
 use crate::discovery::{DiscoveryDomain, DiscoverySettings, PlatformSettings};
-use crate::record::RecordSettings;
+use crate::records::record::RecordSettings;
 use crate::settings::Settings;
+use crate::values::diagnostic::Diagnostic;
 use dynflare_core::app_names::AppRules;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;

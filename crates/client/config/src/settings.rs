@@ -1,21 +1,25 @@
 //! The settings for the rest of the program: parsed, checked, and with their origins.
 
-use crate::calendar::Schedule;
-use crate::diagnostic::Diagnostic;
+pub mod calendar;
+pub(crate) mod effective;
+pub(crate) mod schedule;
+
 use crate::discovery::{DiscoverySettings, PlatformSettings};
-use crate::general::{AddressDisclosure, GeneralSettings};
-use crate::installation::Installation;
-use crate::origin::{Origin, Setting};
-use crate::page_address::{DEFAULT_PAGE_PORT, PageAddress};
-use crate::paths::NamedFile;
-use crate::proxies::ProxySettings;
-use crate::quotas::QuotaUsage;
-use crate::record::RecordSettings;
-use crate::record_sources::RecordSources;
-use crate::secret_detection::secret_like_words;
+use crate::installed::installation::Installation;
+use crate::keys::general::{AddressDisclosure, GeneralSettings};
+use crate::keys::page_address::{DEFAULT_PAGE_PORT, PageAddress};
+use crate::keys::paths::NamedFile;
+use crate::keys::proxies::ProxySettings;
+use crate::records::quotas::QuotaUsage;
+use crate::records::record::RecordSettings;
+use crate::records::uplinks::UplinkSettings;
 use crate::serve::ServeSettings;
-use crate::shown_value::EffectiveSetting;
-use crate::uplinks::UplinkSettings;
+use crate::settings::calendar::Schedule;
+use crate::sources::record_sources::RecordSources;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::{Origin, Setting};
+use crate::values::secret_detection::secret_like_words;
+use crate::values::shown_value::EffectiveSetting;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::safety::SafetyLimits;

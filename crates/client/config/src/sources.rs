@@ -1,16 +1,20 @@
 //! The sources that users choose: the pool, their own sources, and other URLs for built-in sources.
 
+pub(crate) mod privacy;
+pub(crate) mod record_sources;
+pub(crate) mod source_settings;
+
 use crate::accounts::all_credential_variables;
-use crate::diagnostic::Diagnostic;
-use crate::layers::Layers;
-use crate::origin::Setting;
-use crate::privacy::AllowedOperators;
-use crate::reader::{ConfigReader, SecretAccess};
-use crate::record::RecordSettings;
-use crate::record_sources::RecordSources;
-use crate::source_settings::{is_built_in, parse_spec, read_source_settings};
-use crate::table::ConfigTable;
-use crate::value::{ConfigValue, LocatedValue};
+use crate::keys::layers::Layers;
+use crate::keys::reader::{ConfigReader, SecretAccess};
+use crate::records::record::RecordSettings;
+use crate::sources::privacy::AllowedOperators;
+use crate::sources::record_sources::RecordSources;
+use crate::sources::source_settings::{is_built_in, parse_spec, read_source_settings};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::Setting;
+use crate::values::table::ConfigTable;
+use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::VotingRight;
 use dynflare_net::BaseUrl;

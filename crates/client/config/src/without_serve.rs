@@ -1,10 +1,10 @@
 //! Rejects the table `[serve]` in builds without the feature `serve`. Ignoring it would hide that
 //! the server does not run.
 
-use crate::diagnostic::Diagnostic;
-use crate::key::ConfigKey;
-use crate::origin::ConfigLocation;
-use crate::reader::{ConfigReader, SecretAccess};
+use crate::keys::key::ConfigKey;
+use crate::keys::reader::{ConfigReader, SecretAccess};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
 use dynflare_core::name::DomainName;
 
 /// The keys of `[serve]`, which do not exist in this build.

@@ -17,12 +17,12 @@
 //! the token is used.
 
 use crate::accounts::{AccountFormat, AccountReader, FIELDS, PROXY, TYPE, parse_credential};
-use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::key::{ConfigKey, declare_keys};
-use crate::origin::ConfigInput;
-use crate::pasted;
-use crate::secret::SecretReference;
-use crate::value::LocatedValue;
+use crate::keys::key::{ConfigKey, declare_keys};
+use crate::secrets::secret::SecretReference;
+use crate::values::diagnostic::{ConfigNotice, Diagnostic};
+use crate::values::origin::ConfigInput;
+use crate::values::pasted;
+use crate::values::value::LocatedValue;
 use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
 use dynflare_provider::AccountSettings;

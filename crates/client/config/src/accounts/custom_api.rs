@@ -1,12 +1,12 @@
 //! An account at an HTTP API that the user describes.
 
 use crate::accounts::{AccountFormat, AccountReader, FIELDS};
-use crate::diagnostic::Diagnostic;
-use crate::key::declare_keys;
-use crate::reader::ConfigReader;
-use crate::secret::SecretReference;
-use crate::table::ConfigTable;
-use crate::value::{ConfigValue, LocatedValue, TableEntry};
+use crate::keys::key::declare_keys;
+use crate::keys::reader::ConfigReader;
+use crate::secrets::secret::SecretReference;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::table::ConfigTable;
+use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_net::http::Method;
 use dynflare_net::http::header::HeaderName;
 use dynflare_net::url_parts::UrlParts;

@@ -2,11 +2,11 @@
 
 use crate::accounts::program_variables::all_credential_variables;
 use crate::accounts::{AccountFormat, AccountReader, FIELDS, REFRESH_AFTER, TYPE};
-use crate::diagnostic::Diagnostic;
-use crate::key::declare_keys;
-use crate::origin::ConfigLocation;
-use crate::relative_path::relative_path_notice;
-use crate::value::LocatedValue;
+use crate::keys::key::declare_keys;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
+use crate::values::relative_path::relative_path_notice;
+use crate::values::value::LocatedValue;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::exec::{ExecProviderSettings, INFO};
 use std::path::Path;

@@ -2,12 +2,12 @@
 //! from its table or from variables.
 
 use crate::accounts::{AccountReader, parse_credential};
-use crate::cluster::{SERVICE_ACCOUNT, server_url};
-use crate::diagnostic::Diagnostic;
-use crate::key::declare_keys;
-use crate::origin::ConfigLocation;
-use crate::secret::{SecretReference, SecretReferenceFormat};
-use crate::value::LocatedValue;
+use crate::installed::cluster::{SERVICE_ACCOUNT, server_url};
+use crate::keys::key::declare_keys;
+use crate::secrets::secret::{SecretReference, SecretReferenceFormat};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
+use crate::values::value::LocatedValue;
 use dynflare_net::BaseUrl;
 use dynflare_provider::registry::{AccountField, FieldRequirement, FieldVisibility};
 use dynflare_provider::{AccountSettings, ProviderAccount, rest, update_url};

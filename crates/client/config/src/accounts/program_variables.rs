@@ -1,9 +1,9 @@
 //! The environment variables that the user's programs do not get.
 
 use crate::accounts::key_variables;
-use crate::environment::NOTIFICATION_URLS;
-use crate::layers::Layers;
-use crate::value::{ConfigValue, LocatedValue};
+use crate::keys::layers::Layers;
+use crate::values::environment::NOTIFICATION_URLS;
+use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_provider::registry::{self, FieldVisibility};
 use std::collections::BTreeMap;
 

@@ -2,14 +2,14 @@
 //! three settings.
 
 use crate::accounts::{AccountFormat, AccountReader, FIELDS, PROXY, TYPE, parse_credential};
-use crate::diagnostic::Diagnostic;
-use crate::key::declare_keys;
-use crate::names;
-use crate::origin::ConfigLocation;
-use crate::secret::SecretReference;
-use crate::table::ConfigTable;
-use crate::tsig_key::{KEY_NOUN, check_key, parse_key};
-use crate::value::LocatedValue;
+use crate::keys::key::declare_keys;
+use crate::secrets::secret::SecretReference;
+use crate::secrets::tsig_key::{KEY_NOUN, check_key, parse_key};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::names;
+use crate::values::origin::ConfigLocation;
+use crate::values::table::ConfigTable;
+use crate::values::value::LocatedValue;
 use dynflare_net::secret::Secret;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::FieldLines;

@@ -5,10 +5,10 @@
 //! module converts the table to a definition.
 
 use crate::accounts::{AccountFormat, AccountReader, FIELDS, parse_credential};
-use crate::diagnostic::Diagnostic;
-use crate::key::declare_keys;
-use crate::table::ConfigTable;
-use crate::value::{ConfigValue, LocatedValue, TableEntry};
+use crate::keys::key::declare_keys;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::table::ConfigTable;
+use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_net::BaseUrl;
 use dynflare_provider::update_url::{self, DefinitionError, UpdateUrlDefinition};
 use dynflare_provider::{AccountSettings, ProviderAccount};

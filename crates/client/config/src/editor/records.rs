@@ -1,7 +1,7 @@
 //! Changes the list `records`. An item is a text, or a table whose key `record` has the text.
 
 use crate::editor::{ConfigEditor, comments, replace_value, set_value, text_of};
-use crate::record::{option_pairs, removes_option, with_options};
+use crate::records::record::{option_pairs, removes_option, with_options};
 use dynflare_net::encoding::from_form;
 use itertools::Itertools;
 use toml_edit::{Array, ArrayOfTables, InlineTable, Item, Table, TableLike, Value};

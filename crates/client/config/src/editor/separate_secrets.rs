@@ -2,13 +2,13 @@
 //! rest. The system service needs this: systemd passes the secrets to it, and it reads the
 //! configuration again whenever that changes.
 
-use crate::diagnostic::Diagnostic;
 use crate::editor::ConfigEditor;
-use crate::environment::Environment;
-use crate::numbered_names::unused_name;
-use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
-use crate::secret::{SecretReference, SecretReferenceFormat, secret_from_variables};
-use crate::{accounts, file, mask};
+use crate::secrets::secret::{SecretReference, SecretReferenceFormat, secret_from_variables};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::environment::Environment;
+use crate::values::numbered_names::unused_name;
+use crate::values::origin::{ConfigInput, ConfigLocation, ConfigText};
+use crate::{accounts, file, file::mask};
 use dynflare_net::secret::Secret;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::{FieldLines, FieldVisibility};

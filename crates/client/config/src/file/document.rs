@@ -5,20 +5,20 @@
 //! module does not interpret the values.
 
 use crate::accounts::account_key_names;
-use crate::diagnostic::Diagnostic;
+use crate::file::known_keys::KNOWN_KEYS;
 use crate::file::syntax;
-use crate::general::{KEYS, find_setting};
-use crate::key::{ConfigKey, key_names};
-use crate::key_index::{display_name, is_word};
-use crate::known_keys::KNOWN_KEYS;
-use crate::layers::Layers;
-use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
-use crate::secret::split_reference;
-use crate::source_settings::SOURCE_KEYS;
-use crate::table::ConfigTable;
-use crate::uplinks::UPLINK_KEYS;
-use crate::value::{ConfigValue, LocatedValue, TableEntry};
-use crate::{mask, pasted};
+use crate::keys::general::{KEYS, find_setting};
+use crate::keys::key::{ConfigKey, key_names};
+use crate::keys::key_index::{display_name, is_word};
+use crate::keys::layers::Layers;
+use crate::records::uplinks::UPLINK_KEYS;
+use crate::secrets::secret::split_reference;
+use crate::sources::source_settings::SOURCE_KEYS;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::{ConfigInput, ConfigLocation, ConfigText};
+use crate::values::table::ConfigTable;
+use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
+use crate::{file::mask, values::pasted};
 use dynflare_core::encoding::UNREADABLE;
 use dynflare_net::secret::Secret;
 use dynflare_net::url_parts::UrlParts;

@@ -1,12 +1,12 @@
 //! Collects the keys that the other modules declare.
 
 use crate::discovery::DISCOVERY_KEYS;
-use crate::general::KEYS;
-use crate::key::key_names;
-use crate::key_index::KeyIndex;
-use crate::options::OPTIONS;
-use crate::source_settings::SOURCE_KEYS;
-use crate::uplinks::UPLINK_KEYS;
+use crate::keys::general::KEYS;
+use crate::keys::key::key_names;
+use crate::keys::key_index::KeyIndex;
+use crate::records::options::OPTIONS;
+use crate::records::uplinks::UPLINK_KEYS;
+use crate::sources::source_settings::SOURCE_KEYS;
 use crate::{accounts, serve};
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_targets::kinds::KINDS;
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 /// The keys of all tables.
-pub(super) static KNOWN_KEYS: LazyLock<KeyIndex> = LazyLock::new(|| KeyIndex {
+pub(crate) static KNOWN_KEYS: LazyLock<KeyIndex> = LazyLock::new(|| KeyIndex {
     settings: key_names(KEYS),
     accounts: accounts::usual_key_names(),
     sources: key_names(SOURCE_KEYS),

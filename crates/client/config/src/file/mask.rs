@@ -4,38 +4,38 @@
 //! key, next to another value, or in a file that is not TOML. Therefore this module does not rely
 //! on the parser. It scans the text by the rules of TOML, tolerates all errors, and only shows what
 //! is known to be harmless: names, punctuation, and the values of some keys, without the secrets
-//! that even these may contain ([`crate::secret_detection`]). Everything else is hidden, including
+//! that even these may contain ([`crate::values::secret_detection`]). Everything else is hidden, including
 //! comments.
 
-use crate::known_keys::KNOWN_KEYS;
-use crate::secret_detection::{is_secret_instead_of_path, secret_ranges};
+use crate::file::known_keys::KNOWN_KEYS;
+use crate::values::secret_detection::{is_secret_instead_of_path, secret_ranges};
 use std::iter;
 use std::ops::Range;
 
 /// Whether the value of a key may be shown.
-pub(super) fn is_harmless(key: &str) -> bool {
+pub(crate) fn is_harmless(key: &str) -> bool {
     KNOWN_KEYS.is_harmless(key)
 }
 
 /// Whether the value of a known key is hidden.
-pub(super) fn is_secret(key: &str) -> bool {
+pub(crate) fn is_secret(key: &str) -> bool {
     KNOWN_KEYS.is_secret(key)
 }
 
 /// Whether the value of a key is read as plain text. The values of `body` and `command` are still
 /// hidden, because a request or a command line may contain a password.
-pub(super) fn is_text_key(key: &str) -> bool {
+pub(crate) fn is_text_key(key: &str) -> bool {
     is_harmless(key) || matches!(key, "body" | "command")
 }
 
 /// Whether a table with this name contains secrets under any key.
-pub(super) fn is_secret_table(key: &str) -> bool {
+pub(crate) fn is_secret_table(key: &str) -> bool {
     matches!(key, "credentials" | "headers" | "secrets")
 }
 
 /// Whether the text only refers to a secret. `cmd:` is not included, because a command line may
 /// contain a secret itself.
-pub(super) fn is_reference(text: &str) -> bool {
+pub(crate) fn is_reference(text: &str) -> bool {
     match text.strip_prefix("file:") {
         Some(path) => !is_secret_instead_of_path(path.trim()),
         None => text.starts_with("env:") || text.starts_with("credential:"),
@@ -44,7 +44,7 @@ pub(super) fn is_reference(text: &str) -> bool {
 
 /// The ranges of `text` that must be hidden, in order. No range includes a line break, so that line
 /// numbers do not change.
-pub(super) fn hidden_ranges(text: &str) -> Vec<Range<usize>> {
+pub(crate) fn hidden_ranges(text: &str) -> Vec<Range<usize>> {
     let mut scanner =
         Scanner { text, position: 0, depth: 0, in_secret_table: false, visible: Vec::new() };
     while scanner.position < text.len() {

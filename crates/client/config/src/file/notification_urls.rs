@@ -1,14 +1,14 @@
 //! Adds the notification targets of `$DYNFLARE_NOTIFY`, as if the configuration file contained
 //! their tables.
 
-use crate::diagnostic::Diagnostic;
-use crate::environment::Environment;
 use crate::file::document::{DocumentSource, parse_document};
-use crate::layers::Layers;
+use crate::keys::layers::Layers;
 use crate::notify::skipped_notice;
-use crate::numbered_names::unused_name;
-use crate::origin::{ConfigLocation, ConfigText, MASK};
-use crate::pasted;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::environment::Environment;
+use crate::values::numbered_names::unused_name;
+use crate::values::origin::{ConfigLocation, ConfigText, MASK};
+use crate::values::pasted;
 
 /// Converts the URLs to tables. With `skips_unreadable`, URLs that cannot be read are no error.
 pub(crate) fn add_notification_tables(

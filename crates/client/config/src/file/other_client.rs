@@ -1,11 +1,11 @@
 //! Recognizes the files of other clients, and reads them with the converter that the program has
 //! passed in.
 
-use crate::converters::FileConversion;
-use crate::environment::Environment;
 use crate::file::document::{DocumentSource, SECTIONS, parse, parse_document};
-use crate::layers::Layers;
-use crate::origin::ConfigLocation;
+use crate::keys::layers::Layers;
+use crate::values::converters::FileConversion;
+use crate::values::environment::Environment;
+use crate::values::origin::ConfigLocation;
 use std::path::Path;
 
 /// Parses the text of a configuration file, which may belong to another client. Returns the

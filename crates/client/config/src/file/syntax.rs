@@ -1,9 +1,9 @@
 //! Errors of the TOML parser in words for people who do not know TOML.
 
-use crate::diagnostic::Diagnostic;
 use crate::file::brackets::{find_bracket_error, string_length};
-use crate::origin::ConfigLocation;
-use crate::pasted;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
+use crate::values::pasted;
 use std::ops::Range;
 
 /// The beginning of the parser's message if the items of a list are not separated.

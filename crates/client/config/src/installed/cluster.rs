@@ -1,9 +1,9 @@
 //! What a Kubernetes cluster tells its pods: the API server, and the service account with which
 //! they use it (<https://kubernetes.io/docs/tasks/run-application/access-api-from-pod/>).
 
-use crate::diagnostic::Diagnostic;
-use crate::environment::Environment;
-use crate::value::LocatedValue;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::environment::Environment;
+use crate::values::value::LocatedValue;
 use std::path::PathBuf;
 
 /// The directory of a pod's service account.
@@ -25,7 +25,7 @@ pub struct ClusterSettings {
 }
 
 /// The URL of the cluster's API server. `None` outside of a cluster.
-pub(super) fn server_url(environment: &Environment) -> Option<String> {
+pub(crate) fn server_url(environment: &Environment) -> Option<String> {
     let host = environment.get("KUBERNETES_SERVICE_HOST")?;
     let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
     let port = environment.get("KUBERNETES_SERVICE_PORT").unwrap_or("443");
@@ -50,7 +50,7 @@ pub fn cluster(environment: &Environment) -> Result<ClusterSettings, String> {
 
 /// Parses the name of a lease, which follows the rules for object names
 /// (<https://kubernetes.io/docs/concepts/overview/working-with-objects/names/>).
-pub(super) fn parse_lease(value: &LocatedValue) -> Result<Option<String>, Diagnostic> {
+pub(crate) fn parse_lease(value: &LocatedValue) -> Result<Option<String>, Diagnostic> {
     let text = value.text()?;
     let is_alphanumeric = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     let is_label = |label: &str| {

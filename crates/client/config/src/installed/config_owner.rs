@@ -4,10 +4,12 @@
 //! may have written. Only the page lets the service write, and it leaves [`MANAGED_DIR`] behind.
 //! Rights that root has granted by hand are root's decision.
 
-use crate::default_paths::{MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR};
-use crate::installation::{Installation, is_root};
-use crate::service_control::{ServiceControl, has_managed_dir, leads_through};
-use crate::service_user::ServiceUser;
+use crate::installed::default_paths::{
+    MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR,
+};
+use crate::installed::installation::{Installation, is_root};
+use crate::installed::service_control::{ServiceControl, has_managed_dir, leads_through};
+use crate::installed::service_user::ServiceUser;
 use dynflare_core::encoding::decode_text;
 use dynflare_net::atomic_file::read_at_most;
 use std::fs::{self, File, Metadata};

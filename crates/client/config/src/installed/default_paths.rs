@@ -3,12 +3,12 @@
 //!
 //! Environment and platform are parameters, so that a test on any platform covers all of them.
 
-use crate::environment::Environment;
+use crate::values::environment::Environment;
 use std::path::{Path, PathBuf};
 
 /// A platform with its own conventions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Platform {
+pub(crate) enum Platform {
     Mac,
     Windows,
     /// Linux and similar systems.
@@ -16,7 +16,7 @@ pub(super) enum Platform {
 }
 
 /// The platform of this program.
-pub(super) const CURRENT_PLATFORM: Platform = if cfg!(windows) {
+pub(crate) const CURRENT_PLATFORM: Platform = if cfg!(windows) {
     Platform::Windows
 } else if cfg!(target_os = "macos") {
     Platform::Mac
@@ -53,7 +53,7 @@ pub const SERVICE_STATE_DIR: &str =
 pub const SERVICE_CREDENTIALS_DIR: &str = "/run/credentials/dynflare.service";
 
 /// The default paths of the configuration file, in search order.
-pub(super) fn config_files(system: Platform, environment: &Environment) -> Vec<PathBuf> {
+pub(crate) fn config_files(system: Platform, environment: &Environment) -> Vec<PathBuf> {
     let join_variable = |name: &str, relative: &str| {
         Some(Path::new(environment.get(name)?).join(relative).join("dynflare.toml"))
     };
@@ -74,7 +74,7 @@ pub(super) fn config_files(system: Platform, environment: &Environment) -> Vec<P
 }
 
 /// The default state directory, with the variable that defines it.
-pub(super) fn state_dir(
+pub(crate) fn state_dir(
     system: Platform,
     environment: &Environment,
 ) -> Option<(&'static str, PathBuf)> {
@@ -130,7 +130,7 @@ pub use dynflare_net::windows::service::is_running as is_service_running;
 
 /// Whether this user can share the state of the service. Otherwise, the user has a separate state.
 #[cfg(unix)]
-pub(super) fn can_use_service_state() -> bool {
+pub(crate) fn can_use_service_state() -> bool {
     use rustix::fs::{Access, access};
     match access(SERVICE_STATE_DIR, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK) {
         Ok(()) => Path::new(SERVICE_STATE_DIR).is_dir(),
@@ -144,7 +144,7 @@ pub(super) fn can_use_service_state() -> bool {
 
 /// On Windows, only administrators and the service can list the directory.
 #[cfg(windows)]
-pub(super) fn can_use_service_state() -> bool {
+pub(crate) fn can_use_service_state() -> bool {
     std::fs::read_dir(SERVICE_STATE_DIR).is_ok()
 }
 

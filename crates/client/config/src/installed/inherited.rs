@@ -1,7 +1,7 @@
 //! The sockets that a service manager passes to this process (`sd_listen_fds(3)`), with their
 //! names.
 
-use crate::environment::Environment;
+use crate::values::environment::Environment;
 use std::net::{TcpListener, UdpSocket};
 #[cfg(unix)]
 use std::os::unix::net::UnixListener;

@@ -1,9 +1,9 @@
 //! How Dynflare is installed on this machine. Commands ask this type instead of looking at paths
 //! and users themselves.
 
-use crate::default_paths::{SERVICE_CONFIG, SERVICE_STATE_DIR, is_service_running};
+use crate::installed::default_paths::{SERVICE_CONFIG, SERVICE_STATE_DIR, is_service_running};
 #[cfg(unix)]
-use crate::service_user::ServiceUser;
+use crate::installed::service_user::ServiceUser;
 use dynflare_messages::container::{self, ContainerUser};
 use parking_lot::Mutex;
 use std::path::Path;

@@ -8,8 +8,10 @@
 //! Until the page has given it the configuration, the service can only write its state. Any other
 //! right is root's own decision then, and does not count.
 
-use crate::default_paths::{MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR};
-use crate::service_user::ServiceUser;
+use crate::installed::default_paths::{
+    MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR,
+};
+use crate::installed::service_user::ServiceUser;
 use std::collections::VecDeque;
 use std::ffi::OsString;
 use std::fs::{self, Metadata};
@@ -53,13 +55,13 @@ impl ServiceControl {
 }
 
 /// Whether the page is on, or has been.
-pub(super) fn has_managed_dir() -> bool {
+pub(crate) fn has_managed_dir() -> bool {
     Path::new(MANAGED_DIR).symlink_metadata().is_ok()
 }
 
 /// Whether the system looks at this file or directory to open a path, under its name or its real
 /// path.
-pub(super) fn leads_through(path: &Path, station: &str) -> bool {
+pub(crate) fn leads_through(path: &Path, station: &str) -> bool {
     let station = Path::new(station);
     let real = station.canonicalize().unwrap_or_else(|_| station.to_owned());
     steps(path).iter().any(|step| step.path == station || step.path == real)

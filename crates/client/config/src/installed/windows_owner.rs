@@ -5,7 +5,7 @@
 //! that are saved there later, so such a folder is refused. The service itself can change the
 //! configuration while the web UI is on, which leaves the [`HANDOVER_MARK`] behind.
 
-use crate::default_paths::{SERVICE_CONFIG, SERVICE_CONFIG_DIR};
+use crate::installed::default_paths::{SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use dynflare_net::windows::access::{LOCAL_SERVICE, current_account, has_trusted_owner};
 use dynflare_net::windows::service::HANDOVER_MARK;
 use std::io::{self, ErrorKind};
@@ -39,7 +39,7 @@ pub fn check_owner(path: &Path) -> io::Result<()> {
 }
 
 /// Fails if this is the configuration of the service, and another user may have written it.
-pub(super) fn check_config(path: &Path) -> io::Result<()> {
+pub(crate) fn check_config(path: &Path) -> io::Result<()> {
     // An administrator has chosen this file for the task of `dynflare generate windows`.
     let is_task = || current_account().as_deref() == Some(LOCAL_SERVICE);
     if !path.as_os_str().eq_ignore_ascii_case(SERVICE_CONFIG) || is_task() {

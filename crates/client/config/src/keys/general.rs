@@ -4,14 +4,14 @@
 //! environment variable, the row in `dynflare config`, the reference and the JSON Schema follow
 //! from the declaration.
 
-use crate::diagnostic::Diagnostic;
-use crate::key::{ConfigKey, parse_default};
-use crate::origin::Setting;
-use crate::page_address::{self, PageAddress};
-use crate::reader::ConfigReader;
-use crate::shown_value::{EffectiveSetting, ShownValue};
-use crate::value::LocatedValue;
-use crate::{cluster, names};
+use crate::keys::key::{ConfigKey, parse_default};
+use crate::keys::page_address::{self, PageAddress};
+use crate::keys::reader::ConfigReader;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::Setting;
+use crate::values::shown_value::{EffectiveSetting, ShownValue};
+use crate::values::value::LocatedValue;
+use crate::{installed::cluster, values::names};
 use dynflare_core::address::Prefix;
 use dynflare_core::quorum::VotingRule;
 use dynflare_core::record_policy::CleanupPolicy;
@@ -51,7 +51,7 @@ macro_rules! declare_settings {
 
         impl GeneralSettings {
             /// Reads all values, and adds the errors.
-            pub(super) fn read(reader: &mut ConfigReader<'_>) -> Self {
+            pub(crate) fn read(reader: &mut ConfigReader<'_>) -> Self {
                 Self {
                     $(
                         $(
@@ -66,7 +66,7 @@ macro_rules! declare_settings {
             }
 
             /// The rows in the output of the command `config`.
-            pub(super) fn effective(&self) -> Vec<EffectiveSetting> {
+            pub(crate) fn effective(&self) -> Vec<EffectiveSetting> {
                 vec![$($($(EffectiveSetting::new(
                     stringify!($key),
                     <$type as ShownValue>::to_text(&self.$key.value),
@@ -366,7 +366,7 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 const RULES: &[(&str, VotingRule)] =
     &[("majority", VotingRule::Majority), ("plurality", VotingRule::Plurality)];
 
-pub(super) fn find_setting(key: &str) -> Option<&'static ConfigKey> {
+pub(crate) fn find_setting(key: &str) -> Option<&'static ConfigKey> {
     KEYS.iter().find(|row| row.name == key)
 }
 
@@ -385,7 +385,7 @@ const CLEANUP_POLICIES: &[(&str, CleanupPolicy)] =
     &[("delete", CleanupPolicy::Delete), ("keep", CleanupPolicy::Keep)];
 
 /// Parses `keep` or `delete`.
-pub(super) fn parse_cleanup_policy(value: &LocatedValue) -> Result<CleanupPolicy, Diagnostic> {
+pub(crate) fn parse_cleanup_policy(value: &LocatedValue) -> Result<CleanupPolicy, Diagnostic> {
     value.one_of(CLEANUP_POLICIES)
 }
 

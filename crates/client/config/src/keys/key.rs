@@ -1,15 +1,15 @@
 //! The declaration of a key. Reading, masking, the check for unknown keys, the environment
 //! variables, the reference and the JSON Schema all follow from it.
 
-use crate::diagnostic::Diagnostic;
-use crate::value::LocatedValue;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::value::LocatedValue;
 use dynflare_provider::registry::FieldVisibility;
 
 /// The prefix of Dynflare's own environment variables.
-pub(super) const PREFIX: &str = "DYNFLARE_";
+pub(crate) const PREFIX: &str = "DYNFLARE_";
 
 /// The environment variable for a key, such as `DYNFLARE_STATE_DIR`.
-pub(super) fn variable(key: &str) -> String {
+pub(crate) fn variable(key: &str) -> String {
     format!("{PREFIX}{}", key.to_ascii_uppercase())
 }
 
@@ -30,14 +30,14 @@ pub struct ConfigKey {
     /// The heading in the reference for a setting outside of tables.
     pub group: &'static str,
     /// The name of the value in messages about its variables.
-    pub(super) noun: &'static str,
+    pub(crate) noun: &'static str,
     /// The description, in which `{default}` stands for the default.
-    pub(super) description: &'static str,
+    pub(crate) description: &'static str,
 }
 
 impl ConfigKey {
     /// A key whose value may be shown.
-    pub(super) const fn plain(name: &'static str, description: &'static str) -> Self {
+    pub(crate) const fn plain(name: &'static str, description: &'static str) -> Self {
         // A keyword of Rust is declared as a raw identifier, such as `r#match`.
         let name = if let [b'r', b'#', ..] = name.as_bytes() { name.split_at(2).1 } else { name };
         Self {
@@ -59,12 +59,12 @@ impl ConfigKey {
 }
 
 /// The names of keys.
-pub(super) fn key_names(keys: &[ConfigKey]) -> Vec<&'static str> {
+pub(crate) fn key_names(keys: &[ConfigKey]) -> Vec<&'static str> {
     keys.iter().map(|key| key.name).collect()
 }
 
 /// Parses a default like a value from the user; `none` is an empty list.
-pub(super) fn parse_default<T>(
+pub(crate) fn parse_default<T>(
     default: &str,
     parse: fn(&LocatedValue) -> Result<T, Diagnostic>,
 ) -> T {
@@ -113,9 +113,9 @@ macro_rules! declare_keys {
         }
 
         impl $name {
-            pub(super) fn read(
-                $table: &$crate::table::ConfigTable,
-                $reader: &mut $crate::reader::ConfigReader<'_>
+            pub(crate) fn read(
+                $table: &$crate::values::table::ConfigTable,
+                $reader: &mut $crate::keys::reader::ConfigReader<'_>
                 $($parameters)*
             ) -> Self {
                 $(
@@ -150,7 +150,7 @@ macro_rules! declare_keys {
         parse: $parse:expr, default: $default:literal, $($rest:tt)*
     }) => {{
         let key = stringify!($key).trim_start_matches("r#");
-        $reader.topmost(key, $table.get(key), $crate::key::parse_default($default, $parse), $parse)
+        $reader.topmost(key, $table.get(key), $crate::keys::key::parse_default($default, $parse), $parse)
     }};
     (@value $table:ident $reader:ident $key:ident { parse: $parse:expr, $($rest:tt)* }) => {{
         let parsed = $table.parse(stringify!($key).trim_start_matches("r#"), $parse);
@@ -160,4 +160,4 @@ macro_rules! declare_keys {
     (@field $key:ident $type:ty) => { $key };
 }
 
-pub(super) use declare_keys;
+pub(crate) use declare_keys;

@@ -4,52 +4,52 @@
 //! The index is plain data, so the modules that declare keys can use it without depending on each
 //! other.
 
-use crate::diagnostic::Diagnostic;
-use crate::origin::ConfigLocation;
-use crate::table::ConfigTable;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
+use crate::values::table::ConfigTable;
 use dynflare_net::suggest;
 use dynflare_provider::registry::FieldVisibility;
 use itertools::Itertools;
 use std::collections::BTreeMap;
 
 /// The hint for an attempt to choose the address families with a key or an option.
-pub(super) const FAMILY_HINT: &str = "remove this setting first; to publish only IPv4, run \
+pub(crate) const FAMILY_HINT: &str = "remove this setting first; to publish only IPv4, run \
                                       `dynflare set NAME type=A`, or use `type=AAAA` for only IPv6";
 
 /// The names of keys, by the place where they are valid.
-pub(super) struct KeyIndex {
+pub(crate) struct KeyIndex {
     /// The settings outside of tables.
-    pub(super) settings: Vec<&'static str>,
+    pub(crate) settings: Vec<&'static str>,
     /// The keys that the usual accounts have.
-    pub(super) accounts: Vec<&'static str>,
+    pub(crate) accounts: Vec<&'static str>,
     /// The keys of `[sources.NAME]`.
-    pub(super) sources: Vec<&'static str>,
+    pub(crate) sources: Vec<&'static str>,
     /// The keys of `[uplink.NAME]`.
-    pub(super) uplinks: Vec<&'static str>,
+    pub(crate) uplinks: Vec<&'static str>,
     /// The options of a record.
-    pub(super) record_options: Vec<&'static str>,
+    pub(crate) record_options: Vec<&'static str>,
     /// All known keys, and whether their values may be shown.
-    pub(super) visibility: BTreeMap<&'static str, FieldVisibility>,
+    pub(crate) visibility: BTreeMap<&'static str, FieldVisibility>,
 }
 
 impl KeyIndex {
     /// Whether the value of a key may be shown. That of an unknown key is hidden.
-    pub(super) fn is_harmless(&self, key: &str) -> bool {
+    pub(crate) fn is_harmless(&self, key: &str) -> bool {
         self.visibility.get(key) == Some(&FieldVisibility::Plain)
     }
 
     /// Whether the value of a known key is hidden.
-    pub(super) fn is_secret(&self, key: &str) -> bool {
+    pub(crate) fn is_secret(&self, key: &str) -> bool {
         self.visibility.get(key) == Some(&FieldVisibility::Secret)
     }
 
     /// Whether the usual accounts have this key.
-    pub(super) fn is_account_key(&self, key: &str) -> bool {
+    pub(crate) fn is_account_key(&self, key: &str) -> bool {
         self.accounts.contains(&key)
     }
 
     /// The errors for all other keys than these. `place` describes the table in messages.
-    pub(super) fn unknown_keys(
+    pub(crate) fn unknown_keys(
         &self,
         table: &ConfigTable,
         place: &str,
@@ -64,7 +64,7 @@ impl KeyIndex {
     }
 
     /// The error for a key that is not one of `valid_keys`. `kind` is its noun in the message.
-    pub(super) fn unknown_key(
+    pub(crate) fn unknown_key(
         &self,
         kind: &str,
         name: &str,
@@ -127,16 +127,16 @@ fn longer_key_hint(name: &str, valid_keys: &[&str]) -> Option<String> {
 }
 
 /// A key for use in messages. If it is not a plain word, it may be a secret.
-pub(super) fn display_name(name: &str) -> &str {
+pub(crate) fn display_name(name: &str) -> &str {
     if is_word(name) { name } else { "…" }
 }
 
 /// Whether a name only consists of letters, digits, `-` and `_`.
-pub(super) fn is_word(name: &str) -> bool {
+pub(crate) fn is_word(name: &str) -> bool {
     is_word_with(name, "-_")
 }
 
 /// Whether a name only consists of letters, digits and this punctuation.
-pub(super) fn is_word_with(name: &str, punctuation: &str) -> bool {
+pub(crate) fn is_word_with(name: &str, punctuation: &str) -> bool {
     !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || punctuation.contains(c))
 }

@@ -3,77 +3,77 @@
 //! Each layer adds its values here, in this order. Every value is checked, even if a higher layer
 //! overrides it. Otherwise, an error in the file would only show up when the variable is removed.
 
-use crate::diagnostic::Diagnostic;
-use crate::origin::ConfigLocation;
-use crate::secret::SecretReference;
-use crate::table::ConfigTable;
-use crate::value::LocatedValue;
+use crate::secrets::secret::SecretReference;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
+use crate::values::table::ConfigTable;
+use crate::values::value::LocatedValue;
 use dynflare_provider::registry::{self, ProviderInfo};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// Values by key, lowest layer first.
 #[derive(Debug, Default)]
-pub(super) struct Layers {
-    pub(super) values: Vec<(&'static str, LocatedValue)>,
+pub(crate) struct Layers {
+    pub(crate) values: Vec<(&'static str, LocatedValue)>,
     /// The errors and notes from creating the layers.
-    pub(super) diagnostics: Vec<Diagnostic>,
+    pub(crate) diagnostics: Vec<Diagnostic>,
     /// The path of the configuration file.
-    pub(super) file: Option<PathBuf>,
+    pub(crate) file: Option<PathBuf>,
     /// Whether the file belongs to another client, so that no command can change it.
-    pub(super) is_converted: bool,
+    pub(crate) is_converted: bool,
     /// Whether the file has a syntax error, so that its values may be incomplete.
-    pub(super) has_syntax_error: bool,
+    pub(crate) has_syntax_error: bool,
     /// Whether the file has an unknown key or table that may contain the credentials of an account.
-    pub(super) has_misplaced_credentials: bool,
+    pub(crate) has_misplaced_credentials: bool,
     /// The credentials of built-in accounts from variables and arguments, by account.
-    pub(super) credentials: BTreeMap<&'static str, Credentials>,
+    pub(crate) credentials: BTreeMap<&'static str, Credentials>,
     /// The tables `[providers.NAME]`.
-    pub(super) providers: BTreeMap<String, ConfigTable>,
+    pub(crate) providers: BTreeMap<String, ConfigTable>,
     /// The tables `[notify.NAME]`.
-    pub(super) notify: BTreeMap<String, ConfigTable>,
+    pub(crate) notify: BTreeMap<String, ConfigTable>,
     /// The URLs of more notification targets, from a variable.
-    pub(super) notification_urls: Option<SecretReference>,
+    pub(crate) notification_urls: Option<SecretReference>,
     /// The tables `[sources.NAME]`.
-    pub(super) sources: BTreeMap<String, ConfigTable>,
+    pub(crate) sources: BTreeMap<String, ConfigTable>,
     /// The tables `[uplink.NAME]`.
-    pub(super) uplinks: BTreeMap<String, ConfigTable>,
+    pub(crate) uplinks: BTreeMap<String, ConfigTable>,
     /// The table `[discovery]`.
-    pub(super) discovery: Option<ConfigTable>,
+    pub(crate) discovery: Option<ConfigTable>,
     /// The table `[serve]` with its subtables.
-    pub(super) serve: Option<ConfigTable>,
+    pub(crate) serve: Option<ConfigTable>,
 }
 
 /// The credentials of one account outside the file, by name.
 #[derive(Debug, Default)]
-pub(super) struct Credentials {
+pub(crate) struct Credentials {
     /// From variables.
-    pub(super) environment: BTreeMap<&'static str, SecretReference>,
+    pub(crate) environment: BTreeMap<&'static str, SecretReference>,
     /// From arguments.
-    pub(super) arguments: BTreeMap<&'static str, SecretReference>,
+    pub(crate) arguments: BTreeMap<&'static str, SecretReference>,
 }
 
 impl Credentials {
     /// All credentials with their names, lowest layer first.
-    pub(super) fn all(&self) -> impl Iterator<Item = (&&'static str, &SecretReference)> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&&'static str, &SecretReference)> {
         self.environment.iter().chain(&self.arguments)
     }
 }
 
 impl Layers {
     /// Every value of a key, lowest layer first.
-    pub(super) fn values(&self, key: &str) -> impl Iterator<Item = &LocatedValue> {
+    pub(crate) fn values(&self, key: &str) -> impl Iterator<Item = &LocatedValue> {
         self.values.iter().filter(move |(name, _)| *name == key).map(|(_, value)| value)
     }
 
     /// The location of the topmost value of a key.
-    pub(super) fn location(&self, key: &str) -> Option<&ConfigLocation> {
+    pub(crate) fn location(&self, key: &str) -> Option<&ConfigLocation> {
         self.values(key).last().map(|value| &value.location)
     }
 
     /// The provider of an account, if it is known. A table with the name of a built-in provider
     /// needs no `type`.
-    pub(super) fn provider(&self, account: &str) -> Option<&'static ProviderInfo> {
+    pub(crate) fn provider(&self, account: &str) -> Option<&'static ProviderInfo> {
         match self.providers.get(account).and_then(|table| table.get("type")) {
             Some(value) => registry::find(value.text().ok()?),
             None => registry::find(account),
@@ -82,7 +82,7 @@ impl Layers {
 
     /// The names that an account can have: those of the built-in providers, and those of the
     /// tables.
-    pub(super) fn account_names(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn account_names(&self) -> impl Iterator<Item = &str> {
         registry::all()
             .into_iter()
             .map(|info| info.id)

@@ -4,14 +4,14 @@
 //! senders, and all routes except `/healthz` need the login. A full address opens the page without
 //! these, also if there is no password.
 
-use crate::diagnostic::Diagnostic;
-use crate::layers::Layers;
-use crate::value::LocatedValue;
+use crate::keys::layers::Layers;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::value::LocatedValue;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::str::FromStr;
 
 /// The port of the page if `listen` is not set.
-pub(super) const DEFAULT_PAGE_PORT: u16 = 9153;
+pub(crate) const DEFAULT_PAGE_PORT: u16 = 9153;
 
 /// An item of `listen`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
@@ -26,14 +26,14 @@ pub enum PageAddress {
 
 impl PageAddress {
     /// Where the page listens.
-    pub(super) fn socket_address(self) -> SocketAddr {
+    pub(crate) fn socket_address(self) -> SocketAddr {
         match self {
             Self::Port(port) => (Ipv4Addr::UNSPECIFIED, port).into(),
             Self::Full(address) => address,
         }
     }
 
-    pub(super) fn is_full(self) -> bool {
+    pub(crate) fn is_full(self) -> bool {
         matches!(self, Self::Full(_))
     }
 }
@@ -54,7 +54,7 @@ impl FromStr for PageAddress {
 }
 
 /// Parses `listen`. The protections apply to the whole page, so a port alone excludes other items.
-pub(super) fn parse_list(value: &LocatedValue) -> Result<Vec<PageAddress>, Diagnostic> {
+pub(crate) fn parse_list(value: &LocatedValue) -> Result<Vec<PageAddress>, Diagnostic> {
     let addresses = value.list(parse_item)?;
 
     if addresses.len() > 1
@@ -80,7 +80,7 @@ fn parse_item(item: &LocatedValue) -> Result<PageAddress, Diagnostic> {
 }
 
 /// The note if `listen` has no effect, because it only has a port and there is no password.
-pub(super) fn closed_page_notice(listen: &[PageAddress], layers: &Layers) -> Option<Diagnostic> {
+pub(crate) fn closed_page_notice(listen: &[PageAddress], layers: &Layers) -> Option<Diagnostic> {
     let [PageAddress::Port(port)] = listen else { return None };
     if layers.location("page_password").is_some() {
         return None;

@@ -1,14 +1,14 @@
 //! The paths in all layers and tables: replaces `~` with the home directory before they are read,
 //! and lists the files for the configuration check.
 
-use crate::diagnostic::Diagnostic;
-use crate::environment::Environment;
-use crate::layers::Layers;
-use crate::origin::ConfigLocation;
-use crate::pasted;
-use crate::relative_path::{beside_config, expand_home};
-use crate::secret_detection::is_secret_instead_of_path;
-use crate::value::{ConfigValue, LocatedValue, TableEntry};
+use crate::keys::layers::Layers;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::environment::Environment;
+use crate::values::origin::ConfigLocation;
+use crate::values::pasted;
+use crate::values::relative_path::{beside_config, expand_home};
+use crate::values::secret_detection::is_secret_instead_of_path;
+use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_core::saved_state::STATE_FILE_NAME;
 use dynflare_net::error::os_error_text;
 use itertools::Itertools;
@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 /// A file that the configuration names.
 #[derive(Clone, Debug)]
-pub(super) struct NamedFile {
+pub(crate) struct NamedFile {
     key: String,
     path: PathBuf,
     location: ConfigLocation,
@@ -26,7 +26,7 @@ pub(super) struct NamedFile {
 impl NamedFile {
     /// Opens the file. Certificates are needed at once, so their problems are errors. The others
     /// may be created later.
-    pub(super) fn check(&self) -> Option<Diagnostic> {
+    pub(crate) fn check(&self) -> Option<Diagnostic> {
         let Self { key, path, location } = self;
         if key == "ca_file" {
             let reason = dynflare_net::tls::read_certificates(path).err()?;
@@ -54,7 +54,7 @@ impl NamedFile {
 }
 
 /// Completes the paths in the layers, and returns the files among them.
-pub(super) fn complete(layers: &mut Layers, environment: &Environment) -> Vec<NamedFile> {
+pub(crate) fn complete(layers: &mut Layers, environment: &Environment) -> Vec<NamedFile> {
     let mut visitor = PathVisitor {
         environment,
         errors: &mut layers.diagnostics,

@@ -3,11 +3,11 @@
 //!
 //! Address sources ignore all of these, because they would find the address of the proxy.
 
-use crate::diagnostic::Diagnostic;
-use crate::origin::{ConfigLocation, Origin};
-use crate::reader::ConfigReader;
-use crate::shown_value::EffectiveSetting;
-use crate::value::LocatedValue;
+use crate::keys::reader::ConfigReader;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::{ConfigLocation, Origin};
+use crate::values::shown_value::EffectiveSetting;
+use crate::values::value::LocatedValue;
 use dynflare_net::ProxyRules;
 use dynflare_net::proxy::Proxy;
 use dynflare_net::proxy::rules::ProxyExceptions;
@@ -23,7 +23,7 @@ const HTTPS_VARIABLES: [&str; 4] = ["$HTTPS_PROXY", "$https_proxy", "$ALL_PROXY"
 const HTTP_VARIABLES: [&str; 4] = ["$HTTP_PROXY", "$http_proxy", "$ALL_PROXY", "$all_proxy"];
 
 /// The names of all variables with a proxy.
-pub(super) fn variables() -> impl Iterator<Item = &'static str> {
+pub(crate) fn variables() -> impl Iterator<Item = &'static str> {
     HTTPS_VARIABLES.into_iter().chain(HTTP_VARIABLES).map(|shown| &shown[1..]).unique()
 }
 
@@ -41,7 +41,7 @@ pub struct ProxySettings {
 
 impl ProxySettings {
     /// Reads the setting `proxy`, that of each account, and the environment.
-    pub(super) fn read(reader: &mut ConfigReader<'_>) -> Self {
+    pub(crate) fn read(reader: &mut ConfigReader<'_>) -> Self {
         let mut accounts = BTreeMap::new();
         for (name, table) in &reader.layers.providers {
             if let Some(rules) = reader.read(table, "proxy", parse_override) {
@@ -94,7 +94,7 @@ impl ProxySettings {
     }
 
     /// The passwords of all proxies.
-    pub(super) fn secrets(&self) -> impl Iterator<Item = Secret> {
+    pub(crate) fn secrets(&self) -> impl Iterator<Item = Secret> {
         let rules = std::iter::once(&self.default).chain(self.accounts.values());
         rules.flat_map(|rules| rules.proxies()).flat_map(Proxy::secrets)
     }
@@ -105,7 +105,7 @@ impl ProxySettings {
     }
 
     /// The row in the output of the command `config`.
-    pub(super) fn effective(&self) -> EffectiveSetting {
+    pub(crate) fn effective(&self) -> EffectiveSetting {
         let proxy = self.default_proxy().map_or_else(|| "none".to_owned(), Proxy::url);
         EffectiveSetting::new("proxy", proxy, &self.origin)
     }
@@ -134,7 +134,7 @@ fn read_variables(
 }
 
 /// Parses a proxy, or `none`.
-pub(super) fn parse_proxy(value: &LocatedValue) -> Result<Option<Proxy>, Diagnostic> {
+pub(crate) fn parse_proxy(value: &LocatedValue) -> Result<Option<Proxy>, Diagnostic> {
     if value.boolean().is_ok()
         || LocatedValue::new_untyped(value.text()?, value.location.clone()).boolean().is_ok()
     {
@@ -146,6 +146,6 @@ pub(super) fn parse_proxy(value: &LocatedValue) -> Result<Option<Proxy>, Diagnos
 }
 
 /// Parses the `proxy` of an account or notification target, which is used for all servers.
-pub(super) fn parse_override(value: &LocatedValue) -> Result<Arc<ProxyRules>, Diagnostic> {
+pub(crate) fn parse_override(value: &LocatedValue) -> Result<Arc<ProxyRules>, Diagnostic> {
     Ok(Arc::new(parse_proxy(value)?.map(ProxyRules::always).unwrap_or_default()))
 }

@@ -1,21 +1,21 @@
 //! The context in which settings and tables are read. It collects all errors, so that one run
 //! reports all of them, and only reads the secrets that the command needs.
 
-use crate::diagnostic::Diagnostic;
-use crate::environment::Environment;
-use crate::key_index::KeyIndex;
-use crate::layers::Layers;
-use crate::origin::{ConfigLocation, Setting};
-use crate::secret::{PLACEHOLDER, SecretReference, SecretReferenceFormat};
-use crate::table::ConfigTable;
-use crate::value::{LocatedValue, TableEntry};
+use crate::keys::key_index::KeyIndex;
+use crate::keys::layers::Layers;
+use crate::secrets::secret::{PLACEHOLDER, SecretReference, SecretReferenceFormat};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::environment::Environment;
+use crate::values::origin::{ConfigLocation, Setting};
+use crate::values::table::ConfigTable;
+use crate::values::value::{LocatedValue, TableEntry};
 use dynflare_net::secret::Secret;
 use hyper::header::{HeaderName, HeaderValue};
 use std::fmt::Display;
 
 /// Whether the secrets in a part of the configuration are read. That depends on the command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum SecretAccess {
+pub(crate) enum SecretAccess {
     /// They are read and checked.
     Read,
     /// Only their references are checked. A placeholder replaces each secret.
@@ -23,27 +23,27 @@ pub(super) enum SecretAccess {
 }
 
 /// The sources of the settings, and what has been found so far.
-pub(super) struct ConfigReader<'a> {
-    pub(super) layers: &'a Layers,
-    pub(super) environment: &'a Environment,
+pub(crate) struct ConfigReader<'a> {
+    pub(crate) layers: &'a Layers,
+    pub(crate) environment: &'a Environment,
     /// The keys of all tables.
-    pub(super) known_keys: &'a KeyIndex,
+    pub(crate) known_keys: &'a KeyIndex,
     /// The errors and notes.
-    pub(super) diagnostics: Vec<Diagnostic>,
+    pub(crate) diagnostics: Vec<Diagnostic>,
     /// The secrets that [`Self::secret`] has read.
-    pub(super) secrets: Vec<Secret>,
+    pub(crate) secrets: Vec<Secret>,
     /// The number of secrets that it could not read.
-    pub(super) unreadable: usize,
+    pub(crate) unreadable: usize,
 }
 
 impl ConfigReader<'_> {
     /// Adds an error or a note.
-    pub(super) fn add(&mut self, diagnostic: Diagnostic) {
+    pub(crate) fn add(&mut self, diagnostic: Diagnostic) {
         self.diagnostics.push(diagnostic);
     }
 
     /// Adds an error with a hint.
-    pub(super) fn add_error(
+    pub(crate) fn add_error(
         &mut self,
         message: impl Display,
         location: &ConfigLocation,
@@ -53,7 +53,7 @@ impl ConfigReader<'_> {
     }
 
     /// Adds a note with a hint.
-    pub(super) fn add_note(
+    pub(crate) fn add_note(
         &mut self,
         message: impl Display,
         location: &ConfigLocation,
@@ -63,27 +63,27 @@ impl ConfigReader<'_> {
     }
 
     /// Adds errors or notes.
-    pub(super) fn add_all(&mut self, diagnostics: impl IntoIterator<Item = Diagnostic>) {
+    pub(crate) fn add_all(&mut self, diagnostics: impl IntoIterator<Item = Diagnostic>) {
         self.diagnostics.extend(diagnostics);
     }
 
     /// Returns a value, or adds the error.
-    pub(super) fn report<T>(&mut self, result: Result<T, Diagnostic>) -> Option<T> {
+    pub(crate) fn report<T>(&mut self, result: Result<T, Diagnostic>) -> Option<T> {
         result.map_err(|error| self.add(error)).ok()
     }
 
     /// The same for the value of a key, whose name is added to the error.
-    pub(super) fn report_key<T>(&mut self, key: &str, result: Result<T, Diagnostic>) -> Option<T> {
+    pub(crate) fn report_key<T>(&mut self, key: &str, result: Result<T, Diagnostic>) -> Option<T> {
         self.report(result.map_err(|error| error.with_key(key)))
     }
 
     /// Whether there is an error after this number of diagnostics.
-    pub(super) fn has_errors_since(&self, start: usize) -> bool {
+    pub(crate) fn has_errors_since(&self, start: usize) -> bool {
         self.diagnostics[start..].iter().any(Diagnostic::is_error)
     }
 
     /// Parses the value of a key. `None` if it is missing or invalid.
-    pub(super) fn read<T>(
+    pub(crate) fn read<T>(
         &mut self,
         table: &ConfigTable,
         key: &str,
@@ -94,7 +94,7 @@ impl ConfigReader<'_> {
 
     /// Parses the values of a setting outside of tables in all layers, and returns the topmost
     /// valid one.
-    pub(super) fn setting<T>(
+    pub(crate) fn setting<T>(
         &mut self,
         key: &str,
         default: T,
@@ -104,7 +104,7 @@ impl ConfigReader<'_> {
     }
 
     /// Parses all values of a key, and returns the last valid one.
-    pub(super) fn topmost<'v, T>(
+    pub(crate) fn topmost<'v, T>(
         &mut self,
         key: &str,
         values: impl IntoIterator<Item = &'v LocatedValue>,
@@ -121,18 +121,18 @@ impl ConfigReader<'_> {
     }
 
     /// Reports all other keys than these. `place` describes the table in messages.
-    pub(super) fn check_keys(&mut self, table: &ConfigTable, place: &str, keys: &[&'static str]) {
+    pub(crate) fn check_keys(&mut self, table: &ConfigTable, place: &str, keys: &[&'static str]) {
         self.add_all(self.known_keys.unknown_keys(table, place, keys));
     }
 
     /// Reads the value to which a reference refers, whichever secrets the command needs.
-    pub(super) fn resolve(&mut self, reference: &SecretReference) -> Result<Secret, Diagnostic> {
+    pub(crate) fn resolve(&mut self, reference: &SecretReference) -> Result<Secret, Diagnostic> {
         reference.read(self.environment, &mut self.diagnostics)
     }
 
     /// Reads a secret. If it is skipped, the result is a placeholder. `noun` is its name in
     /// messages.
-    pub(super) fn secret(
+    pub(crate) fn secret(
         &mut self,
         value: &LocatedValue,
         noun: &'static str,
@@ -143,7 +143,7 @@ impl ConfigReader<'_> {
 
     /// Like [`Self::secret`], for a key that can have several lines.
     #[cfg(feature = "serve")]
-    pub(super) fn key_file(
+    pub(crate) fn key_file(
         &mut self,
         value: &LocatedValue,
         noun: &'static str,
@@ -155,7 +155,7 @@ impl ConfigReader<'_> {
     }
 
     /// Reads the key `headers` of a table.
-    pub(super) fn headers(
+    pub(crate) fn headers(
         &mut self,
         table: &ConfigTable,
         secret_access: SecretAccess,

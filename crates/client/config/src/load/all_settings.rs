@@ -1,29 +1,30 @@
 //! Reads all settings from the layers, in the order in which they depend on each other.
 
 use crate::accounts::{self, Accounts};
-use crate::diagnostic::Diagnostic;
 use crate::discovery::DiscoverySettings;
-use crate::environment::Environment;
-use crate::general::GeneralSettings;
-use crate::known_keys::KNOWN_KEYS;
-use crate::layers::Layers;
+use crate::file::known_keys::KNOWN_KEYS;
+use crate::keys::general::GeneralSettings;
+use crate::keys::layers::Layers;
+use crate::keys::page_address::closed_page_notice;
+use crate::keys::paths::NamedFile;
+use crate::keys::proxies::ProxySettings;
+use crate::keys::reader::{ConfigReader, SecretAccess};
 use crate::load::ipv6_remedies;
 use crate::load::records::SelectedRecords;
 use crate::load::secrets_to_read::SecretsToRead;
-use crate::origin::{ConfigLocation, Origin, Setting};
-use crate::page_address::closed_page_notice;
-use crate::paths::NamedFile;
-use crate::privacy::AllowedOperators;
-use crate::proxies::ProxySettings;
-use crate::quotas::QuotaUsage;
-use crate::reader::{ConfigReader, SecretAccess};
-use crate::record::RecordSettings;
-use crate::relative_path::{parse_path, relative_path_notice};
+use crate::records::quotas::QuotaUsage;
+use crate::records::record::RecordSettings;
 use crate::serve::{self, ServeSettings};
 use crate::settings::Settings;
-use crate::value::{ConfigValue, LocatedValue};
+use crate::sources::privacy::AllowedOperators;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::environment::Environment;
+use crate::values::origin::{ConfigLocation, Origin, Setting};
+use crate::values::relative_path::{parse_path, relative_path_notice};
+use crate::values::value::{ConfigValue, LocatedValue};
 use crate::{
-    default_paths, effective, leftover_variables, notify, record_policy, schedule, sources, uplinks,
+    installed::default_paths, load::leftover_variables, notify, records::record_policy,
+    records::uplinks, settings::effective, settings::schedule, sources,
 };
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;

@@ -1,11 +1,11 @@
 //! The arguments of the command line, as the topmost layer of the configuration.
 
 use crate::accounts;
-use crate::diagnostic::ConfigNotice;
-use crate::layers::Layers;
-use crate::origin::{ConfigInput, ConfigText};
-use crate::secret::SecretReference;
-use crate::value::{ConfigValue, LocatedValue};
+use crate::keys::layers::Layers;
+use crate::secrets::secret::SecretReference;
+use crate::values::diagnostic::ConfigNotice;
+use crate::values::origin::{ConfigInput, ConfigText};
+use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_core::record_notation::{RecordNotation, split_options};
 use dynflare_net::secret::Secret;
 use dynflare_provider::registry::FieldVisibility;
@@ -104,7 +104,7 @@ impl ConfigArguments {
     }
 
     /// Adds the arguments to the layers.
-    pub(super) fn add_to_layers(&self, layers: &mut Layers) {
+    pub(crate) fn add_to_layers(&self, layers: &mut Layers) {
         for (key, argument, values) in &self.values {
             layers.values.push((key, combine_values(key, argument, values)));
         }

@@ -1,9 +1,9 @@
 //! Looks up the names on the command line in the configuration, so that they keep their accounts,
 //! types and options.
 
-use crate::record::{RecordDefinition, RecordSettings, option_pairs, with_options};
-use crate::selector::RecordSelector;
-use crate::value::{ConfigValue, LocatedValue, TableEntry};
+use crate::records::record::{RecordDefinition, RecordSettings, option_pairs, with_options};
+use crate::records::selector::RecordSelector;
+use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_core::record_notation::{RecordNotation, split_options};
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};

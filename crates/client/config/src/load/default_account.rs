@@ -1,9 +1,9 @@
 //! Chooses the account of records that do not name one: the only account with credentials.
 
-use crate::diagnostic::Diagnostic;
-use crate::provider_support::requires_zone;
-use crate::reader::ConfigReader;
-use crate::record::RecordSettings;
+use crate::keys::reader::ConfigReader;
+use crate::records::provider_support::requires_zone;
+use crate::records::record::RecordSettings;
+use crate::values::diagnostic::Diagnostic;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_net::suggest;
 use dynflare_provider::registry::{self, AccountField, ProviderInfo};

@@ -1,19 +1,19 @@
 //! Reads `[discovery]`: each domain becomes an example record, which is checked like the configured
 //! records.
 
-use crate::diagnostic::Diagnostic;
 use crate::discovery::{
     DISCOVERY_KEYS, DiscoveryDomain, DiscoverySettings, DiscoveryValues, EXAMPLE_LABEL,
     ExcludedName,
 };
-use crate::key::key_names;
+use crate::keys::key::key_names;
+use crate::keys::reader::ConfigReader;
 use crate::load::SecretsToRead;
-use crate::options::OPTIONS;
-use crate::provider_support::{requires_zone, supports_option};
-use crate::reader::ConfigReader;
-use crate::record::{self, RecordSettings};
-use crate::value::LocatedValue;
-use crate::{names, record_policy};
+use crate::records::options::OPTIONS;
+use crate::records::provider_support::{requires_zone, supports_option};
+use crate::records::record::{self, RecordSettings};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::value::LocatedValue;
+use crate::{records::record_policy, values::names};
 use dynflare_core::app_names::{AppRules, ExistingNamePolicy};
 use dynflare_core::desired::{OwnerMark, TakeoverPolicy};
 use dynflare_core::name::DomainName;

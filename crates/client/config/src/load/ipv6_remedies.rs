@@ -3,8 +3,8 @@
 //! What the user must change depends on the other entries, and on whether they are in a file or in
 //! a variable. Only the configuration knows that.
 
-use crate::origin::Origin;
-use crate::record::RecordSettings;
+use crate::records::record::RecordSettings;
+use crate::values::origin::Origin;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_messages::record::Ipv6Remedy;

@@ -2,9 +2,9 @@
 //! image, and have no effect on Dynflare.
 
 use crate::accounts::all_credential_variables;
-use crate::diagnostic::ConfigNotice;
-use crate::environment::Environment;
-use crate::layers::Layers;
+use crate::keys::layers::Layers;
+use crate::values::diagnostic::ConfigNotice;
+use crate::values::environment::Environment;
 
 /// Variables that affect records, addresses or notifications, separated by spaces, with their
 /// replacement.
@@ -64,14 +64,14 @@ const COMMON_VARIABLES: &[(&str, &str)] = &[
 ];
 
 /// What to do instead of setting this variable.
-pub(super) fn replacement(name: &str) -> Option<&'static str> {
+pub(crate) fn replacement(name: &str) -> Option<&'static str> {
     let mut rows = VARIABLES.iter().chain(COMMON_VARIABLES);
     rows.find(|(names, _)| names.split(' ').any(|known| known == name)).map(|(_, hint)| *hint)
 }
 
 /// A note for each of these variables that is set, unless the configuration refers to it with
 /// `env:`.
-pub(super) fn notices(environment: &Environment, layers: &Layers) -> Vec<ConfigNotice> {
+pub(crate) fn notices(environment: &Environment, layers: &Layers) -> Vec<ConfigNotice> {
     let mut names = set_variables(VARIABLES, environment);
     // ddns-updater has all its records in this variable.
     let has_updater_config =

@@ -1,9 +1,9 @@
 //! Checks whether the pool can reach the quorum for the configured records.
 
-use crate::diagnostic::Diagnostic;
-use crate::privacy::AllowedOperators;
-use crate::reader::ConfigReader;
-use crate::record::RecordSettings;
+use crate::keys::reader::ConfigReader;
+use crate::records::record::RecordSettings;
+use crate::sources::privacy::AllowedOperators;
+use crate::values::diagnostic::Diagnostic;
 use dynflare_core::address::Family;
 use dynflare_core::quantity::pluralize;
 use dynflare_core::quorum::{QuorumRules, VotingRight};

@@ -1,10 +1,10 @@
 //! Checks the records: each name occurs once, its account exists, and its provider supports the
 //! options.
 
-use crate::diagnostic::Diagnostic;
-use crate::provider_support::check_provider_support;
-use crate::reader::ConfigReader;
-use crate::record::RecordSettings;
+use crate::keys::reader::ConfigReader;
+use crate::records::provider_support::check_provider_support;
+use crate::records::record::RecordSettings;
+use crate::values::diagnostic::Diagnostic;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::push::OmittedFamily;

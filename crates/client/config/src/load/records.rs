@@ -1,14 +1,14 @@
 //! Reads the list `records`. An *entry* is one item of that list. It can stand for several records,
 //! such as the A and the AAAA record of a name.
 
-use crate::diagnostic::Diagnostic;
+use crate::keys::reader::ConfigReader;
 use crate::load::SecretsToRead;
 use crate::load::configured_names::{ConfiguredNames, note_definitions, without_selected};
-use crate::origin::Origin;
-use crate::reader::ConfigReader;
-use crate::record::{self, RecordSettings};
-use crate::selector::RecordSelector;
-use crate::value::{ConfigValue, LocatedValue};
+use crate::records::record::{self, RecordSettings};
+use crate::records::selector::RecordSelector;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::Origin;
+use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::split_options;

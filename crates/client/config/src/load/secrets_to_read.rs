@@ -1,6 +1,6 @@
 //! Each command only reads the secrets that it needs.
 
-use crate::reader::SecretAccess;
+use crate::keys::reader::SecretAccess;
 
 /// Which secrets are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

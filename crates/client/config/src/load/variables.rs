@@ -4,17 +4,17 @@
 //! would have no effect. The others have the usual names of the providers, of the original program
 //! and of the system.
 
-use crate::default_paths::{SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR};
-use crate::diagnostic::Diagnostic;
-use crate::environment::{Environment, NOTIFICATION_URLS};
-use crate::general::KEYS;
-use crate::key::{self, ConfigKey};
-use crate::layers::Layers;
-use crate::options::OPTIONS;
-use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
-use crate::secret::SecretReference;
-use crate::value::LocatedValue;
-use crate::{accounts, discovery, leftover_variables};
+use crate::installed::default_paths::{SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR};
+use crate::keys::general::KEYS;
+use crate::keys::key::{self, ConfigKey};
+use crate::keys::layers::Layers;
+use crate::records::options::OPTIONS;
+use crate::secrets::secret::SecretReference;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::environment::{Environment, NOTIFICATION_URLS};
+use crate::values::origin::{ConfigInput, ConfigLocation, ConfigText};
+use crate::values::value::LocatedValue;
+use crate::{accounts, discovery, load::leftover_variables};
 use dynflare_net::suggest;
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use std::collections::BTreeSet;
@@ -34,7 +34,7 @@ const SYSTEM_VARIABLES: [&str; 5] =
     ["NOTIFY_SOCKET", "SUDO_USER", "TZ", "WATCHDOG_PID", "WATCHDOG_USEC"];
 
 /// Adds the environment variables to the layers.
-pub(super) fn read(environment: &Environment, layers: &mut Layers) {
+pub(crate) fn read(environment: &Environment, layers: &mut Layers) {
     for setting in KEYS {
         read_setting(setting, environment, layers);
     }
@@ -260,7 +260,7 @@ impl Environment {
     }
 
     /// Adds to the first hint to set a credential's variable that `sudo` removes such variables.
-    pub(super) fn explain_removed_variables(&self, errors: &mut [Diagnostic]) {
+    pub(crate) fn explain_removed_variables(&self, errors: &mut [Diagnostic]) {
         if self.get("SUDO_USER").is_none() {
             return;
         }

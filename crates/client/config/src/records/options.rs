@@ -1,11 +1,11 @@
 //! The options of a record: form-encoded after its `?`, or as keys of its table in the file.
 
-use crate::diagnostic::Diagnostic;
-use crate::general::parse_cleanup_policy;
-use crate::key_index::FAMILY_HINT;
-use crate::names;
-use crate::origin::ConfigLocation;
-use crate::value::{ConfigValue, LocatedValue, TableEntry, split_list};
+use crate::keys::general::parse_cleanup_policy;
+use crate::keys::key_index::FAMILY_HINT;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::names;
+use crate::values::origin::ConfigLocation;
+use crate::values::value::{ConfigValue, LocatedValue, TableEntry, split_list};
 use dynflare_core::address::HostId;
 use dynflare_core::desired::{
     ContentTemplate, DriftPolicy, HostIdSet, OwnerMark, RecordTemplate, RecordTemplateError,
@@ -168,30 +168,30 @@ const MAX_TTL: u32 = 0x7fff_ffff;
 
 /// The options of one record.
 #[derive(Clone, Debug, Default)]
-pub(super) struct RecordOptions {
-    pub(super) on_no_address: Option<CleanupPolicy>,
-    pub(super) on_stop: Option<CleanupPolicy>,
-    pub(super) refresh_after: Option<u64>,
-    pub(super) attributes: RecordAttributes,
-    pub(super) confirm: Option<bool>,
+pub(crate) struct RecordOptions {
+    pub(crate) on_no_address: Option<CleanupPolicy>,
+    pub(crate) on_stop: Option<CleanupPolicy>,
+    pub(crate) refresh_after: Option<u64>,
+    pub(crate) attributes: RecordAttributes,
+    pub(crate) confirm: Option<bool>,
     content: Vec<(ContentTemplate, ConfigLocation)>,
     enforce: Option<bool>,
     host_id: Vec<HostId>,
-    pub(super) paused: Option<bool>,
+    pub(crate) paused: Option<bool>,
     prefix_len: Option<u8>,
-    pub(super) source: Option<LocatedValue>,
-    pub(super) is_ttl_automatic: bool,
-    pub(super) uplink_selection: UplinkSelection,
+    pub(crate) source: Option<LocatedValue>,
+    pub(crate) is_ttl_automatic: bool,
+    pub(crate) uplink_selection: UplinkSelection,
     /// The names of uplinks, as written.
-    pub(super) uplinks: Vec<LocatedValue>,
-    pub(super) zone_id: Option<String>,
+    pub(crate) uplinks: Vec<LocatedValue>,
+    pub(crate) zone_id: Option<String>,
     /// The names of the given options, with their locations.
-    pub(super) given: Vec<(String, ConfigLocation)>,
+    pub(crate) given: Vec<(String, ConfigLocation)>,
 }
 
 impl RecordOptions {
     /// Reads `key=value&key=value`. `location` is the location of this text.
-    pub(super) fn read_query(
+    pub(crate) fn read_query(
         &mut self,
         query: &str,
         location: &ConfigLocation,
@@ -231,11 +231,11 @@ impl RecordOptions {
     }
 
     /// The location of an option.
-    pub(super) fn location(&self, option: &str) -> Option<&ConfigLocation> {
+    pub(crate) fn location(&self, option: &str) -> Option<&ConfigLocation> {
         self.given.iter().find(|(given_name, _)| given_name == option).map(|(_, location)| location)
     }
 
-    pub(super) fn read_one(&mut self, entry: &TableEntry) -> Result<(), Diagnostic> {
+    pub(crate) fn read_one(&mut self, entry: &TableEntry) -> Result<(), Diagnostic> {
         let TableEntry { key, key_location, value } = entry;
         let is_repeated = self.has_option(key);
         self.given.push((key.clone(), key_location.clone()));
@@ -260,14 +260,14 @@ impl RecordOptions {
     }
 
     /// Reads an option that takes the place of the one with the same key.
-    pub(super) fn replace_one(&mut self, entry: &TableEntry) -> Result<(), Diagnostic> {
+    pub(crate) fn replace_one(&mut self, entry: &TableEntry) -> Result<(), Diagnostic> {
         self.given.retain(|(key, _)| *key != entry.key);
         self.read_one(entry)
     }
 
     /// Checks the options against each other, and against the types of the record. `location` is
     /// the location of the types.
-    pub(super) fn check_against_types(
+    pub(crate) fn check_against_types(
         &self,
         types: &[RecordType],
         location: &ConfigLocation,
@@ -315,7 +315,7 @@ impl RecordOptions {
     }
 
     /// The desired records of a name and type. `location` is the location of the record.
-    pub(super) fn to_template(
+    pub(crate) fn to_template(
         &self,
         key: RrSetKey,
         owner: &OwnerMark,
@@ -413,7 +413,7 @@ fn percent_decoded(value: LocatedValue) -> LocatedValue {
 }
 
 /// The value that selects all uplinks.
-pub(super) const ALL: &str = "all";
+pub(crate) const ALL: &str = "all";
 
 /// Reads the option `uplink` of a record: one name, several names in order of priority, or `all`.
 fn parse_selection(
@@ -445,7 +445,7 @@ const REFRESH_INTERVALS: RangeInclusive<Duration> =
     Duration::from_secs(60 * 60)..=Duration::from_secs(365 * 24 * 60 * 60);
 
 /// Parses the number of seconds after which values are written again.
-pub(super) fn parse_refresh_interval(value: &LocatedValue) -> Result<u64, Diagnostic> {
+pub(crate) fn parse_refresh_interval(value: &LocatedValue) -> Result<u64, Diagnostic> {
     value.duration(REFRESH_INTERVALS).map(|interval| interval.as_secs())
 }
 

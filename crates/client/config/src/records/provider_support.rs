@@ -1,15 +1,15 @@
 //! Checks whether a provider supports the properties and options of a record.
 
-use crate::diagnostic::Diagnostic;
-use crate::options::RecordOptions;
-use crate::record::RecordSettings;
+use crate::records::options::RecordOptions;
+use crate::records::record::RecordSettings;
+use crate::values::diagnostic::Diagnostic;
 use dynflare_core::record::RecordType;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_provider::update_url;
 use itertools::Itertools;
 
 /// Whether a record at this provider must contain its zone.
-pub(super) fn requires_zone(info: &ProviderInfo) -> bool {
+pub(crate) fn requires_zone(info: &ProviderInfo) -> bool {
     let is_found = info.capabilities.zone_lookup || info.adapter == AdapterKind::Push;
     !is_found || update_url::find(info.id).is_some_and(|definition| definition.needs_zone())
 }
@@ -100,7 +100,7 @@ pub fn supports_option(info: &ProviderInfo, option: &str) -> bool {
 
 /// The properties and options of a record that its provider does not support, or not with this
 /// value.
-pub(super) fn check_provider_support(
+pub(crate) fn check_provider_support(
     record: &RecordSettings,
     info: &ProviderInfo,
 ) -> Vec<Diagnostic> {
@@ -116,7 +116,7 @@ pub(super) fn check_provider_support(
 }
 
 /// The options that a provider does not support, or not with this value.
-pub(super) fn check_option_support(
+pub(crate) fn check_option_support(
     options: &RecordOptions,
     info: &ProviderInfo,
 ) -> Vec<Diagnostic> {

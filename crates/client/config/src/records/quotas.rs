@@ -6,9 +6,9 @@
 //!
 //! The estimates include one new IP address a day, as many home connections have.
 
-use crate::diagnostic::Diagnostic;
-use crate::layers::Layers;
-use crate::record::RecordSettings;
+use crate::keys::layers::Layers;
+use crate::records::record::RecordSettings;
+use crate::values::diagnostic::Diagnostic;
 use dynflare_core::address::Family;
 use dynflare_messages::problem::Problem;
 use dynflare_provider::RequestQuota;

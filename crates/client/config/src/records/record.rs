@@ -6,11 +6,11 @@
 //! are in the text, form-encoded, or in the record's table in the file. The caller checks what
 //! depends on other settings, such as the accounts.
 
-use crate::diagnostic::Diagnostic;
-use crate::names;
-use crate::options::RecordOptions;
-use crate::origin::{ConfigLocation, Origin};
-use crate::value::{LocatedValue, TableEntry};
+use crate::records::options::RecordOptions;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::names;
+use crate::values::origin::{ConfigLocation, Origin};
+use crate::values::value::{LocatedValue, TableEntry};
 use dynflare_core::address::Family;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::name::DomainName;
@@ -71,9 +71,9 @@ pub struct RecordSettings {
     pub ipv6_remedy: Option<Ipv6Remedy>,
     /// Whether it stands for all names in a domain of `[discovery]`. The user has not written its
     /// own name, so messages must not contain that.
-    pub(super) is_example: bool,
+    pub(crate) is_example: bool,
     /// The options as written.
-    pub(super) options: Arc<RecordOptions>,
+    pub(crate) options: Arc<RecordOptions>,
 }
 
 /// Why the record of an app is deleted.
@@ -108,12 +108,12 @@ impl RecordSettings {
     }
 
     /// The domain in `[discovery]`, if this is its example.
-    pub(super) fn example_domain(&self) -> Option<DomainName> {
+    pub(crate) fn example_domain(&self) -> Option<DomainName> {
         if self.is_example { self.name().parent() } else { None }
     }
 
     /// The name in messages about the configuration.
-    pub(super) fn shown_name(&self) -> String {
+    pub(crate) fn shown_name(&self) -> String {
         match self.example_domain() {
             Some(domain) => format!("*.{domain}"),
             None => self.name().to_string(),
@@ -121,7 +121,7 @@ impl RecordSettings {
     }
 
     /// The same with the type.
-    pub(super) fn shown_key(&self) -> String {
+    pub(crate) fn shown_key(&self) -> String {
         format!("{} {}", self.shown_name(), self.key().rtype)
     }
 
@@ -154,19 +154,19 @@ impl RecordSettings {
     }
 
     /// The value of the option `source`.
-    pub(super) fn source_name(&self) -> Option<&str> {
+    pub(crate) fn source_name(&self) -> Option<&str> {
         self.options.source.as_ref()?.trimmed_text().ok()
     }
 
     /// Whether the record contains the public address of this family.
-    pub(super) fn needs_pool_for(&self, family: Family) -> bool {
+    pub(crate) fn needs_pool_for(&self, family: Family) -> bool {
         !self.is_paused
             && self.options.source.is_none()
             && self.template.families().contains(&family)
     }
 
     /// Whether the record is written without zone and type, such as `home.example.org`.
-    pub(super) fn is_name_only(&self) -> bool {
+    pub(crate) fn is_name_only(&self) -> bool {
         RecordNotation::parse(&self.text).is_some_and(|record| record.zone_and_types.is_none())
     }
 
@@ -217,7 +217,7 @@ impl RecordSettings {
     }
 
     /// Whether both do the same to a record in DNS.
-    pub(super) fn has_same_effect(&self, other: &Self) -> bool {
+    pub(crate) fn has_same_effect(&self, other: &Self) -> bool {
         let policies = |Self { options, .. }: &Self| {
             (options.confirm, options.on_no_address, options.on_stop, options.refresh_after)
         };
@@ -260,10 +260,10 @@ const NAME_HINT: &str = "write the full hostname, such as `home.example.org`";
 const IPV6_OPTIONS: [&str; 2] = ["host_id=", "prefix_len="];
 
 /// The types of address records. A record that is only a name has both.
-pub(super) const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];
+pub(crate) const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];
 
 /// Parses a record, with the options in its table. Returns all errors, not only the first.
-pub(super) fn parse_record_settings(
+pub(crate) fn parse_record_settings(
     value: &LocatedValue,
     extra_options: &[TableEntry],
     owner: &OwnerMark,

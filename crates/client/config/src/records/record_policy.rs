@@ -3,19 +3,19 @@
 //! A record can set `confirm`, `on_no_address`, `on_stop` and `refresh_after`. The defaults of the
 //! first three are top-level settings, the default of the last is in the account.
 
-use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::general::GeneralSettings;
-use crate::layers::Layers;
-use crate::options::parse_refresh_interval;
-use crate::reader::ConfigReader;
-use crate::record::RecordSettings;
+use crate::keys::general::GeneralSettings;
+use crate::keys::layers::Layers;
+use crate::keys::reader::ConfigReader;
+use crate::records::options::parse_refresh_interval;
+use crate::records::record::RecordSettings;
+use crate::values::diagnostic::{ConfigNotice, Diagnostic};
 use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_provider::update_url;
 use dynflare_source::Source;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Sets the policies of all records. The general settings apply to records without their own.
-pub(super) fn apply_to_records(
+pub(crate) fn apply_to_records(
     general: &GeneralSettings,
     records: &mut [RecordSettings],
     reader: &mut ConfigReader<'_>,
@@ -66,7 +66,7 @@ fn keep_undeletable_records(records: &mut [RecordSettings], reader: &mut ConfigR
 }
 
 /// Whether the record's provider can delete it.
-pub(super) fn can_delete(record: &RecordSettings, layers: &Layers) -> bool {
+pub(crate) fn can_delete(record: &RecordSettings, layers: &Layers) -> bool {
     let account = &record.account;
     let Some(info) = layers.provider(account) else { return true };
     if info.id == update_url::OWN.id {
@@ -90,7 +90,7 @@ fn deleting_option(record: &RecordSettings) -> Option<&'static str> {
 
 /// Reports contradictory settings: records are to be deleted, but deletions are not possible, not
 /// allowed, or would undo the work of another replica.
-pub(super) fn check_cleanup_policies(
+pub(crate) fn check_cleanup_policies(
     general: &GeneralSettings,
     records: &[RecordSettings],
     reader: &mut ConfigReader<'_>,
@@ -133,7 +133,7 @@ pub(super) fn check_cleanup_policies(
 
 /// Returns a notice if `on_no_address` has no effect, because web sources cannot know that there is
 /// no address.
-pub(super) fn ineffective_on_no_address_notice(
+pub(crate) fn ineffective_on_no_address_notice(
     records: &[RecordSettings],
     pool: &[Source],
 ) -> Option<ConfigNotice> {

@@ -1,8 +1,8 @@
 //! What a user means by a name in a command: the records with this name, and with the account and
 //! the types if they are given.
 
-use crate::names;
-use crate::record::{ADDRESS_TYPES, RecordSettings, full_name};
+use crate::records::record::{ADDRESS_TYPES, RecordSettings, full_name};
+use crate::values::names;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::split_options;
 use dynflare_messages::record::RecordIdentity;

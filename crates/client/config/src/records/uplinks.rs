@@ -3,13 +3,13 @@
 //! With `uplink=all`, a CNAME record or a record with the address in its text only uses the first
 //! uplink.
 
-use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::key::declare_keys;
-use crate::options::ALL;
-use crate::reader::ConfigReader;
-use crate::record::RecordSettings;
-use crate::table::ConfigTable;
-use crate::value::{ConfigValue, LocatedValue};
+use crate::keys::key::declare_keys;
+use crate::keys::reader::ConfigReader;
+use crate::records::options::ALL;
+use crate::records::record::RecordSettings;
+use crate::values::diagnostic::{ConfigNotice, Diagnostic};
+use crate::values::table::ConfigTable;
+use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_core::address::Family;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_net::{InterfaceName, SocketBinding, suggest};
@@ -62,7 +62,7 @@ pub struct UplinkSettings {
 }
 
 /// Reads the tables. A table with errors is left out.
-pub(super) fn read(reader: &mut ConfigReader<'_>) -> BTreeMap<Arc<str>, UplinkSettings> {
+pub(crate) fn read(reader: &mut ConfigReader<'_>) -> BTreeMap<Arc<str>, UplinkSettings> {
     let mut uplinks = BTreeMap::new();
     for (name, table) in &reader.layers.uplinks {
         if let Some(uplink) = read_uplink(name, table, reader) {
@@ -141,7 +141,7 @@ fn parse_addresses(value: &LocatedValue) -> Result<SocketBinding, Diagnostic> {
 }
 
 /// Replaces `all` with the names of all uplinks, and reports unknown and unused uplinks.
-pub(super) fn validate(
+pub(crate) fn validate(
     records: &mut [RecordSettings],
     uplinks: &BTreeMap<Arc<str>, UplinkSettings>,
     reader: &mut ConfigReader<'_>,

@@ -1,14 +1,14 @@
 //! Describes where the credentials of an account are set, for the hint after the provider has
 //! rejected them.
 
-use crate::environment::Environment;
-use crate::origin::Origin;
-use crate::secret::{SecretReference, passed_credential};
+use crate::secrets::secret::{SecretReference, passed_credential};
+use crate::values::environment::Environment;
+use crate::values::origin::Origin;
 use std::path::Path;
 
 impl SecretReference {
     /// Where the user sets this secret. Never contains the secret itself.
-    pub(super) fn source(&self, environment: &Environment) -> String {
+    pub(crate) fn source(&self, environment: &Environment) -> String {
         let (kind, target) = self.target().unwrap_or_default();
         match kind {
             "file" => self.describe_file(&self.resolve(target, environment), environment),

@@ -5,15 +5,15 @@
 //! if an account needs it. Apart from characters that no header can contain, its format is not
 //! checked: formats change, and a check would reject valid secrets.
 
-use crate::default_paths::{SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR};
-use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::environment::{Environment, MissingFile};
-use crate::installation::{Installation, is_root};
-use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
-use crate::pasted;
-use crate::relative_path::{beside_config, expand_home, relative_path_notice};
-use crate::secret_detection::is_secret_instead_of_path;
-use crate::value::{ConfigValue, LocatedValue};
+use crate::installed::default_paths::{SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR};
+use crate::installed::installation::{Installation, is_root};
+use crate::values::diagnostic::{ConfigNotice, Diagnostic};
+use crate::values::environment::{Environment, MissingFile};
+use crate::values::origin::{ConfigInput, ConfigLocation, ConfigText};
+use crate::values::pasted;
+use crate::values::relative_path::{beside_config, expand_home, relative_path_notice};
+use crate::values::secret_detection::is_secret_instead_of_path;
+use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_core::encoding::{UNREADABLE, decode_text};
 use dynflare_messages::container;
 use dynflare_messages::shell::{chmod_command, quote_path};
@@ -40,22 +40,22 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A secret or a reference to it, as written in the configuration.
 #[derive(Clone, Debug)]
-pub(super) struct SecretReference {
+pub(crate) struct SecretReference {
     /// The secret or the reference.
-    pub(super) text: Secret,
+    pub(crate) text: Secret,
     /// The format of the text.
-    pub(super) kind: SecretReferenceFormat,
+    pub(crate) kind: SecretReferenceFormat,
     /// How many lines the secret can have.
-    pub(super) lines: FieldLines,
+    pub(crate) lines: FieldLines,
     /// Its location.
-    pub(super) location: ConfigLocation,
+    pub(crate) location: ConfigLocation,
     /// Its name in messages, such as "the token".
-    pub(super) noun: Cow<'static, str>,
+    pub(crate) noun: Cow<'static, str>,
 }
 
 /// The format of a [`SecretReference`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum SecretReferenceFormat {
+pub(crate) enum SecretReferenceFormat {
     /// The secret itself, or a reference with `file:`, `env:`, `cmd:` or `credential:`.
     Value,
     /// Like [`SecretReferenceFormat::Value`], for a complete header, which may begin with `Bearer`.
@@ -66,7 +66,7 @@ pub(super) enum SecretReferenceFormat {
 
 /// The kind of a reference, such as `file`, and its target. `None` if the text is the secret
 /// itself.
-pub(super) fn split_reference(text: &str) -> Option<(&str, &str)> {
+pub(crate) fn split_reference(text: &str) -> Option<(&str, &str)> {
     let (kind, target) = text.trim().split_once(':')?;
     let mut target = target.trim();
     // "Copy as path" in Explorer adds these quotes, which no path on Windows can contain.
@@ -132,11 +132,11 @@ pub fn secret_from_variables(
 }
 
 /// Replaces a secret that is not read. It is never sent.
-pub(super) const PLACEHOLDER: &str = "00000000000000000000000000000000";
+pub(crate) const PLACEHOLDER: &str = "00000000000000000000000000000000";
 
 impl SecretReference {
     /// A secret or a reference in the usual format.
-    pub(super) fn new(
+    pub(crate) fn new(
         text: &str,
         location: ConfigLocation,
         noun: impl Into<Cow<'static, str>>,
@@ -151,12 +151,12 @@ impl SecretReference {
     }
 
     /// The same reference for a secret that can have this many lines.
-    pub(super) fn with_lines(self, lines: FieldLines) -> Self {
+    pub(crate) fn with_lines(self, lines: FieldLines) -> Self {
         Self { lines, ..self }
     }
 
     /// Interprets the value of a key as a secret, without reading it.
-    pub(super) fn parse(value: &LocatedValue, noun: &'static str) -> Result<Self, Diagnostic> {
+    pub(crate) fn parse(value: &LocatedValue, noun: &'static str) -> Result<Self, Diagnostic> {
         let text = match &value.value {
             ConfigValue::Secret(text) => text.expose(),
             ConfigValue::Text(text) | ConfigValue::Untyped(text) => text,
@@ -167,7 +167,7 @@ impl SecretReference {
 
     /// Returns a credential from the first of its variables that is set. With the suffix `_FILE`, a
     /// variable contains the path of a file with the value.
-    pub(super) fn from_variables(
+    pub(crate) fn from_variables(
         names: &[impl AsRef<str>],
         noun: &str,
         environment: &Environment,
@@ -196,7 +196,7 @@ impl SecretReference {
     }
 
     /// The values of those variables that are set, each followed by its variant with `_FILE`.
-    pub(super) fn all_from_variables(
+    pub(crate) fn all_from_variables(
         names: &[impl AsRef<str>],
         noun: &str,
         environment: &Environment,
@@ -220,7 +220,7 @@ impl SecretReference {
     }
 
     /// Like [`split_reference`], for all formats.
-    pub(super) fn target(&self) -> Option<(&str, &str)> {
+    pub(crate) fn target(&self) -> Option<(&str, &str)> {
         let text = self.text.expose();
         if self.kind == SecretReferenceFormat::Path {
             return Some(("file", text.trim()));
@@ -233,7 +233,7 @@ impl SecretReference {
 
     /// Reads what a text in an argument or a variable refers to. Also returns the reference without
     /// spaces.
-    pub(super) fn read_in_advance(
+    pub(crate) fn read_in_advance(
         text: &str,
         environment: &Environment,
     ) -> Option<(String, Result<Secret, Diagnostic>)> {
@@ -253,7 +253,7 @@ impl SecretReference {
     }
 
     /// Reads the secret, and removes what does not belong to it.
-    pub(super) fn read(
+    pub(crate) fn read(
         &self,
         environment: &Environment,
         notes: &mut Vec<ConfigNotice>,
@@ -263,7 +263,7 @@ impl SecretReference {
     }
 
     /// Reads the text to which this refers, without changes. It can have several lines.
-    pub(super) fn read_text(
+    pub(crate) fn read_text(
         &self,
         environment: &Environment,
         notes: &mut Vec<ConfigNotice>,
@@ -392,7 +392,7 @@ impl SecretReference {
 
     /// Resolves a path: `~/` is the home directory, and a relative path in the file is relative to
     /// the file's directory.
-    pub(super) fn resolve(&self, path: &str, environment: &Environment) -> PathBuf {
+    pub(crate) fn resolve(&self, path: &str, environment: &Environment) -> PathBuf {
         beside_config(expand_home(path, environment).as_deref().unwrap_or(path), &self.location)
     }
 
@@ -500,7 +500,7 @@ impl SecretReference {
     }
 
     /// Runs a program without a shell, and returns its output.
-    pub(super) fn run(&self, command_line: &str, timeout: Duration) -> Result<String, Diagnostic> {
+    pub(crate) fn run(&self, command_line: &str, timeout: Duration) -> Result<String, Diagnostic> {
         let mut words = command_line.split_whitespace();
         let program = words.next().unwrap_or_default();
         let to_error = |reason: String| self.error(&format!("the command `{program}` {reason}"));
@@ -639,7 +639,7 @@ pub fn credential_name(path: &Path) -> String {
 /// The systemd credential for this file, if the service itself cannot read the file. So a
 /// configuration with `file:PATH` also works for a service with its own user. Users and earlier
 /// versions name it like the file.
-pub(super) fn passed_credential(path: &Path, environment: &Environment) -> Option<PathBuf> {
+pub(crate) fn passed_credential(path: &Path, environment: &Environment) -> Option<PathBuf> {
     let directory = Path::new(environment.get("CREDENTIALS_DIRECTORY")?);
     let is_denied =
         File::open(path).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
@@ -653,7 +653,7 @@ pub(super) fn passed_credential(path: &Path, environment: &Environment) -> Optio
 }
 
 /// How to hide a file from other users, but not from the service.
-pub(super) fn protect_hint(path: &Path) -> String {
+pub(crate) fn protect_hint(path: &Path) -> String {
     if let Some(container) = Installation::current().container() {
         return container.protect_hint(path);
     }

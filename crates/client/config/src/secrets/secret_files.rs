@@ -1,6 +1,6 @@
 //! Finds the files with secrets that a configuration refers to, without reading them.
 
-use crate::secret::split_reference;
+use crate::secrets::secret::split_reference;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use toml::de::{DeTable, DeValue};

@@ -2,16 +2,16 @@
 //! (`keymgr -t`) or of `nsupdate -y`. No message contains any part of it: if the order is wrong,
 //! each part may be the secret.
 
-use crate::diagnostic::Diagnostic;
-use crate::names;
-use crate::origin::ConfigLocation;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::names;
+use crate::values::origin::ConfigLocation;
 use dynflare_net::secret::Secret;
 use dynflare_provider::rfc2136::settings::TsigKey;
 use dynflare_record_data::TsigAlgorithm;
 use itertools::Itertools;
 
 /// The name of a key in messages.
-pub(super) const KEY_NOUN: &str = "the TSIG key";
+pub(crate) const KEY_NOUN: &str = "the TSIG key";
 
 /// The characters that are tokens of their own.
 const PUNCTUATION: [char; 3] = ['{', '}', ';'];
@@ -101,7 +101,7 @@ fn split_key(text: &str) -> Option<Vec<&str>> {
 }
 
 /// Parses a key of BIND or Knot, or `[ALGORITHM:]NAME:SECRET`, and checks that it is usable.
-pub(super) fn parse_key(text: &str, location: &ConfigLocation) -> Result<TsigKey, Diagnostic> {
+pub(crate) fn parse_key(text: &str, location: &ConfigLocation) -> Result<TsigKey, Diagnostic> {
     let error = |message: &str| {
         Diagnostic::error(format!("{KEY_NOUN} {message}"), location).with_hint(
             "copy the output of `tsig-keygen`, or write ALGORITHM:NAME:SECRET, such as \
@@ -129,7 +129,7 @@ pub(super) fn parse_key(text: &str, location: &ConfigLocation) -> Result<TsigKey
 }
 
 /// Checks that a key is usable.
-pub(super) fn check_key(key: TsigKey, location: &ConfigLocation) -> Result<TsigKey, Diagnostic> {
+pub(crate) fn check_key(key: TsigKey, location: &ConfigLocation) -> Result<TsigKey, Diagnostic> {
     match key.signer() {
         Ok(_) => Ok(key),
         Err(error) => Err(Diagnostic::error(error, location)),

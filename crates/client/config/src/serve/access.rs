@@ -1,17 +1,17 @@
 //! The permissions in `[serve]`: accounts of the update endpoint, keys of the name server, and its
 //! secondaries.
 
-use crate::diagnostic::Diagnostic;
-use crate::key::declare_keys;
-use crate::key_index::is_word_with;
-use crate::names;
-use crate::origin::ConfigLocation;
-use crate::reader::{ConfigReader, SecretAccess};
-use crate::record::ADDRESS_TYPES;
+use crate::keys::key::declare_keys;
+use crate::keys::key_index::is_word_with;
+use crate::keys::reader::{ConfigReader, SecretAccess};
+use crate::records::record::ADDRESS_TYPES;
+use crate::secrets::tsig_key::parse_key;
 use crate::serve::{display_name, named_tables};
-use crate::table::ConfigTable;
-use crate::tsig_key::parse_key;
-use crate::value::LocatedValue;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::names;
+use crate::values::origin::ConfigLocation;
+use crate::values::table::ConfigTable;
+use crate::values::value::LocatedValue;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_messages::shell::quote;

@@ -1,11 +1,11 @@
 //! Checks whether the settings in `[serve]` are consistent.
 
-use crate::diagnostic::Diagnostic;
-use crate::reader::ConfigReader;
+use crate::keys::reader::ConfigReader;
 use crate::serve::access::ServeAccountSettings;
 use crate::serve::settings::ServeSettings;
 use crate::serve::zones::{ServeZoneSettings, ZoneBackend};
-use crate::table::ConfigTable;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::table::ConfigTable;
 use dynflare_core::name::DomainName;
 use dynflare_server_settings::{NamePattern, ServeTlsSettings};
 

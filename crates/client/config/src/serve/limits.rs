@@ -1,9 +1,9 @@
 //! The limits for connections and requests: `[serve.limits]`.
 
-use crate::key::declare_keys;
-use crate::reader::ConfigReader;
+use crate::keys::key::declare_keys;
+use crate::keys::reader::ConfigReader;
 use crate::serve::subtable;
-use crate::table::ConfigTable;
+use crate::values::table::ConfigTable;
 use dynflare_server_settings::ServeLimits;
 
 declare_keys! {

@@ -1,13 +1,13 @@
 //! The settings of `dynflare serve`: plain, checked values, with their locations for later errors.
 
-use crate::diagnostic::Diagnostic;
-use crate::key::declare_keys;
-use crate::origin::ConfigLocation;
-use crate::reader::{ConfigReader, SecretAccess};
+use crate::keys::key::declare_keys;
+use crate::keys::reader::{ConfigReader, SecretAccess};
 use crate::serve::access::{self, ServeAccountSettings};
 use crate::serve::zones::{self, LocalZoneSettings, ServeZoneSettings, ZoneBackend};
 use crate::serve::{limits, parse_name, tls};
-use crate::value::LocatedValue;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
+use crate::values::value::LocatedValue;
 use dynflare_core::address::Prefix;
 use dynflare_core::name::DomainName;
 use dynflare_net::http_server::client_address::ForwardingMethod;

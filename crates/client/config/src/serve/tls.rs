@@ -1,12 +1,12 @@
 //! The certificate of the web server: `[serve.tls]`.
 
-use crate::diagnostic::Diagnostic;
-use crate::key::declare_keys;
-use crate::reader::{ConfigReader, SecretAccess};
-use crate::relative_path::{beside_config, parse_path};
+use crate::keys::key::declare_keys;
+use crate::keys::reader::{ConfigReader, SecretAccess};
 use crate::serve::subtable;
-use crate::table::ConfigTable;
-use crate::value::LocatedValue;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::relative_path::{beside_config, parse_path};
+use crate::values::table::ConfigTable;
+use crate::values::value::LocatedValue;
 use dynflare_server_settings::{ExternalAccountBinding, ServeAcmeSettings, ServeTlsSettings};
 use std::path::PathBuf;
 

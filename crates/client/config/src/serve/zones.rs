@@ -1,14 +1,14 @@
 //! The zones: `[serve.zones."dyn.example.org"]`.
 
-use crate::diagnostic::Diagnostic;
-use crate::key::declare_keys;
-use crate::layers::Layers;
-use crate::names;
-use crate::origin::ConfigLocation;
-use crate::reader::ConfigReader;
+use crate::keys::key::declare_keys;
+use crate::keys::layers::Layers;
+use crate::keys::reader::ConfigReader;
 use crate::serve::{named_tables, parse_name};
-use crate::table::ConfigTable;
-use crate::value::LocatedValue;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::names;
+use crate::values::origin::ConfigLocation;
+use crate::values::table::ConfigTable;
+use crate::values::value::LocatedValue;
 use dynflare_core::name::DomainName;
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 //! each has the account, and also the zone if the provider needs it.
 
 use crate::discovery::{DiscoveryDomain, DiscoverySettings};
-use crate::record::{RecordSettings, complete_notation, with_options};
+use crate::records::record::{RecordSettings, complete_notation, with_options};
 use crate::settings::Settings;
 use dynflare_core::name::DomainName;
 use dynflare_core::record_notation::split_options;

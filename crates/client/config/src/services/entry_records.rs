@@ -1,11 +1,11 @@
 //! The records that an app gets from one entry of `domains`. Each is a copy of the entry's example,
 //! with the app's hostname and options.
 
-use crate::diagnostic::Diagnostic;
 use crate::discovery::DiscoveryDomain;
-use crate::provider_support::check_provider_support;
-use crate::record::{AppRemoval, RecordSettings};
+use crate::records::provider_support::check_provider_support;
+use crate::records::record::{AppRemoval, RecordSettings};
 use crate::services::options::AppOptions;
+use crate::values::diagnostic::Diagnostic;
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;

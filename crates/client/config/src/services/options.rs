@@ -1,12 +1,12 @@
 //! The options of an app at one account: those of the entry in `domains`, overridden by the app's
 //! labels.
 
-use crate::diagnostic::Diagnostic;
 use crate::discovery::DiscoveryDomain;
-use crate::options::RecordOptions;
-use crate::origin::ConfigLocation;
-use crate::provider_support::check_option_support;
-use crate::value::{LocatedValue, TableEntry};
+use crate::records::options::RecordOptions;
+use crate::records::provider_support::check_option_support;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
+use crate::values::value::{LocatedValue, TableEntry};
 use dynflare_provider::registry::ProviderInfo;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -6,7 +6,7 @@
 //! future address. The reports advise the entries with which the user can configure it instead.
 
 use crate::discovery::{DiscoveryDomain, DiscoverySettings};
-use crate::record::{complete_notation, with_options};
+use crate::records::record::{complete_notation, with_options};
 use crate::settings::Settings;
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::dns_finding::has_only_local_addresses;

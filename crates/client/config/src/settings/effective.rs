@@ -1,16 +1,16 @@
 //! The effective settings as rows of name, value and origin. Secrets are already masked.
 
-use crate::environment::Environment;
-use crate::layers::Layers;
-use crate::origin::{MASK, Origin};
-use crate::record::RecordSettings;
-use crate::secret::SecretReference;
-use crate::secret_detection::mask_value;
+use crate::keys::layers::Layers;
+use crate::records::record::RecordSettings;
+use crate::secrets::secret::SecretReference;
 use crate::settings::Settings;
-use crate::shown_value::EffectiveSetting;
-use crate::table::ConfigTable;
-use crate::value::{ConfigValue, LocatedValue, TableEntry};
-use crate::{mask, schedule};
+use crate::values::environment::Environment;
+use crate::values::origin::{MASK, Origin};
+use crate::values::secret_detection::mask_value;
+use crate::values::shown_value::EffectiveSetting;
+use crate::values::table::ConfigTable;
+use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
+use crate::{file::mask, settings::schedule};
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +18,7 @@ use std::fmt::Display;
 use std::path::Path;
 
 /// The rows of all settings, sorted by key, with the records last.
-pub(super) fn rows(
+pub(crate) fn rows(
     settings: &Settings,
     layers: &Layers,
     environment: &Environment,

@@ -1,13 +1,13 @@
 //! When rounds begin: `interval`, or `schedule` with its time zone.
 
-use crate::calendar::{CronSchedule, Schedule, ScheduleError, ScheduleTimeZone};
-use crate::diagnostic::Diagnostic;
-use crate::environment::Environment;
-use crate::layers::Layers;
-use crate::origin::{ConfigInput, ConfigLocation, Setting};
-use crate::reader::ConfigReader;
-use crate::shown_value::EffectiveSetting;
-use crate::value::LocatedValue;
+use crate::keys::layers::Layers;
+use crate::keys::reader::ConfigReader;
+use crate::settings::calendar::{CronSchedule, Schedule, ScheduleError, ScheduleTimeZone};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::environment::Environment;
+use crate::values::origin::{ConfigInput, ConfigLocation, Setting};
+use crate::values::shown_value::EffectiveSetting;
+use crate::values::value::LocatedValue;
 use dynflare_core::quantity::show_duration;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +21,7 @@ const MIN_INTERVAL: Duration = Duration::from_secs(10);
 const MAX_INTERVAL: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// Reads all settings of the schedule. The origin shows which key is used.
-pub(super) fn read(reader: &mut ConfigReader<'_>) -> Setting<Schedule> {
+pub(crate) fn read(reader: &mut ConfigReader<'_>) -> Setting<Schedule> {
     let layers = reader.layers;
     let environment = reader.environment;
     let interval = reader
@@ -58,7 +58,7 @@ pub(super) fn read(reader: &mut ConfigReader<'_>) -> Setting<Schedule> {
 }
 
 /// The rows in the output of `config`: the schedule as written, or the interval.
-pub(super) fn effective_settings(
+pub(crate) fn effective_settings(
     schedule: &Setting<Schedule>,
     layers: &Layers,
 ) -> Vec<EffectiveSetting> {

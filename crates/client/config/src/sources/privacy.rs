@@ -4,13 +4,13 @@
 //! which receive the address anyway. Any other source is an error if the user names it. Otherwise,
 //! it is not in the pool.
 
-use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::general::AddressDisclosure;
-use crate::layers::Layers;
-use crate::origin::ConfigLocation;
-use crate::reader::ConfigReader;
-use crate::record::RecordSettings;
-use crate::value::LocatedValue;
+use crate::keys::general::AddressDisclosure;
+use crate::keys::layers::Layers;
+use crate::keys::reader::ConfigReader;
+use crate::records::record::RecordSettings;
+use crate::values::diagnostic::{ConfigNotice, Diagnostic};
+use crate::values::origin::ConfigLocation;
+use crate::values::value::LocatedValue;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{QuorumRules, VotingRight};
 use dynflare_net::suggest;
@@ -19,7 +19,7 @@ use dynflare_source::Source;
 use itertools::Itertools;
 
 /// The operators that receive the address anyway, in addition to the user.
-pub(super) struct AllowedOperators {
+pub(crate) struct AllowedOperators {
     operators: Vec<&'static str>,
     /// The location of the setting.
     location: Option<ConfigLocation>,
@@ -27,7 +27,7 @@ pub(super) struct AllowedOperators {
 
 impl AllowedOperators {
     /// The operators for these records, or `None` if the setting does not limit them.
-    pub(super) fn of(
+    pub(crate) fn of(
         privacy: AddressDisclosure,
         records: &[RecordSettings],
         layers: &Layers,
@@ -45,17 +45,17 @@ impl AllowedOperators {
     }
 
     /// The default pool.
-    pub(super) fn pool(&self) -> Vec<Source> {
+    pub(crate) fn pool(&self) -> Vec<Source> {
         Source::pool_for_operators(&self.operators)
     }
 
     /// Whether a source may learn the address.
-    pub(super) fn permits(&self, source: &Source) -> bool {
+    pub(crate) fn permits(&self, source: &Source) -> bool {
         source.is_limited_to_operators(&self.operators)
     }
 
     /// Checks the sources that the user names. Those of other operators are errors.
-    pub(super) fn check_sources(
+    pub(crate) fn check_sources(
         &self,
         sources: &[Source],
         items: &[LocatedValue],
@@ -76,7 +76,7 @@ impl AllowedOperators {
     }
 
     /// Gives the router a vote, unless the user has set `trust`: it replaces the external sources.
-    pub(super) fn trust_router(source: &mut Source, layers: &Layers) {
+    pub(crate) fn trust_router(source: &mut Source, layers: &Layers) {
         let has_trust_setting =
             layers.sources.get(&source.id).is_some_and(|table| table.has("trust"));
         if source.is_router() && !has_trust_setting {
@@ -85,7 +85,7 @@ impl AllowedOperators {
     }
 
     /// Reports an address family that records need, if no source in the pool votes on it.
-    pub(super) fn check_families(
+    pub(crate) fn check_families(
         &self,
         pool: &[Source],
         records: &[RecordSettings],
@@ -123,7 +123,7 @@ impl AllowedOperators {
     }
 
     /// The notice about the consequences: which operators decide on the address.
-    pub(super) fn notice(&self, pool: &[Source], rules: &QuorumRules) -> ConfigNotice {
+    pub(crate) fn notice(&self, pool: &[Source], rules: &QuorumRules) -> ConfigNotice {
         let voting = || pool.iter().filter(|source| source.vote == VotingRight::Full);
         let operators = voting().map(|source| source.operator.as_str()).unique().collect_vec();
 

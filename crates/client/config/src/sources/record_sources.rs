@@ -4,11 +4,11 @@
 //! Records also come from the labels of containers and from forms. The option therefore cannot
 //! contain a program, a file or a URL. Only the tables of the configuration file define those.
 
-use crate::diagnostic::Diagnostic;
-use crate::privacy::AllowedOperators;
-use crate::record::RecordSettings;
-use crate::source_settings::{is_built_in, parse_spec};
-use crate::value::LocatedValue;
+use crate::records::record::RecordSettings;
+use crate::sources::privacy::AllowedOperators;
+use crate::sources::source_settings::{is_built_in, parse_spec};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::value::LocatedValue;
 use dynflare_core::quorum::VotingRight;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_source::{Source, SourceSettings};
@@ -20,15 +20,15 @@ type Refusal = (&'static str, &'static str);
 
 /// The tables `[sources.NAME]`, as records see them.
 #[derive(Clone, Debug, Default)]
-pub(super) struct RecordSources {
+pub(crate) struct RecordSources {
     tables: BTreeMap<String, Result<Source, Refusal>>,
     /// The sources that records or labels may name, and those that test ports.
-    pub(super) used: Vec<Source>,
+    pub(crate) used: Vec<Source>,
 }
 
 impl RecordSources {
     /// Adds a table. `source` is `None` if it has errors.
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         name: &str,
         source: Option<Source>,
@@ -54,7 +54,7 @@ impl RecordSources {
     }
 
     /// Sets the source of each record that names one. Returns the errors.
-    pub(super) fn assign(&self, records: &mut [RecordSettings]) -> Vec<Diagnostic> {
+    pub(crate) fn assign(&self, records: &mut [RecordSettings]) -> Vec<Diagnostic> {
         let mut errors = Vec::new();
         // The record of an ended service is deleted, whatever its source. That of a running one can
         // already have the source of its entry in `domains`.

@@ -1,11 +1,11 @@
 //! The keys in the table of a source, and the kinds of sources that support them.
 
-use crate::diagnostic::Diagnostic;
-use crate::key::declare_keys;
-use crate::proxies::parse_proxy;
-use crate::reader::{ConfigReader, SecretAccess};
-use crate::table::ConfigTable;
-use crate::value::LocatedValue;
+use crate::keys::key::declare_keys;
+use crate::keys::proxies::parse_proxy;
+use crate::keys::reader::{ConfigReader, SecretAccess};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::table::ConfigTable;
+use crate::values::value::LocatedValue;
 use dynflare_net::echo_signature::{EchoVerifier, SigningKeyError};
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::proxy::Proxy;
@@ -103,7 +103,7 @@ declare_keys! {
 const KEY_NOUN: &str = "the shared secret";
 
 /// Reads the keys that complete the `spec` of a custom source.
-pub(super) fn read_source_settings(
+pub(crate) fn read_source_settings(
     spec: &str,
     table: &ConfigTable,
     secret_access: SecretAccess,
@@ -187,11 +187,11 @@ fn read_verifier(
     })
 }
 
-pub(super) fn is_built_in(name: &str) -> bool {
+pub(crate) fn is_built_in(name: &str) -> bool {
     BuiltInSource::find(name).is_some()
 }
 
-pub(super) fn parse_spec(
+pub(crate) fn parse_spec(
     value: &LocatedValue,
     settings: &SourceSettings,
 ) -> Result<Source, Diagnostic> {

@@ -1,7 +1,7 @@
 //! Tests of notification targets: valid tables, errors with their exact text, and masked secrets.
 
 use super::*;
-use crate::mask::{self, is_secret};
+use crate::file::mask::{self, is_secret};
 use crate::notify::secret_parts;
 use dynflare_targets::kinds::{ChannelFieldKind, KINDS};
 use dynflare_targets::settings::{NewsKind, NotificationSettings};

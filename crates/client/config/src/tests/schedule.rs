@@ -1,7 +1,7 @@
 //! Tests of the schedule settings.
 
 use super::*;
-use crate::calendar::Schedule;
+use crate::settings::calendar::Schedule;
 
 fn schedule(line: &str) -> Schedule {
     good(from_file(&format!("version = 1\n{line}\n"))).0.schedule.value

@@ -2,7 +2,7 @@
 //! made.
 
 use super::*;
-use crate::origin::ConfigLocation;
+use crate::values::origin::ConfigLocation;
 
 #[test]
 fn a_syntax_error_is_the_only_reported_error() {

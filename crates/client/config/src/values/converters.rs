@@ -1,8 +1,8 @@
 //! How the formats of other programs become Dynflare's own. The program passes these functions in,
 //! so that this crate does not need the importers.
 
-use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::origin::ConfigText;
+use crate::values::diagnostic::{ConfigNotice, Diagnostic};
+use crate::values::origin::ConfigText;
 use std::ops::Range;
 use std::sync::Arc;
 

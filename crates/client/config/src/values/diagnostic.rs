@@ -4,14 +4,14 @@
 //! contains no secrets: the [`ConfigText`] it refers to was masked when it was read, and messages
 //! mask what they quote.
 //!
-//! [`ConfigText`]: crate::origin::ConfigText
+//! [`ConfigText`]: crate::values::origin::ConfigText
 
 #[cfg_attr(feature = "setup", path = "diagnostic/snippet.rs")]
 #[cfg_attr(not(feature = "setup"), path = "diagnostic/plain.rs")]
 mod render;
 
-use crate::origin::ConfigLocation;
-use crate::secret_detection::mask_message;
+use crate::values::origin::ConfigLocation;
+use crate::values::secret_detection::mask_message;
 use dynflare_messages::problem::{Problem, ProblemLevel, hint_line};
 use dynflare_net::suggest;
 use serde_json::{Value, json};
@@ -43,7 +43,7 @@ impl Diagnostic {
     }
 
     /// A note about the text at `location`.
-    pub(super) fn note(message: impl fmt::Display, location: &ConfigLocation) -> Self {
+    pub(crate) fn note(message: impl fmt::Display, location: &ConfigLocation) -> Self {
         Self::error(message, location).into_note()
     }
 
@@ -107,7 +107,7 @@ impl Diagnostic {
 
     /// Marks the error as one that other variables, options or rights can avoid.
     #[must_use]
-    pub(super) fn depending_on_run(self) -> Self {
+    pub(crate) fn depending_on_run(self) -> Self {
         Self { depends_on_run: true, ..self }
     }
 
@@ -141,7 +141,7 @@ impl Diagnostic {
 
     /// Starts the message with the key that it is about.
     #[must_use]
-    pub(super) fn with_key(self, key: &str) -> Self {
+    pub(crate) fn with_key(self, key: &str) -> Self {
         let message = format!("`{key}`: {}", self.message());
         self.with_message(message)
     }

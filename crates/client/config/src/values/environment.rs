@@ -1,8 +1,8 @@
 //! The environment variables, as a value.
 
-use crate::converters::Converters;
-use crate::diagnostic::Diagnostic;
-use crate::origin::ConfigLocation;
+use crate::values::converters::Converters;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_net::secret::Secret;
 use parking_lot::Mutex;
@@ -14,20 +14,20 @@ use std::sync::Arc;
 /// The environment of the process. Its values are never printed.
 #[derive(Clone, Default)]
 pub struct Environment {
-    pub(super) values: BTreeMap<String, String>,
+    pub(crate) values: BTreeMap<String, String>,
     /// The names of the variables whose values are not UTF-8.
-    pub(super) unreadable: BTreeSet<String>,
+    pub(crate) unreadable: BTreeSet<String>,
     /// The files that were read while loading the settings, or could not be opened. Clones share
     /// this set.
-    pub(super) opened_files: Arc<Mutex<FileVersions>>,
+    pub(crate) opened_files: Arc<Mutex<FileVersions>>,
     /// The same for the programs that print secrets.
-    pub(super) started_programs: Arc<Mutex<BTreeSet<String>>>,
+    pub(crate) started_programs: Arc<Mutex<BTreeSet<String>>>,
     /// The secrets that root has read before it became the service's user, by their references.
-    pub(super) secrets_of_root: Option<BTreeMap<String, Result<Secret, Diagnostic>>>,
+    pub(crate) secrets_of_root: Option<BTreeMap<String, Result<Secret, Diagnostic>>>,
     /// If this is set, no secret is read. It collects the files that do not exist.
-    pub(super) missing_secret_files: Option<Arc<Mutex<Vec<MissingFile>>>>,
+    pub(crate) missing_secret_files: Option<Arc<Mutex<Vec<MissingFile>>>>,
     /// What reads the formats of other programs, if this build can.
-    pub(super) converters: Option<Converters>,
+    pub(crate) converters: Option<Converters>,
 }
 
 /// The file of a secret that does not exist.
@@ -114,19 +114,19 @@ impl Environment {
     }
 
     /// A copy with empty sets of opened files and started programs.
-    pub(super) fn with_cleared_opened_files(&self) -> Self {
+    pub(crate) fn with_cleared_opened_files(&self) -> Self {
         Self { opened_files: Arc::default(), started_programs: Arc::default(), ..self.clone() }
     }
 
     /// Whether one of these variables is set, or contains the path of a file with the value.
-    pub(super) fn has_credential(&self, names: &[String]) -> bool {
+    pub(crate) fn has_credential(&self, names: &[String]) -> bool {
         names
             .iter()
             .any(|name| self.get(name).or_else(|| self.get(&format!("{name}_FILE"))).is_some())
     }
 
     /// The errors for those of the selected variables whose values are not UTF-8.
-    pub(super) fn unreadable_errors(&self, is_selected: impl Fn(&str) -> bool) -> Vec<Diagnostic> {
+    pub(crate) fn unreadable_errors(&self, is_selected: impl Fn(&str) -> bool) -> Vec<Diagnostic> {
         let error = |name: &String| {
             let location = ConfigLocation::of_secret_variable(name);
             Diagnostic::error(format!("the value of ${name} is not valid UTF-8"), &location)
@@ -144,7 +144,7 @@ impl Environment {
     #[doc(hidden)]
     pub fn setting(&self, name: &str) -> Option<&str> {
         let value = self.get(name)?;
-        let Some(inner) = crate::pasted::unquoted(value.trim()) else { return Some(value) };
+        let Some(inner) = crate::values::pasted::unquoted(value.trim()) else { return Some(value) };
 
         let has_inner_quote = inner.contains(|character| value.starts_with(character));
         // A file can have quotes in its name.
@@ -158,7 +158,8 @@ impl Environment {
     /// `docker run --env-file` keeps.
     pub fn get(&self, name: &str) -> Option<&str> {
         let value = self.values.get(name)?;
-        let is_empty = value.is_empty() || crate::pasted::unquoted(value.trim()) == Some("");
+        let is_empty =
+            value.is_empty() || crate::values::pasted::unquoted(value.trim()) == Some("");
         if is_empty { None } else { Some(value) }
     }
 }
@@ -171,4 +172,4 @@ impl<const N: usize> From<[(&str, &str); N]> for Environment {
 }
 
 /// The variable with the URLs of notification targets.
-pub(super) const NOTIFICATION_URLS: &str = "DYNFLARE_NOTIFY";
+pub(crate) const NOTIFICATION_URLS: &str = "DYNFLARE_NOTIFY";

@@ -1,21 +1,21 @@
 //! Converts names in any script, as users write them, to DNS names. No other module does this
 //! conversion.
 
-use crate::diagnostic::Diagnostic;
-use crate::pasted;
-use crate::value::LocatedValue;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::pasted;
+use crate::values::value::LocatedValue;
 use dynflare_core::name::{DomainName, DomainNameError};
 use dynflare_net::idn;
 use std::borrow::Cow;
 
 /// Parses an absolute name, such as the name of a zone.
-pub(super) fn parse_absolute(text: &str) -> Result<DomainName, String> {
+pub(crate) fn parse_absolute(text: &str) -> Result<DomainName, String> {
     DomainName::parse(&to_ascii(text)?).map_err(|error| error.to_string())
 }
 
 /// Parses a name in a zone. `@` or an empty text is the apex, a name that ends with the zone is
 /// absolute, and any other name is relative.
-pub(super) fn parse_in_zone(text: &str, zone: &DomainName) -> Result<DomainName, String> {
+pub(crate) fn parse_in_zone(text: &str, zone: &DomainName) -> Result<DomainName, String> {
     let ascii = to_ascii(text).map_err(|reason| format!("invalid hostname: {reason}"))?;
     DomainName::parse_in(&ascii, zone).map_err(|error| match error {
         DomainNameError::OutsideZone => format!("`{text}` is not in the zone `{zone}`"),
@@ -24,7 +24,7 @@ pub(super) fn parse_in_zone(text: &str, zone: &DomainName) -> Result<DomainName,
 }
 
 /// Parses the host names under which clients may reach a listener.
-pub(super) fn parse_hostnames(value: &LocatedValue) -> Result<Vec<String>, Diagnostic> {
+pub(crate) fn parse_hostnames(value: &LocatedValue) -> Result<Vec<String>, Diagnostic> {
     let parse = |item: &LocatedValue| {
         let name = parse_absolute(item.trimmed_text()?).map_err(|reason| {
             item.error(reason).with_hint("write it like `nas.example.org`, without a port")
@@ -35,7 +35,7 @@ pub(super) fn parse_hostnames(value: &LocatedValue) -> Result<Vec<String>, Diagn
 }
 
 /// Converts a name to ASCII.
-pub(super) fn to_ascii(text: &str) -> Result<Cow<'_, str>, String> {
+pub(crate) fn to_ascii(text: &str) -> Result<Cow<'_, str>, String> {
     // UTS #46 would accept dashes and quotes, and the result would be another name.
     if let Some(character) = pasted::describe_lookalike(text) {
         return Err(format!("`{text}` contains {character}"));

@@ -67,7 +67,7 @@ struct MaskedRange {
 pub const MASK: &str = "***";
 
 /// Replaces ranges of a text with the mask.
-pub(super) fn replace_with_mask(text: &str, hidden: &[Range<usize>]) -> String {
+pub(crate) fn replace_with_mask(text: &str, hidden: &[Range<usize>]) -> String {
     let mut masked = String::with_capacity(text.len());
     let mut position = 0;
     for range in hidden {
@@ -146,7 +146,7 @@ pub struct ConfigLocation {
 
 impl ConfigLocation {
     /// The location of a variable whose value is a secret.
-    pub(super) fn of_secret_variable(name: &str) -> Self {
+    pub(crate) fn of_secret_variable(name: &str) -> Self {
         ConfigText::secret_location(ConfigInput::Variable(name.into()))
     }
 
@@ -197,7 +197,7 @@ impl ConfigLocation {
     }
 
     /// Whether the location is in a variable.
-    pub(super) fn is_variable(&self) -> bool {
+    pub(crate) fn is_variable(&self) -> bool {
         matches!(self.text.input, ConfigInput::Variable(_))
     }
 
@@ -239,7 +239,7 @@ impl ConfigLocation {
 
     /// The complete lines that contain the location, as a range in [`ConfigText::shown`].
     #[cfg(any(feature = "setup", test))]
-    pub(super) fn shown_lines(&self) -> Range<usize> {
+    pub(crate) fn shown_lines(&self) -> Range<usize> {
         let (lines, shown) = (&self.text.line_starts, self.shown_range());
         let end = lines.partition_point(|line| *line < shown.end.max(shown.start + 1));
         lines[self.line() - 1]..lines.get(end).copied().unwrap_or(self.text.masked.len())

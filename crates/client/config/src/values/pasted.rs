@@ -27,14 +27,14 @@ fn is_invisible(character: char) -> bool {
 
 /// The text without invisible characters. Joiners are removed too if it has only ASCII and
 /// punctuation.
-pub(super) fn without_invisible(text: &str) -> String {
+pub(crate) fn without_invisible(text: &str) -> String {
     let is_plain =
         text.chars().all(|c| matches!(c, '\0'..='\u{bf}' | '\u{2000}'..='\u{206f}' | '\u{feff}'));
     text.replace(|c| is_invisible(c) || (is_plain && matches!(c, '\u{200c}' | '\u{200d}')), "")
 }
 
 /// The text between its quotes, if it has any.
-pub(super) fn unquoted(text: &str) -> Option<&str> {
+pub(crate) fn unquoted(text: &str) -> Option<&str> {
     let inside = |(opening, closing): &(char, &str)| {
         text.strip_prefix(*opening)?.strip_suffix(|c| closing.contains(c))
     };
@@ -42,7 +42,7 @@ pub(super) fn unquoted(text: &str) -> Option<&str> {
 }
 
 /// Describes the first character that cannot be seen, or that looks like one on the keyboard.
-pub(super) fn describe_lookalike(text: &str) -> Option<String> {
+pub(crate) fn describe_lookalike(text: &str) -> Option<String> {
     text.chars().find_map(|character| {
         let kind = match character {
             '\u{2010}'..='\u{2015}' | '\u{2212}' => "a typographic dash",
@@ -57,7 +57,7 @@ pub(super) fn describe_lookalike(text: &str) -> Option<String> {
 }
 
 /// The hint for an invalid text that contains such a character.
-pub(super) fn lookalike_hint(text: &str) -> Option<String> {
+pub(crate) fn lookalike_hint(text: &str) -> Option<String> {
     Some(format!(
         "the text contains {}; type it again instead of pasting it",
         describe_lookalike(text)?

@@ -1,15 +1,15 @@
 //! Paths that are relative to the home directory, to the configuration file, or to the working
 //! directory.
 
-use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::environment::Environment;
-use crate::origin::ConfigLocation;
-use crate::value::LocatedValue;
+use crate::values::diagnostic::{ConfigNotice, Diagnostic};
+use crate::values::environment::Environment;
+use crate::values::origin::ConfigLocation;
+use crate::values::value::LocatedValue;
 use std::path::{Path, PathBuf};
 
 /// Replaces the home directory at the start of a path, like a shell. `None` if that directory is
 /// unknown.
-pub(super) fn expand_home(path: &str, environment: &Environment) -> Option<String> {
+pub(crate) fn expand_home(path: &str, environment: &Environment) -> Option<String> {
     let (first, rest) = path.split_at(path.find(std::path::is_separator).unwrap_or(path.len()));
     match first {
         "~" | "$HOME" | "${HOME}" => {
@@ -21,7 +21,7 @@ pub(super) fn expand_home(path: &str, environment: &Environment) -> Option<Strin
 }
 
 /// Parses a path as it is written.
-pub(super) fn parse_path(value: &LocatedValue) -> Result<PathBuf, Diagnostic> {
+pub(crate) fn parse_path(value: &LocatedValue) -> Result<PathBuf, Diagnostic> {
     match value.text()? {
         "" => Err(value.error("the path is empty")),
         path => Ok(PathBuf::from(path)),
@@ -29,14 +29,14 @@ pub(super) fn parse_path(value: &LocatedValue) -> Result<PathBuf, Diagnostic> {
 }
 
 /// Resolves a path that is relative to the configuration file, if it is in one.
-pub(super) fn beside_config(path: impl AsRef<Path>, location: &ConfigLocation) -> PathBuf {
+pub(crate) fn beside_config(path: impl AsRef<Path>, location: &ConfigLocation) -> PathBuf {
     location.file().and_then(Path::parent).unwrap_or(Path::new("")).join(path)
 }
 
 /// The note for the path in the setting `key`, whose meaning depends on the working directory. It
 /// is not relative to the file like other paths, because existing configurations rely on this.
 /// `None` if it is absolute or does not come from a file.
-pub(super) fn relative_path_notice(
+pub(crate) fn relative_path_notice(
     key: &str,
     path: &Path,
     location: &ConfigLocation,

@@ -1,14 +1,14 @@
 //! Finds secrets in otherwise harmless texts: passwords in URLs, arguments of programs, and secrets
 //! in the wrong place.
 
-use crate::origin::replace_with_mask;
+use crate::values::origin::replace_with_mask;
 use dynflare_net::secret::Secret;
 use itertools::Itertools;
 use std::iter;
 use std::ops::Range;
 
 /// The secret ranges in the value of a harmless key, in order.
-pub(super) fn secret_ranges(text: &str) -> Vec<Range<usize>> {
+pub(crate) fn secret_ranges(text: &str) -> Vec<Range<usize>> {
     let mut ranges = url_secrets(text);
     ranges.extend(random_words(text));
     ranges.extend(program_arguments(text));
@@ -36,12 +36,12 @@ fn merge_ranges(ranges: impl Iterator<Item = Range<usize>>) -> Vec<Range<usize>>
 }
 
 /// The value of a harmless key, with its secrets masked.
-pub(super) fn mask_value(text: &str) -> String {
+pub(crate) fn mask_value(text: &str) -> String {
     replace_with_mask(text, &secret_ranges(text))
 }
 
 /// Masks the secrets in the values that a message quotes.
-pub(super) fn mask_message(message: &str) -> String {
+pub(crate) fn mask_message(message: &str) -> String {
     let mask_part = |part: &str| {
         let unquoted = part.trim_end_matches(['`', '"']);
         let ranges = merge_ranges(url_secrets(unquoted).into_iter().chain(random_words(unquoted)));
@@ -62,13 +62,13 @@ pub(super) fn mask_message(message: &str) -> String {
 }
 
 /// The words of a text that look like secrets.
-pub(super) fn secret_like_words(text: &str) -> impl Iterator<Item = Secret> {
+pub(crate) fn secret_like_words(text: &str) -> impl Iterator<Item = Secret> {
     random_words(text).into_iter().map(|range| Secret::new(&text[range]))
 }
 
 /// Whether the text after `file:` looks more like the secret itself than like a path. This also
 /// finds the few tokens in a hundred that do not [look random](is_random).
-pub(super) fn is_secret_instead_of_path(text: &str) -> bool {
+pub(crate) fn is_secret_instead_of_path(text: &str) -> bool {
     let count = |is_counted: fn(&u8) -> bool| text.bytes().filter(is_counted).count();
     let has_mixed_case = count(u8::is_ascii_uppercase).min(count(u8::is_ascii_lowercase)) >= 6;
     let is_mixed = text.len() >= 20 && (has_mixed_case || count(u8::is_ascii_digit) >= 10);

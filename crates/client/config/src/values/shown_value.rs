@@ -1,6 +1,6 @@
 //! A row in the output of the command `config`, and the notation of its values.
 
-use crate::origin::Origin;
+use crate::values::origin::Origin;
 use dynflare_core::quantity::show_duration;
 use itertools::Itertools;
 use serde_json::json;
@@ -24,13 +24,13 @@ impl EffectiveSetting {
         json!({ "name": self.name, "value": self.value, "origin": self.origin.to_string() })
     }
 
-    pub(super) fn new(name: impl Into<String>, value: impl Into<String>, origin: &Origin) -> Self {
+    pub(crate) fn new(name: impl Into<String>, value: impl Into<String>, origin: &Origin) -> Self {
         Self { name: name.into(), value: value.into(), origin: origin.clone() }
     }
 }
 
 /// A value that the command `config` can show.
-pub(super) trait ShownValue {
+pub(crate) trait ShownValue {
     /// The value in the notation of the configuration file.
     fn to_text(&self) -> String;
 }

@@ -1,42 +1,42 @@
 //! A table of the file: its values, and the errors about combinations of its keys.
 
-use crate::diagnostic::Diagnostic;
-use crate::origin::ConfigLocation;
-use crate::value::{LocatedValue, TableEntry};
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::ConfigLocation;
+use crate::values::value::{LocatedValue, TableEntry};
 use std::fmt::Display;
 
 /// A named table of the file. Its keys are known and unique.
 #[derive(Clone, Debug)]
-pub(super) struct ConfigTable {
+pub(crate) struct ConfigTable {
     /// The location of the name.
-    pub(super) location: ConfigLocation,
+    pub(crate) location: ConfigLocation,
     /// Keys and values.
-    pub(super) entries: Vec<TableEntry>,
+    pub(crate) entries: Vec<TableEntry>,
 }
 
 impl ConfigTable {
     /// A table without keys.
-    pub(super) fn empty(location: &ConfigLocation) -> Self {
+    pub(crate) fn empty(location: &ConfigLocation) -> Self {
         Self { location: location.clone(), entries: Vec::new() }
     }
 
     /// The value of a key.
-    pub(super) fn get(&self, key: &str) -> Option<&LocatedValue> {
+    pub(crate) fn get(&self, key: &str) -> Option<&LocatedValue> {
         self.entries.iter().find(|entry| entry.key == key).map(|entry| &entry.value)
     }
 
     /// Whether a key is set, even if its value is invalid.
-    pub(super) fn has(&self, key: &str) -> bool {
+    pub(crate) fn has(&self, key: &str) -> bool {
         self.get(key).is_some()
     }
 
     /// The location of a value, or that of the table if the key is not set.
-    pub(super) fn location_of(&self, key: &str) -> &ConfigLocation {
+    pub(crate) fn location_of(&self, key: &str) -> &ConfigLocation {
         self.get(key).map_or(&self.location, |value| &value.location)
     }
 
     /// Parses the value of a key, if it is set. An error gets the name of the key.
-    pub(super) fn parse<T>(
+    pub(crate) fn parse<T>(
         &self,
         key: &str,
         parse: impl FnOnce(&LocatedValue) -> Result<T, Diagnostic>,
@@ -45,17 +45,17 @@ impl ConfigTable {
     }
 
     /// An error about the whole table.
-    pub(super) fn error(&self, message: impl Display, hint: impl Into<String>) -> Diagnostic {
+    pub(crate) fn error(&self, message: impl Display, hint: impl Into<String>) -> Diagnostic {
         Diagnostic::error(message, &self.location).with_hint(hint)
     }
 
     /// The error if a key is set. `reason` continues the sentence after the key.
-    pub(super) fn forbid(&self, key: &str, reason: &str) -> Option<Diagnostic> {
+    pub(crate) fn forbid(&self, key: &str, reason: &str) -> Option<Diagnostic> {
         Some(self.get(key)?.error(format!("`{key}` {reason}")))
     }
 
     /// The error if a key is set without the other one.
-    pub(super) fn require(&self, key: &str, other: &str) -> Option<Diagnostic> {
+    pub(crate) fn require(&self, key: &str, other: &str) -> Option<Diagnostic> {
         if self.has(other) {
             return None;
         }
@@ -63,7 +63,7 @@ impl ConfigTable {
     }
 
     /// The error if both keys are set.
-    pub(super) fn exclude(&self, key: &str, other: &str) -> Option<Diagnostic> {
+    pub(crate) fn exclude(&self, key: &str, other: &str) -> Option<Diagnostic> {
         if !self.has(other) {
             return None;
         }

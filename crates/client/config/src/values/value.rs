@@ -5,10 +5,10 @@
 //! text, and are converted to the type that the setting needs. A conversion returns the value, or
 //! an error with the expected type and the location.
 
-use crate::diagnostic::Diagnostic;
-use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
-use crate::pasted;
-use crate::secret_detection::secret_ranges;
+use crate::values::diagnostic::Diagnostic;
+use crate::values::origin::{ConfigInput, ConfigLocation, ConfigText};
+use crate::values::pasted;
+use crate::values::secret_detection::secret_ranges;
 use dynflare_core::quantity::{parse_duration, show_duration};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
@@ -19,7 +19,7 @@ use std::time::Duration;
 
 /// A value as the user wrote it.
 #[derive(Clone, Debug)]
-pub(super) enum ConfigValue {
+pub(crate) enum ConfigValue {
     /// Text without a type: a variable, an argument, an option inside a record string.
     Untyped(String),
     /// A string in the file.
@@ -53,7 +53,7 @@ impl ConfigValue {
 
 /// A value with its location.
 #[derive(Clone, Debug)]
-pub(super) struct LocatedValue {
+pub(crate) struct LocatedValue {
     /// The value.
     pub value: ConfigValue,
     /// Its location.
@@ -62,7 +62,7 @@ pub(super) struct LocatedValue {
 
 /// A key with its value.
 #[derive(Clone, Debug)]
-pub(super) struct TableEntry {
+pub(crate) struct TableEntry {
     pub key: String,
     pub key_location: ConfigLocation,
     pub value: LocatedValue,
@@ -70,12 +70,12 @@ pub(super) struct TableEntry {
 
 impl LocatedValue {
     /// Untyped text.
-    pub(super) fn new_untyped(text: impl Into<String>, location: ConfigLocation) -> Self {
+    pub(crate) fn new_untyped(text: impl Into<String>, location: ConfigLocation) -> Self {
         Self { value: ConfigValue::Untyped(text.into()), location }
     }
 
     /// The value of a variable or an argument.
-    pub(super) fn from_input(input: ConfigInput, text: &str) -> Self {
+    pub(crate) fn from_input(input: ConfigInput, text: &str) -> Self {
         let text = pasted::without_invisible(text);
         let masked = ConfigText::hiding(input, &text, secret_ranges(&text));
         let location = ConfigLocation::new(&masked, 0..text.len());
@@ -83,12 +83,12 @@ impl LocatedValue {
     }
 
     /// The value of an argument.
-    pub(super) fn from_argument(argument: &str, text: &str) -> Self {
+    pub(crate) fn from_argument(argument: &str, text: &str) -> Self {
         Self::from_input(ConfigInput::Argument(argument.into()), text)
     }
 
     /// An error about this value.
-    pub(super) fn error(&self, message: impl Display) -> Diagnostic {
+    pub(crate) fn error(&self, message: impl Display) -> Diagnostic {
         Diagnostic::error(message, &self.location)
     }
 
@@ -97,7 +97,7 @@ impl LocatedValue {
     }
 
     /// The text.
-    pub(super) fn text(&self) -> Result<&str, Diagnostic> {
+    pub(crate) fn text(&self) -> Result<&str, Diagnostic> {
         match &self.value {
             ConfigValue::Untyped(text) | ConfigValue::Text(text) => Ok(text),
             _ => Err(self.type_error("a string")),
@@ -105,12 +105,12 @@ impl LocatedValue {
     }
 
     /// The text without the spaces around it.
-    pub(super) fn trimmed_text(&self) -> Result<&str, Diagnostic> {
+    pub(crate) fn trimmed_text(&self) -> Result<&str, Diagnostic> {
         self.text().map(str::trim)
     }
 
     /// A whole number within `range`.
-    pub(super) fn integer<T: TryFrom<i64> + PartialOrd + Display>(
+    pub(crate) fn integer<T: TryFrom<i64> + PartialOrd + Display>(
         &self,
         range: RangeInclusive<T>,
     ) -> Result<T, Diagnostic> {
@@ -133,7 +133,7 @@ impl LocatedValue {
     }
 
     /// `true` or `false`.
-    pub(super) fn boolean(&self) -> Result<bool, Diagnostic> {
+    pub(crate) fn boolean(&self) -> Result<bool, Diagnostic> {
         match &self.value {
             ConfigValue::Boolean(value) => Ok(*value),
             ConfigValue::Untyped(text) => match text.trim().to_ascii_lowercase().as_str() {
@@ -146,7 +146,7 @@ impl LocatedValue {
     }
 
     /// A duration such as `10s`, `500ms` or `1h30m`, within `range`.
-    pub(super) fn duration(&self, range: RangeInclusive<Duration>) -> Result<Duration, Diagnostic> {
+    pub(crate) fn duration(&self, range: RangeInclusive<Duration>) -> Result<Duration, Diagnostic> {
         let text = match &self.value {
             ConfigValue::Untyped(text) | ConfigValue::Text(text) => text.trim(),
             ConfigValue::Integer(number) => {
@@ -176,12 +176,12 @@ impl LocatedValue {
     }
 
     /// Parses a type that implements `FromStr`. Its error becomes the message.
-    pub(super) fn parse<T: FromStr<Err: Display>>(&self) -> Result<T, Diagnostic> {
+    pub(crate) fn parse<T: FromStr<Err: Display>>(&self) -> Result<T, Diagnostic> {
         self.trimmed_text()?.parse().map_err(|error| self.error(error))
     }
 
     /// Parses the items of a list.
-    pub(super) fn list<T>(
+    pub(crate) fn list<T>(
         &self,
         parse: impl Fn(&Self) -> Result<T, Diagnostic>,
     ) -> Result<Vec<T>, Diagnostic> {
@@ -189,7 +189,7 @@ impl LocatedValue {
     }
 
     /// Parses the items of a list, which must have at least one.
-    pub(super) fn non_empty_list<T>(
+    pub(crate) fn non_empty_list<T>(
         &self,
         parse: impl Fn(&Self) -> Result<T, Diagnostic>,
     ) -> Result<Vec<T>, Diagnostic> {
@@ -198,7 +198,7 @@ impl LocatedValue {
     }
 
     /// The entries of a table whose keys the user chooses. The error contains the example.
-    pub(super) fn entries(&self, example: &str) -> Result<Vec<TableEntry>, Diagnostic> {
+    pub(crate) fn entries(&self, example: &str) -> Result<Vec<TableEntry>, Diagnostic> {
         match &self.value {
             ConfigValue::Table(entries) => Ok(entries.clone()),
             _ => Err(self.error(format!("expected a table, such as `{example}`"))),
@@ -206,7 +206,7 @@ impl LocatedValue {
     }
 
     /// One of several words.
-    pub(super) fn one_of<T: Clone>(&self, words: &[(&str, T)]) -> Result<T, Diagnostic> {
+    pub(crate) fn one_of<T: Clone>(&self, words: &[(&str, T)]) -> Result<T, Diagnostic> {
         let text = self.trimmed_text()?;
         if let Some((_, value)) = words.iter().find(|(word, _)| *word == text) {
             return Ok(value.clone());
@@ -218,7 +218,7 @@ impl LocatedValue {
 
     /// The items of an array or of a comma-separated text. A single string in the file is a list
     /// with one item.
-    pub(super) fn items(&self) -> Result<Vec<Self>, Diagnostic> {
+    pub(crate) fn items(&self) -> Result<Vec<Self>, Diagnostic> {
         match &self.value {
             ConfigValue::List(items) => Ok(items.clone()),
             ConfigValue::Text(_) => Ok(vec![self.clone()]),
@@ -229,7 +229,7 @@ impl LocatedValue {
 }
 
 /// Splits a text at commas and line breaks. Empty items are left out.
-pub(super) fn split_list(text: &str, location: &ConfigLocation) -> Vec<LocatedValue> {
+pub(crate) fn split_list(text: &str, location: &ConfigLocation) -> Vec<LocatedValue> {
     let mut items = Vec::new();
     let mut offset = 0;
     for item in text.split([',', '\n']) {

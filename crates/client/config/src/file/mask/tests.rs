@@ -1,8 +1,8 @@
 //! Tests of the ways in which a secret can get into a quoted line.
 
 use super::*;
-use crate::origin::{ConfigInput, ConfigText};
-use crate::secret_detection::{mask_message, mask_value};
+use crate::values::origin::{ConfigInput, ConfigText};
+use crate::values::secret_detection::{mask_message, mask_value};
 use dynflare_provider::registry::FieldVisibility;
 
 fn shown(text: &str) -> String {

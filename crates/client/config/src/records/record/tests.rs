@@ -1,8 +1,8 @@
 //! Tests of valid and invalid records, with the exact error messages.
 
 use super::*;
-use crate::diagnostic::ColourMode;
-use crate::origin::{ConfigInput, ConfigText};
+use crate::values::diagnostic::ColourMode;
+use crate::values::origin::{ConfigInput, ConfigText};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, DesiredRrSetOutcome};
 

@@ -4,7 +4,7 @@
 //! clock is set back, a repeated time only counts once, unless the expression means every hour or
 //! every minute.
 
-use crate::calendar::{CalendarSchedule, ScheduleError};
+use crate::settings::calendar::{CalendarSchedule, ScheduleError};
 use croner::Cron;
 use croner::parser::{CronParser, Seconds, Year};
 use dynflare_net::suggest::did_you_mean;

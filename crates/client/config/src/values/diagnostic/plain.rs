@@ -1,10 +1,11 @@
 //! Formats a diagnostic as plain text, for builds without the library that shows the lines of the
 //! file.
 
-use crate::diagnostic::{ColourMode, Diagnostic};
+use crate::values::diagnostic::{ColourMode, Diagnostic};
 
 pub(super) fn render(diagnostic: &Diagnostic, _: ColourMode) -> String {
-    let excerpt = diagnostic.location.as_ref().map(crate::diagnostic::excerpt).unwrap_or_default();
+    let excerpt =
+        diagnostic.location.as_ref().map(crate::values::diagnostic::excerpt).unwrap_or_default();
 
     format!("{}: {}{excerpt}", diagnostic.problem.level, diagnostic.message())
 }

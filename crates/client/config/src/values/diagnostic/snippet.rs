@@ -1,7 +1,7 @@
 //! Formats a diagnostic together with the lines of the file that it refers to, in colour.
 
-use crate::diagnostic::{ColourMode, Diagnostic};
-use crate::origin::ConfigInput;
+use crate::values::diagnostic::{ColourMode, Diagnostic};
+use crate::values::origin::ConfigInput;
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 
 pub(super) fn render(diagnostic: &Diagnostic, colour: ColourMode) -> String {
@@ -26,7 +26,7 @@ pub(super) fn render(diagnostic: &Diagnostic, colour: ColourMode) -> String {
                 group = group.element(snippet.annotation(span));
             }
             ConfigInput::Variable(_) | ConfigInput::Argument(_) => {
-                excerpt = crate::diagnostic::excerpt(location);
+                excerpt = crate::values::diagnostic::excerpt(location);
             }
         }
     }
