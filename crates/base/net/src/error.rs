@@ -3,8 +3,9 @@
 pub(crate) mod local_names;
 
 use crate::error::local_names::{is_default_device_name, is_local_name};
+use crate::system::resolv_conf;
 use crate::system::resolv_conf::search_domain_hint;
-use crate::{system::resolv_conf, time::http_date};
+use crate::time::http_date;
 use dynflare_core::address::Family;
 use dynflare_core::dns_finding::is_local_address;
 use dynflare_core::fault::{Fault, FaultClass};

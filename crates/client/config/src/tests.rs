@@ -463,6 +463,16 @@ fn reads_custom_and_moved_sources_from_their_tables() {
 }
 
 #[test]
+fn a_table_changes_a_built_in_source_whose_id_has_a_dot() {
+    let config = "version = 1\n[sources.\"ident.me\"]\nurl = \"http://127.0.0.1:8080\"\n";
+    let (settings, notes) = good(from_file(config));
+
+    let source = settings.pool.value.iter().find(|source| source.id == "ident.me");
+    assert!(format!("{source:?}").contains("127.0.0.1"), "{source:?}");
+    assert_eq!(notes, []);
+}
+
+#[test]
 fn a_source_can_be_limited_to_one_family() {
     use dynflare_core::address::Family;
     let (settings, _) = good(from_file(

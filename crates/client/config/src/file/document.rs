@@ -6,6 +6,7 @@
 
 use crate::accounts::account_key_names;
 use crate::file::known_keys::KNOWN_KEYS;
+use crate::file::mask;
 use crate::file::syntax;
 use crate::keys::general::{KEYS, find_setting};
 use crate::keys::key::{ConfigKey, key_names};
@@ -13,12 +14,12 @@ use crate::keys::key_index::{display_name, is_word};
 use crate::keys::layers::Layers;
 use crate::records::uplinks::UPLINK_KEYS;
 use crate::secrets::secret::split_reference;
-use crate::sources::source_settings::SOURCE_KEYS;
+use crate::sources::source_settings::{SOURCE_KEYS, is_built_in};
 use crate::values::diagnostic::Diagnostic;
 use crate::values::origin::{ConfigInput, ConfigLocation, ConfigText};
+use crate::values::pasted;
 use crate::values::table::ConfigTable;
 use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
-use crate::{file::mask, values::pasted};
 use dynflare_core::encoding::UNREADABLE;
 use dynflare_net::secret::Secret;
 use dynflare_net::url_parts::UrlParts;
@@ -279,10 +280,8 @@ impl DocumentReader<'_> {
                 self.diagnostics.push(Diagnostic::error(message, &location));
                 continue;
             };
-            if !is_word(name.get_ref()) {
-                let message =
-                    format!("`{section}`: a name can only contain letters, digits, `-` and `_`");
-                self.diagnostics.push(Diagnostic::error(message, &location));
+            if let Some(error) = table_name_error(section, name.get_ref(), entries, &location) {
+                self.diagnostics.push(error);
                 continue;
             }
             let table = ConfigTable { location, entries: self.entries(entries, true) };
@@ -411,4 +410,31 @@ fn top_level_keys() -> Vec<&'static str> {
 fn has_login(text: &str) -> bool {
     let url = UrlParts::split(text);
     url.scheme.is_some() && url.login.is_some_and(|login| login.contains(':'))
+}
+
+/// Checks the name of a table. Only the ID of a built-in source, such as `ident.me`, may contain a
+/// dot. Without quotes, TOML reads that ID as the table `ident` with the key `me`.
+fn table_name_error(
+    section: &str,
+    name: &str,
+    entries: &DeTable<'_>,
+    location: &ConfigLocation,
+) -> Option<Diagnostic> {
+    if section == "sources" {
+        if is_built_in(name) {
+            return None;
+        }
+
+        let mut ids = entries.keys().map(|key| format!("{name}.{}", key.get_ref()));
+        if let Some(id) = ids.find(|id| is_built_in(id)) {
+            let error = Diagnostic::error(format!("`sources`: `{id}` needs quotes"), location);
+            return Some(error.with_hint(format!("write `[sources.\"{id}\"]`")));
+        }
+    }
+
+    if is_word(name) {
+        return None;
+    }
+    let message = format!("`{section}`: a name can only contain letters, digits, `-` and `_`");
+    Some(Diagnostic::error(message, location))
 }

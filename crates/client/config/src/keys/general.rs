@@ -4,14 +4,15 @@
 //! environment variable, the row in `dynflare config`, the reference and the JSON Schema follow
 //! from the declaration.
 
+use crate::installed::cluster;
 use crate::keys::key::{ConfigKey, parse_default};
 use crate::keys::page_address::{self, PageAddress};
 use crate::keys::reader::ConfigReader;
 use crate::values::diagnostic::Diagnostic;
+use crate::values::names;
 use crate::values::origin::Setting;
 use crate::values::shown_value::{EffectiveSetting, ShownValue};
 use crate::values::value::LocatedValue;
-use crate::{installed::cluster, values::names};
 use dynflare_core::address::Prefix;
 use dynflare_core::quorum::VotingRule;
 use dynflare_core::record_policy::CleanupPolicy;

@@ -1,16 +1,17 @@
 //! The effective settings as rows of name, value and origin. Secrets are already masked.
 
+use crate::file::mask;
 use crate::keys::layers::Layers;
 use crate::records::record::RecordSettings;
 use crate::secrets::secret::SecretReference;
 use crate::settings::Settings;
+use crate::settings::schedule;
 use crate::values::environment::Environment;
 use crate::values::origin::{MASK, Origin};
 use crate::values::secret_detection::mask_value;
 use crate::values::shown_value::EffectiveSetting;
 use crate::values::table::ConfigTable;
 use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
-use crate::{file::mask, settings::schedule};
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};

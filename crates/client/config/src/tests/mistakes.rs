@@ -236,6 +236,12 @@ const FILES: &[(&str, &str, &str, &str)] = &[
         "",
     ),
     (
+        "[sources.ident.me]\nurl = \"https://example.org\"",
+        "`sources`: `ident.me` needs quotes",
+        "ident",
+        "write `[sources.\"ident.me\"]`",
+    ),
+    (
         "[sources.ipify]\nspec = \"url:https://example.org\"",
         "`spec` cannot be changed for the built-in source `ipify`",
         "url:https://example.org",

@@ -195,8 +195,8 @@ fn commands_outside_the_service_read_a_credential_next_to_the_configuration() {
 #[cfg(unix)]
 #[test]
 fn a_program_that_closes_its_output_must_still_end_in_time() {
-    use crate::values::origin::{ConfigInput, ConfigText};
     use crate::secrets::secret::{SecretReference, SecretReferenceFormat};
+    use crate::values::origin::{ConfigInput, ConfigText};
     let directory = tempfile::tempdir().expect("a temporary folder");
     let reference = SecretReference {
         text: dynflare_net::secret::Secret::new(""),
