@@ -140,7 +140,7 @@ impl LeftBehindNote {
     }
 
     /// One warning for each record. They have the same cause and hint, so people get one message.
-    pub(super) fn warnings(&self, now: u64) -> Vec<HistoryEvent> {
+    pub fn warnings(&self, now: u64) -> Vec<HistoryEvent> {
         let hint = if self.count > MAX_IN_NOTIFICATION {
             format!("{}, add them; `dynflare status` shows how", condition(self.count))
         } else {
