@@ -47,6 +47,7 @@ use dynflare_command::privileges::sandbox::{self, SandboxUse};
 use dynflare_command::privileges::service_identity::{IdentityScope, with_rights_for};
 use dynflare_command::runtime::block_on;
 use dynflare_command::state_dirs::StateDirs;
+use dynflare_command::table::wrap_help_to_terminal;
 use dynflare_command::terminal::{self, colour};
 use dynflare_command::{check, debug_output};
 use dynflare_config::{
@@ -232,7 +233,7 @@ fn read_surroundings(environment: &Environment) {
 fn report_early_exit(early_exit: &EarlyExit, format: OutputFormat) -> Exit {
     let output = Output::without_masking(OutputFormat::Text);
     if !early_exit.is_mistake() {
-        output.line(early_exit.text(colour(&io::stdout())).trim_end());
+        output.line(&wrap_help_to_terminal(early_exit.text(colour(&io::stdout())).trim_end()));
         return Exit::Success;
     }
 

@@ -139,8 +139,8 @@ pub enum CliCommand {
     Import(dynflare_dialogues::import::ImportArgs),
     /// Set up your first hostname and the system service, step by step
     #[cfg(feature = "setup")]
-    #[command(after_help = "Example without questions:\n  dynflare init --provider cloudflare \
-                            --token-file token --zone example.org --name home")]
+    #[command(after_help = "Example without questions:\n  dynflare init home.example.org \
+                            --provider cloudflare --token-file token")]
     Init(dynflare_dialogues::init::Args),
     /// Try a simulated update, without an account or Internet access
     #[cfg(feature = "serve")]
@@ -165,7 +165,7 @@ pub enum CliCommand {
     Generate(dynflare_install::generate::Args),
     /// Print the completion script for a shell
     #[cfg(feature = "setup")]
-    #[command(after_help = "Example:\n  dynflare completions bash > \
+    #[command(after_help = "Example:\n  dynflare completions bash \\\n    > \
                             ~/.local/share/bash-completion/completions/dynflare")]
     Completions {
         /// The shell

@@ -108,6 +108,28 @@ async fn tables_fit_the_terminal_and_piped_output_is_not_wrapped() {
 }
 
 #[dynflare_testkit::test]
+async fn the_help_and_check_fit_into_80_columns_and_keep_all_words() {
+    let variables = [("CLOUDFLARE_API_TOKEN", TOKEN), ("HOME", "/nonexistent")];
+    for arguments in [
+        &["--help"][..],
+        &["add", "--help"],
+        &["init", "--help"],
+        &["run", "--help"],
+        &["serve", "--help"],
+        &["check", "-r", "home.example.org", "-r", "lan.example.org?source=interface:lo"],
+    ] {
+        let Some((shown, _)) = at_terminal(80, arguments, &variables).await else { return };
+        let shown = plain(&shown);
+        let wide: Vec<&str> = shown.lines().filter(|line| line.chars().count() > 80).collect();
+        assert!(wide.is_empty(), "{arguments:?}: {wide:#?}");
+
+        let whole = piped(arguments, &variables).await.exits(0).stdout;
+        let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(words(&shown).contains(&words(&whole)), "{shown}");
+    }
+}
+
+#[dynflare_testkit::test]
 async fn shows_progress_at_a_terminal_and_erases_it_afterwards() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

@@ -6,7 +6,7 @@ use crate::failure::{print_notices, report_errors};
 use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::privileges::access_report::AccessReport;
-use crate::table::table;
+use crate::table::{table, wrap_text_to_terminal};
 use dynflare_config::{
     Diagnostic, EffectiveSetting, Environment, RecordSettings, ServeSettings, Settings,
 };
@@ -59,10 +59,11 @@ fn print_result(settings: &Settings, access: Option<&AccessReport>, output: &Out
             "exit": 0,
         })),
         OutputFormat::Text => {
-            output.line(&format!("the configuration is valid{}", summary(settings)));
+            let verdict = format!("the configuration is valid{}", summary(settings));
+            output.line(&wrap_text_to_terminal(&verdict));
             let paused = settings.paused.iter().map(RecordSettings::key).collect_vec();
             if !paused.is_empty() {
-                output.line(&format!("paused: {}", join_and(&paused)));
+                output.line(&wrap_text_to_terminal(&format!("paused: {}", join_and(&paused))));
             }
             output.blocks(&access.map(AccessReport::blocks).unwrap_or_default());
         }

@@ -28,6 +28,31 @@ pub fn wrap_text_to_terminal(text: &str) -> String {
     wrap_text(text, terminal::width(StandardStream::Out))
 }
 
+/// Wraps a help text to the width of the terminal.
+pub fn wrap_help_to_terminal(help: &str) -> String {
+    match terminal::width(StandardStream::Out) {
+        Some(width) => wrap_help(help, width.max(MIN_WIDTH)),
+        None => help.to_owned(),
+    }
+}
+
+/// In a line such as `--json  Print JSON`, the description follows a gap. It continues in its own
+/// column, unless that would be too narrow.
+fn wrap_help(help: &str, width: usize) -> String {
+    let wrap_line = |line: &str| {
+        let description = line.rsplit("  ").next().unwrap_or(line);
+        let name = &line[..line.len() - description.len()];
+        let column = style::width(name);
+        if column + MIN_COLUMN > width {
+            return wrap(line, width, GAP).join("\n");
+        }
+
+        let line_break = format!("\n{:column$}", "");
+        format!("{name}{}", wrap(description, width - column, 0).join(&line_break))
+    };
+    help.split('\n').map(wrap_line).join("\n")
+}
+
 /// Formats rows for the given width, or without a limit.
 fn layout(headings: &[&str], mut rows: Vec<Vec<String>>, width: Option<usize>) -> String {
     let width = width.map_or(usize::MAX, |width| width.max(MIN_WIDTH));
@@ -241,6 +266,15 @@ mod tests {
         ];
         let text = plain_layout(&[], vec![cells.map(str::to_owned).to_vec()], Some(50));
         assert_eq!(text, format!("{}  AAAA\n      {}", cells[0], cells[2]));
+    }
+
+    #[test]
+    fn a_description_in_the_help_continues_in_its_column() {
+        let help = "Options:\n\n      --json  Print JSON instead of text, for scripts\n  -q  Quiet";
+        let expected = "Options:\n\n      --json  Print JSON instead of\n              text, for \
+                        scripts\n  -q  Quiet";
+        assert_eq!(wrap_help(help, 40), expected);
+        assert_eq!(wrap_help(help, 80), help);
     }
 
     #[test]
