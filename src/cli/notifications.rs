@@ -52,7 +52,7 @@ impl Notifications {
     pub(super) fn new(settings: &Settings, network: &Network) -> Self {
         let secrets = settings.secrets();
         let cleaner = Cleaner::new(secrets.clone());
-        let (notifier, outcomes) = Notifier::start(&settings.notify, network, cleaner.clone());
+        let (mut notifier, outcomes) = Notifier::start(&settings.notify, network, cleaner.clone());
         notifier.reserve_capacity(notified_records(settings));
 
         let targets: BTreeSet<String> = settings.notify.keys().cloned().collect();

@@ -3,7 +3,7 @@
 use crate::support::notifications::{
     WithValue, changed, deliver, failing, network, of, secret, target, tested, text,
 };
-use dynflare::notify::Notifier;
+use dynflare::notify::{DeliveryOutcome, Notifier};
 use dynflare::report::history_event::HistoryEventDetails;
 use dynflare_core::fault::FaultClass;
 use dynflare_messages::clean::Cleaner;
@@ -14,6 +14,7 @@ use dynflare_testkit::port;
 use hyper::header::{HeaderName, HeaderValue};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tokio::sync::mpsc;
 
 /// A recorded request.
@@ -424,6 +425,34 @@ async fn a_target_can_select_the_changes_of_one_family() {
         assert_eq!([&sent["kind"], &sent["record"]["type"]], ["changed", wanted], "{sent}");
         assert!(requests.try_recv().is_err());
     }
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_single_run_gives_a_webhook_every_change_of_many_unlisted_hostnames() {
+    let server = TestHttpServer::http(handler(|_| async {
+        tokio::time::sleep(Duration::from_millis(400)).await;
+        reply(200, "{}")
+    }));
+    let server = server.await;
+    let webhook = of("webhook").with_value("webhook_url", secret(server.base()));
+    let (notifier, mut outcomes) =
+        Notifier::start(&target(webhook), &network(), Cleaner::default());
+
+    // These are more than a queue has room for by default, and they take more than 15 seconds.
+    for zone in ["example.org", "example.net"] {
+        let event = |number| {
+            let mut event = changed();
+            event.record.as_mut().expect("it has a record").name = format!("site{number}.{zone}");
+            event
+        };
+        notifier.notify(&(0..25).map(event).collect::<Vec<_>>());
+    }
+    assert!(notifier.finish().await.is_empty());
+
+    let reports = std::iter::from_fn(|| outcomes.try_recv().ok());
+    let delivered =
+        reports.filter(|report| matches!(report.outcome, DeliveryOutcome::Delivered(_)));
+    assert_eq!(delivered.count(), 50);
 }
 
 /// The number of requests for four records that fail for the same cause.

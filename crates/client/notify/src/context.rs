@@ -16,7 +16,8 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CheckContext {
     pub(crate) is_offline: bool,
-    /// Whether the check continues, because a provider has not answered yet.
+    /// Whether the check continues, because a provider has not answered yet, or because unlisted
+    /// hostnames are about to follow. People then get all changes in one message.
     pub(crate) awaits_provider: bool,
     /// The addresses that Dynflare had published before the check, and the fixed ones in the
     /// configuration. They are not called new, for example when an overwritten record is restored.
@@ -61,7 +62,8 @@ impl CheckContext {
             }
         }
 
-        let awaits_provider = status.records.iter().any(|record| record.unanswered.is_some());
+        let awaits_provider = status.awaits_unlisted
+            || status.records.iter().any(|record| record.unanswered.is_some());
         let answered = status.records.iter().filter(|record| record.unanswered.is_none());
         let failing = answered.filter(|record| record.condition().is_failure());
         Self {

@@ -70,6 +70,10 @@ pub const STOP_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// most, and after a quick failure there is time for one or two more attempts.
 pub const PATIENCE: Duration = Duration::from_secs(15);
 
+/// After that, [`Notifier::finish`] keeps waiting while each period of this length brings another
+/// delivery. A webhook that gets 500 events needs more time, although it works.
+const PROGRESS_PERIOD: Duration = Duration::from_secs(1);
+
 /// The capacity for unread reports. Further results are only counted.
 const REPORT_QUEUE: usize = 64;
 
@@ -85,6 +89,8 @@ pub struct Notifier {
     /// Includes the targets that were removed.
     counts: Arc<Mutex<DeliveryCounts>>,
     recent_changes: Mutex<RecentChanges>,
+    /// For how many records the caller expects events.
+    expected_records: usize,
     alarms: AlarmLog,
     last_check: CheckContext,
 }
@@ -116,6 +122,7 @@ impl Notifier {
             outcomes,
             counts: Arc::default(),
             recent_changes: Mutex::default(),
+            expected_records: 0,
             alarms: AlarmLog::default(),
             last_check: CheckContext::default(),
         };
@@ -176,10 +183,18 @@ impl Notifier {
     }
 
     /// Reserves room in the queues for all events of a round with this number of records.
-    pub fn reserve_capacity(&self, records: usize) {
-        self.targets
-            .iter()
-            .for_each(|entry| entry.queue.reserve_capacity(EVENTS_PER_RECORD * records));
+    pub fn reserve_capacity(&mut self, records: usize) {
+        self.expected_records = records;
+        self.resize_queues();
+    }
+
+    /// Unlisted hostnames can follow a change of address. Their number is only known from their
+    /// events, so the queues also have room for all records that have changed recently.
+    fn resize_queues(&self) {
+        let records = self.expected_records.max(self.recent_changes.lock().record_count());
+        for entry in &self.targets {
+            entry.queue.reserve_capacity(EVENTS_PER_RECORD * records);
+        }
     }
 
     /// Notes the results of a check, on which the following messages for people depend.
@@ -242,6 +257,8 @@ impl Notifier {
     ) {
         let for_programs = OnceCell::new();
         let news = self.recent_changes.lock().news(events);
+        self.resize_queues();
+
         for Entry { name, settings, queue, .. } in targets {
             let wants_event = |event: &&HistoryEvent| is_wanted(event, settings);
             if settings.receives_single_records() {
@@ -328,21 +345,34 @@ impl Notifier {
     /// Delivers the queued jobs within [`STOP_TIMEOUT`], and ends: the process was asked to stop.
     /// Failed jobs are not repeated.
     pub async fn stop(mut self) {
-        self.end(Instant::now(), STOP_TIMEOUT).await;
+        self.close_queues(Instant::now());
+        self.wait_for_tasks(STOP_TIMEOUT).await;
     }
 
     /// Like [`Notifier::stop`], for a process that ends by itself. It has [`PATIENCE`], and repeats
     /// failed jobs in this time. Returns the targets that are not finished by then, each with its
     /// kind.
     pub async fn finish(mut self) -> Vec<(Arc<str>, &'static ChannelKind)> {
-        self.end(Instant::now() + PATIENCE, PATIENCE).await;
+        self.close_queues(Instant::now() + PATIENCE);
+        self.wait_for_tasks(PATIENCE.saturating_sub(PROGRESS_PERIOD)).await;
+        loop {
+            let delivered = self.delivery_counts().delivered;
+            self.wait_for_tasks(PROGRESS_PERIOD).await;
+            if self.delivery_counts().delivered == delivered {
+                break;
+            }
+        }
+
         self.targets.iter().for_each(|entry| entry.channel.finish());
         let unfinished = self.targets.into_iter().filter(|entry| !entry.task.is_finished());
         unfinished.map(|entry| (entry.name, entry.settings.kind)).collect()
     }
 
-    async fn end(&mut self, deadline: Instant, limit: Duration) {
+    fn close_queues(&self, deadline: Instant) {
         self.targets.iter().for_each(|entry| entry.queue.close(deadline));
+    }
+
+    async fn wait_for_tasks(&mut self, limit: Duration) {
         let tasks = async { while self.tasks.join_next().await.is_some() {} };
         // The remaining jobs are not delivered, because the process has to end.
         let _ = tokio::time::timeout(limit, tasks).await;

@@ -207,11 +207,12 @@ impl NotificationMessage {
             && self.events.iter().all(is_failure)
     }
 
-    /// The events that are sent again if the message does not arrive: alarms, and for people also
-    /// recoveries.
+    /// The events that are sent again if the message does not arrive: alarms, hostnames that were
+    /// left behind, and for people also recoveries.
     pub(super) fn essential_events(&self) -> impl Iterator<Item = &HistoryEvent> {
         self.events.iter().filter(|event| {
-            self.is_urgent || (self.context.is_some() && event.details.is_recovered())
+            let is_recovery_for_people = self.context.is_some() && event.details.is_recovered();
+            self.is_urgent || is_left_behind(event) || is_recovery_for_people
         })
     }
 
@@ -295,6 +296,11 @@ pub(super) fn is_failure(event: &HistoryEvent) -> bool {
     event.details.is_failing() || event.details.is_refused()
 }
 
+/// Whether an event is about a hostname that still has an old address, and is not configured.
+pub(super) fn is_left_behind(event: &HistoryEvent) -> bool {
+    matches!(event.details, HistoryEventDetails::Warning { left_behind: Some(_), .. })
+}
+
 /// Whether warnings with the same cause have different hints, because each names its record.
 fn has_hints_for_each_name(events: &[HistoryEvent]) -> bool {
     let mut hints = events.iter().filter_map(|event| match &event.details {
@@ -305,7 +311,10 @@ fn has_hints_for_each_name(events: &[HistoryEvent]) -> bool {
 }
 
 fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
-    let mut event = event.clone();
+    // The facts for the web UI's timeline are no part of a message.
+    let plain = HistoryEvent::new(event.at, event.record.clone(), event.details.clone());
+    let mut event = HistoryEvent { ballots: event.ballots.clone(), ..plain };
+
     let texts: Vec<&mut String> = match &mut event.details {
         HistoryEventDetails::Changed { from, to } => from.iter_mut().flatten().chain(to).collect(),
         HistoryEventDetails::Options { change, to } => to.iter_mut().chain([change]).collect(),

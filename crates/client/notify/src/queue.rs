@@ -291,7 +291,7 @@ mod tests {
             RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: "A".into() };
         let details =
             HistoryEventDetails::Recovered { since: 1, skipped: false, left_alone: false };
-        let event = HistoryEvent { at: 100, record: Some(record), details, ballots: Vec::new() };
+        let event = HistoryEvent::new(100, record, details);
         NotificationMessage::of(&event, &Cleaner::default())
     }
 

@@ -27,6 +27,11 @@ impl RecentChanges {
         events.iter().filter(|event| self.note(event)).collect()
     }
 
+    /// The number of records that have changed recently.
+    pub(crate) fn record_count(&self) -> usize {
+        self.0.len()
+    }
+
     /// Returns whether the event is news.
     fn note(&mut self, event: &HistoryEvent) -> bool {
         let (Some(record), HistoryEventDetails::Changed { to, .. }) =

@@ -2,11 +2,15 @@
 //!
 //! A recovery that people have not received takes the place of its alarm, until a newer alarm
 //! replaces it.
+//!
+//! The message about hostnames that were left behind is treated like an alarm, because it is only
+//! raised once. Its problem lasts while the status lists the hostname.
 
 use crate::alarm_log::{AlarmLog, AlarmState, AlarmStep};
 use crate::context::is_offline;
 use crate::losses::MessageLosses;
 use crate::losses::schedule::AlarmSchedule;
+use crate::message::is_left_behind;
 use dynflare_core::incident::FORGOTTEN_AFTER;
 use dynflare_core::wording::Wording;
 use dynflare_messages::record::RecordIdentity;
@@ -44,6 +48,7 @@ pub(super) struct MissingAlarm {
 enum AlarmKind {
     Failure,
     Warning,
+    LeftBehind,
     Config,
 }
 
@@ -69,6 +74,7 @@ impl MissingAlarm {
 
     fn key(&self) -> (String, Option<RecordIdentity>, AlarmKind) {
         let kind = match self.event.details {
+            HistoryEventDetails::Warning { left_behind: Some(_), .. } => AlarmKind::LeftBehind,
             HistoryEventDetails::Warning { .. } => AlarmKind::Warning,
             HistoryEventDetails::Config { .. } => AlarmKind::Config,
             _ => AlarmKind::Failure,
@@ -83,6 +89,13 @@ impl MissingAlarm {
     /// The address may have changed since the recovery, so it is never called the same.
     fn ended_failure(&self) -> Option<EndedFailure> {
         Some(EndedFailure { cause: self.last_error.clone()?, has_same_values: false })
+    }
+
+    /// The warning about a hostname that was left behind, in the words of the `current` warnings.
+    /// Its own text may name hostnames that the user has corrected since.
+    fn current_left_behind(&self, current: &[HistoryEvent]) -> Option<HistoryEvent> {
+        let warning = current.iter().find(|warning| warning.record == self.event.record)?;
+        Some(HistoryEvent { details: warning.details.clone(), ..self.event.clone() })
     }
 
     /// The alarm with the current cause. `None` if it is not true now. `record` is the status of
@@ -181,19 +194,28 @@ impl MessageLosses {
         let is_offline = is_offline(status);
         let records: BTreeMap<&RecordIdentity, &RecordStatus> =
             status.records.iter().map(|record| (&record.record, record)).collect();
+        let left_behind = status.left_behind.as_ref().map(|note| note.warnings(now));
+        let left_behind = left_behind.unwrap_or_default();
 
         let mut due = BTreeMap::<String, Vec<DueAlarm>>::new();
         self.change(|content| {
             due.clear();
             content.alarms.retain_mut(|alarm| {
-                let record = alarm.event.record.as_ref().map(|record| records.get(record).copied());
+                let identity = alarm.event.record.as_ref();
+                let record = identity.and_then(|identity| records.get(identity).copied());
+                let (event, is_in_status) = if is_left_behind(&alarm.event) {
+                    let event = alarm.current_left_behind(&left_behind);
+                    let is_listed = event.is_some();
+                    (event, is_listed)
+                } else {
+                    (alarm.current_event(status, record), identity.is_none() || record.is_some())
+                };
+
                 // Cron jobs with different records and targets can share the directory.
-                if record == Some(None) || !is_configured(&alarm.target) {
+                if !is_in_status || !is_configured(&alarm.target) {
                     return alarm.schedule.due.abs_diff(now) < FORGOTTEN_AFTER;
                 }
-
-                let record = record.flatten();
-                let Some(event) = alarm.current_event(status, record) else {
+                let Some(event) = event else {
                     // A recovery is true again after a failure that is too brief for an alarm.
                     return alarm.event.details.is_recovered() && !alarm.has_expired(now);
                 };
@@ -238,9 +260,53 @@ fn checked_at(status: &DaemonStatus, record: Option<&RecordStatus>) -> Option<u6
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::message::NotificationMessage;
     use dynflare_core::saved_state::RecordWarning;
+    use dynflare_messages::clean::Cleaner;
     use dynflare_report::status::RecordState;
     use serde_json::json;
+    use std::sync::Arc;
+
+    const HOUR: u64 = 60 * 60;
+
+    fn status_with_left_behind(at: u64, names: &[&str]) -> DaemonStatus {
+        let record = |name| json!({ "account": "cloudflare", "name": name, "type": "A", "address": "203.0.113.7" });
+        let records: Vec<_> = names.iter().map(record).collect();
+        let note = json!({ "count": names.len(), "records": records, "hint": "add them" });
+        let left_behind = Some(serde_json::from_value(note).expect("a note"));
+        DaemonStatus { at, left_behind, ..DaemonStatus::default() }
+    }
+
+    #[test]
+    fn a_lost_message_about_old_addresses_is_repeated_until_it_has_arrived_once() {
+        let mut losses = MessageLosses::read(None);
+        let note_step = |losses: &mut MessageLosses, events: &[HistoryEvent], state, now| {
+            let log = AlarmLog::default();
+            let events: Vec<_> = events.iter().collect();
+            for message in NotificationMessage::for_causes(&events, &Cleaner::default()) {
+                log.note(&"phone".into(), &Arc::new(message), state);
+            }
+            losses.note_alarms(&log, now);
+        };
+        let take_due = |losses: &mut MessageLosses, now, names: &[&str]| -> Vec<HistoryEvent> {
+            let due = losses.take_due_alarms(&status_with_left_behind(now, names), 0, |_| true);
+            due.into_values().flatten().map(|alarm| alarm.event).collect()
+        };
+
+        let both = ["mc.example.org", "tv.example.org"];
+        let warnings = status_with_left_behind(0, &both).left_behind.expect("a note").warnings(0);
+        note_step(&mut losses, &warnings, AlarmState::Missing(None), 0);
+        assert_eq!(take_due(&mut losses, 60, &both), []);
+
+        // The user has corrected one of the hostnames in the meantime.
+        let repeated = take_due(&mut losses, HOUR, &both[1..]);
+        let causes: Vec<_> = repeated.iter().map(|event| event.details.cause()).collect();
+        let cause = "tv.example.org still points to 203.0.113.7, and Dynflare does not update it";
+        assert_eq!(causes, [Some(cause)]);
+
+        note_step(&mut losses, &repeated, AlarmState::Sent, HOUR);
+        assert_eq!(take_due(&mut losses, 3 * HOUR, &both[1..]), []);
+    }
 
     #[test]
     fn a_missing_warning_of_an_earlier_version_is_sent_in_the_new_words() {

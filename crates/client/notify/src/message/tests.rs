@@ -13,7 +13,7 @@ fn event(details: HistoryEventDetails) -> HistoryEvent {
         name: "home.example.org".into(),
         rtype: "A".into(),
     };
-    HistoryEvent { at: THEN + 3 * 3600, record: Some(record), details, ballots: vec![] }
+    HistoryEvent::new(THEN + 3 * 3600, record, details)
 }
 
 fn title_and_text(event: &HistoryEvent) -> [String; 2] {

@@ -71,13 +71,15 @@ current cause, until the message arrives or the problem ends. Alarms are the mes
 invalid configuration, and about the problems that `status` shows for a record or a platform. A \
 program that has run has received its message. Single runs only do this if the state can be \
 saved.
+* The message about hostnames that still have your old IP address is repeated in the same way, \
+while `status` lists them.
 * For people, a recovery cancels the report of its failure if that has not arrived yet. A \
 recovery that did not reach them is repeated hourly for a day, unless a new failure replaces it.
 * If an alarm cannot reach people while the machine is offline, it is only repeated directly \
 after a failed check: after three minutes, and then hourly. When the connection is back, it is \
 sent if a check still fails a minute later; from cron, in the first run that fails.
-* Up to 16 messages wait for each target, and two more for each record. If there are more, the \
-oldest are dropped.
+* Up to 16 messages wait for each target, and two more for each record, including the unlisted \
+ones that have just followed your address. If there are more, the oldest are dropped.
 * Waiting messages are kept when the configuration is reloaded. If their target was changed or \
 removed, there is only one more attempt.
 * Targets do not delay each other, or the updates. The daemon logs once which target it cannot \
@@ -93,7 +95,8 @@ than 0 and 200.
 * Healthchecks gets at most five pings a minute. At Matrix, only tests and messages that need your \
 action make the phone ring.
 * When the daemon stops, it tries for up to two seconds to send the waiting messages. A single \
-run, such as from cron, waits for up to 15 seconds.
+run, such as from cron, waits for up to 15 seconds, and longer while a target accepts another \
+message every second.
 * HTTP redirects are not followed.
 * If a target has its own `proxy`, it replaces the [setting of this name](configuration.md#proxy).
 
