@@ -20,11 +20,11 @@ struct SetUp {
 }
 
 #[dynflare_testkit::test(multi_thread)]
-async fn the_service_of_7aeecf7a_keeps_working() {
+async fn the_service_of_0_1_0_keeps_working() {
     for (is_lxc, has_page) in
         [(false, false), (false, true), (true, false), (true, true)].into_iter().take(length(1, 4))
     {
-        live_through(SetUp { version: "7aeecf7a", is_lxc, has_page });
+        live_through(SetUp { version: "0.1.0-late", is_lxc, has_page });
     }
 }
 
@@ -44,7 +44,7 @@ fn start_released(world: &ServiceNetwork, set_up: SetUp) -> Option<SystemdMachin
     write_installation(&machine, set_up.version, &format!("max_changes_per_hour = 100\n{page}"));
     let machine = world.start(machine)?;
 
-    if set_up.version == "7aeecf7a" {
+    if set_up.version == "0.1.0-late" {
         start_installation(world, &machine);
         return Some(machine);
     }

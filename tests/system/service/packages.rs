@@ -74,7 +74,7 @@ fn lives(world: &ServiceNetwork, machine: &SystemdMachine, upgrade: &[&str], rem
     machine.write("etc/systemd/system/dynflare.service.d/service-install.conf", earlier);
     machine.write(
         "etc/systemd/system/dynflare-secrets.path",
-        include_str!("released/7aeecf7a/dynflare-secrets.path"),
+        include_str!("released/0.1.0-late/dynflare-secrets.path"),
     );
     machine.write(
         "etc/systemd/system/dynflare-secrets.service",

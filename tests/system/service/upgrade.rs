@@ -1,5 +1,6 @@
 //! Upgrades of the services that released versions have installed. `released` has the files that
-//! they have written. Several releases had the version 0.1.0, so these are named by their commits.
+//! they have written. Several releases had the version 0.1.0: the early one brought the service,
+//! and the late one the password of the web UI.
 
 use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{shell, submit, succeed};
@@ -72,7 +73,7 @@ fn assert_upgraded(world: &ServiceNetwork, machine: &SystemdMachine) {
 #[dynflare_testkit::test(multi_thread)]
 async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service() {
     let Some(world) = ServiceNetwork::new() else { return };
-    let Some(machine) = released(&world, "7aeecf7a", "page_password = \"correct-horse\"") else {
+    let Some(machine) = released(&world, "0.1.0-late", "page_password = \"correct-horse\"") else {
         return;
     };
 
@@ -122,9 +123,9 @@ async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service
 #[dynflare_testkit::test(multi_thread)]
 async fn the_first_change_after_the_program_was_replaced_upgrades_the_service() {
     for (version, change) in [
-        ("ef860cc", "touch /etc/dynflare/new"),
-        ("7aeecf7a", "touch /etc/dynflare/new"),
-        ("7aeecf7a", "dynflare set home.example.org ttl=120"),
+        ("0.1.0-early", "touch /etc/dynflare/new"),
+        ("0.1.0-late", "touch /etc/dynflare/new"),
+        ("0.1.0-late", "dynflare set home.example.org ttl=120"),
     ] {
         let Some(world) = ServiceNetwork::new() else { return };
         let Some(machine) = released(&world, version, "") else { return };
@@ -138,7 +139,7 @@ async fn the_first_change_after_the_program_was_replaced_upgrades_the_service() 
 async fn an_upgrade_does_not_stop_the_service_and_is_repeated_once_the_configuration_is_corrected()
 {
     let Some(world) = ServiceNetwork::new() else { return };
-    let Some(machine) = released(&world, "7aeecf7a", "") else { return };
+    let Some(machine) = released(&world, "0.1.0-late", "") else { return };
     succeed(&machine, "cp -a /etc/dynflare /root/good");
     for mistake in [
         "echo 'mistake =' >> dynflare.toml",
@@ -165,7 +166,7 @@ async fn an_upgrade_does_not_stop_the_service_and_is_repeated_once_the_configura
 #[dynflare_testkit::test(multi_thread)]
 async fn a_waiting_change_of_the_earlier_page_is_refused_before_the_restart() {
     let Some(world) = ServiceNetwork::new() else { return };
-    let Some(machine) = released(&world, "7aeecf7a", "") else { return };
+    let Some(machine) = released(&world, "0.1.0-late", "") else { return };
     let process = machine.property(UNIT, "MainPID");
 
     succeed(
