@@ -52,7 +52,7 @@ pub(crate) fn event(details: history_event::HistoryEventDetails) -> HistoryEvent
         name: "home.example.org".into(),
         rtype: "A".into(),
     };
-    HistoryEvent { at: THEN, record: Some(record), details, ballots: vec![] }
+    HistoryEvent::new(THEN, Some(record), details)
 }
 
 pub(crate) fn changed() -> HistoryEvent {

@@ -150,7 +150,7 @@ async fn the_daemon_follows_the_file_and_only_shows_the_public_address_as_its_ow
     daemon.says("192.168.1.3 -> 192.168.1.4").await;
 
     let text = daemon.shows("192.168.1.4 (from lan)").await;
-    assert!(text.ends_with("\nIPv4 203.0.113.7\n"), "{text}");
+    assert!(text.contains("\nIPv4 203.0.113.7\n"), "{text}");
     let fired = async || {
         let status = parse(&daemon.asked(&["status", "--json"]).await);
         let triggers = status["status"]["triggers"].as_array().expect("a list").clone();

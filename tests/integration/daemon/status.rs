@@ -1,5 +1,6 @@
 //! `dynflare status` and `dynflare kick`, with and without a running daemon.
 
+use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::scripted_status::{Played, ask, now};
 use dynflare::daemon::trigger::Trigger;
@@ -98,6 +99,35 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
         (&value["running"], &value["records"][0]["values"][0]),
         (&false.into(), &"203.0.113.7".into())
     );
+}
+
+#[dynflare_testkit::test]
+async fn a_revoked_token_only_affects_visitors_once_the_address_changes() {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    let records = ["cloudflare:example.org:A:home"];
+    let set_address = |lab: &Lab, address| (0..5).for_each(|source| lab.say(source, address));
+
+    // Another client has left an outdated address.
+    lab.update(&records, &[]).await.exits(0);
+    set_address(&lab, "203.0.113.8");
+    let config = lab.config(&format!("records = {records:?}"));
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
+    daemon.says("203.0.113.7 -> 203.0.113.8").await;
+
+    daemon.lab.cloudflare.remove_token(TOKEN);
+    daemon.asked(&["kick"]).await.exits(0);
+    daemon.shows("\nhome.example.org still has the right IP address, so its visitors").await;
+
+    set_address(&daemon.lab, "203.0.113.9");
+    daemon.asked(&["kick"]).await.exits(0);
+    let shown = daemon.shows("\nvisitors may not reach home.example.org: its IP address has").await;
+    assert!(!shown.contains("at least"), "the daemon has seen the change: {shown}");
+
+    let history = daemon.asked(&["history", "--json"]).await.stdout;
+    assert_eq!(history.matches("\"is_correction\":true").count(), 1, "{history}");
+    let short_cause = "\"short_cause\":\"your Cloudflare token has expired or is invalid\"";
+    assert!(history.contains(short_cause), "{history}");
 }
 
 #[dynflare_testkit::test]

@@ -182,10 +182,11 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
     let lines: Vec<&str> = shown.stdout.lines().collect();
     assert!(lines[0].starts_with("1 hostname failing · last run "), "{shown:?}");
-    assert_eq!(lines[1], "error: cannot update home.example.org A at cloudflare");
-    assert!(lines[2].starts_with("  cause: your Cloudflare token has expired"), "{shown:?}");
-    assert!(lines[3].starts_with("  hint: replace the credentials"), "{shown:?}");
-    assert!(lines[4].starts_with("  home.example.org  A  203.0.113.7  failing for "), "{shown:?}");
+    assert_eq!(lines[1], "cannot tell whether home.example.org still has the right IP address");
+    assert_eq!(lines[2], "error: cannot update home.example.org A at cloudflare");
+    assert!(lines[3].starts_with("  cause: your Cloudflare token has expired"), "{shown:?}");
+    assert!(lines[4].starts_with("  hint: replace the credentials"), "{shown:?}");
+    assert!(lines[5].starts_with("  home.example.org  A  203.0.113.7  failing for "), "{shown:?}");
     let right = world.run("", TOKEN, &[]).await.exits(0);
     assert!(right.stdout.contains("\nhome.example.org A: up to date again after "), "{right:?}");
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);

@@ -31,8 +31,10 @@ async fn inspect(browser: &mut Browser, name: &str, width: u64) {
         .evaluate("[document.documentElement.scrollWidth, document.documentElement.scrollHeight]")
         .await;
     assert!(size[0].as_u64() <= Some(width), "{name}: {size}");
-    // The page of a name also has all its forms.
-    assert!(size[1].as_u64() <= Some(2 * SCREEN) || name.ends_with("-name"), "{name}: {size}");
+    // The page of a name also has all its forms, and the table grows with the hostnames.
+    let table = browser.evaluate("document.querySelector('#records table')?.offsetHeight").await;
+    let limit = 2 * SCREEN + table.as_u64().unwrap_or_default();
+    assert!(size[1].as_u64() <= Some(limit) || name.ends_with("-name"), "{name}: {size}");
 }
 
 async fn inspect_all_pages(browser: &mut Browser, situation: &str, width: u64) {

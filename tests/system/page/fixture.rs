@@ -4,7 +4,8 @@ use dynflare::page::RecentEvents;
 use dynflare::report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
 use dynflare::report::status::{
     AddressStatus, AddressVerdict, Confirmation, ConfirmationState, DaemonCounters, DaemonStatus,
-    DetectionSummary, NextRound, RecordState, RecordStatus, RoundStatus, TriggerStatus,
+    DetectionSummary, FailureImpact, NextRound, RecordState, RecordStatus, RoundStatus,
+    TriggerStatus,
 };
 use dynflare::status_server::status_pages::{self, StatusPageData};
 use dynflare_messages::record::RecordIdentity;
@@ -239,7 +240,8 @@ pub(crate) fn one_failing(now: u64) -> DaemonStatus {
     let permit = "create a token with Zone.DNS:Edit for example.org: \
                   https://dash.cloudflare.com/profile/api-tokens";
     let failed = wrong(status.records[2].clone(), now, RecordState::Failed, refused, permit);
-    status.records[2] = RecordStatus { failures: 3, next_try: Some(now + 540), ..failed };
+    let impact = Some(FailureImpact::RightAddress);
+    status.records[2] = RecordStatus { failures: 3, next_try: Some(now + 540), impact, ..failed };
     status
 }
 
@@ -337,14 +339,11 @@ pub(crate) fn all_states(now: u64) -> Vec<(&'static str, DaemonStatus)> {
 
 /// Two months of history with occasional address changes.
 pub(crate) fn past(now: u64) -> Vec<HistoryEvent> {
-    let changed = |ago: u64, name: &str, from: &str, to: &str| HistoryEvent {
-        at: now - ago,
-        record: Some(subject(name, if to.contains(':') { "AAAA" } else { "A" })),
-        details: HistoryEventDetails::Changed {
-            from: Some(Vec::from_iter((!from.is_empty()).then(|| from.into()))),
-            to: vec![to.into()],
-        },
-        ballots: Vec::new(),
+    let changed = |ago: u64, name: &str, from: &str, to: &str| {
+        let record = subject(name, if to.contains(':') { "AAAA" } else { "A" });
+        let from = Some(Vec::from_iter((!from.is_empty()).then(|| from.into())));
+        let details = HistoryEventDetails::Changed { from, to: vec![to.into()] };
+        HistoryEvent::new(now - ago, record, details)
     };
     let v4 = ["203.0.113.5", "203.0.113.41", "203.0.113.5", "203.0.113.130", "203.0.113.77"];
     let mut news = Vec::new();
@@ -362,11 +361,8 @@ pub(crate) fn past(now: u64) -> Vec<HistoryEvent> {
         "2001:db8:41:1:21f:5bff:fe3c:9d02",
         "2001:db8:77:1:21f:5bff:fe3c:9d02",
     ));
-    let about = |ago: u64, details| HistoryEvent {
-        at: now - ago,
-        record: Some(subject("www.example.org", "A")),
-        details,
-        ballots: Vec::new(),
+    let about = |ago: u64, details| {
+        HistoryEvent::new(now - ago, Some(subject("www.example.org", "A")), details)
     };
     let cause = "the provider is not available (HTTP 503)".to_owned();
     news.push(about(

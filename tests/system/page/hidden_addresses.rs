@@ -1,4 +1,4 @@
-//! The switch that hides the IP addresses, in a real browser.
+//! The switch that hides the IP addresses and the domains, in a real browser.
 
 use crate::page::fixture::{Stage, now, ordinary, past, troubled};
 use crate::page::visitor::{activate, wait_for_text};
@@ -49,6 +49,8 @@ async fn no_page_shows_an_address_while_it_loads_or_after_a_live_update() {
 
     flip_switch(browser).await;
     assert_eq!(state(browser).await, json!([true, false]));
+    let text = browser.text("body").await.concat();
+    assert!(text.contains("home.••••••.•••") && !text.contains("example.org"), "{text}");
     assert_eq!(browser.axe().await["violations"], json!([]));
     browser.picture("hidden-addresses").await;
 
@@ -91,9 +93,12 @@ async fn addresses_are_found_in_any_text_and_forms_keep_their_values() {
         ("static:192.0.2.1 a:b:192.0.2.1", "static:<4> a:b:<4>"),
         ("static:2001:db8::1: timeout", "static:<6>: timeout"),
         ("[2001:DB8:0:1:2:3:4:5]:53, ::1 and 2001:db8::/48", "[<6>]:53, <6> and <6>/48"),
-        ("203-0-113-7.example.net said 203.0.11…", "<4>.example.net said <4>"),
+        ("203-0-113-7.example.net said 203.0.11…", "<domain> said <4>"),
         ("2026-11-23 05:49:08+01:00, 0.11.0", "2026-11-23 05:49:08+01:00, 0.11.0"),
-        ("cloudflare:example.org:A:home", "cloudflare:example.org:A:home"),
+        ("cloudflare:example.org:A:home", "cloudflare:<domain>:A:home"),
+        ("*.lab.Example.org, me@example.org.", "*.lab.<domain>, me@<domain>."),
+        ("myself.duckdns.org and bücher.example.co.uk", "<domain> and <domain>"),
+        ("notexample.org in dynflare.toml, e.g. 0.8 s", "<domain> in dynflare.toml, e.g. 0.8 s"),
     ] {
         let code = format!(
             "(async text => {{
@@ -106,6 +111,7 @@ async fn addresses_are_found_in_any_text_and_forms_keep_their_values() {
             json!(text)
         );
         let expected = expected.replace("<4>", "•••.•••.•••.•••").replace("<6>", "••••:••••::••••");
+        let expected = expected.replace("<domain>", "••••••.•••");
         assert_eq!(browser.evaluate(&code).await, json!(vec![expected; 4]));
     }
 

@@ -2,7 +2,7 @@
 //! foreign origins.
 
 use crate::page::fixture::{Stage, crowded, now, ordinary, past, troubled};
-use dynflare::report::status::DaemonStatus;
+use dynflare::report::status::{DaemonStatus, RecordState};
 use dynflare_testkit::browser::Browser;
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -13,7 +13,7 @@ const HOSTILE: &str = "\"'></code></table></main><script>window.hit=1</script><i
 
 /// The text of each row in the table of records.
 async fn records(browser: &mut Browser) -> Vec<String> {
-    browser.text("#records tbody tr").await
+    browser.text("#records tbody tr:not(.domain)").await
 }
 
 #[dynflare_testkit::test]
@@ -21,6 +21,11 @@ async fn a_change_appears_without_reloading_the_page_and_keeps_the_focus() {
     let Some(mut browser) = Browser::start() else { return };
     let with_more_names = |mut status: DaemonStatus| {
         status.records.extend(crowded(now()).records.split_off(4));
+        let mut alias = status.records[0].clone();
+        "alias.example.org".clone_into(&mut alias.record.name);
+        alias.state = RecordState::LeftAlone;
+        alias.left_alone = Some("alias of home.example.org".into());
+        status.records.push(alias);
         status
     };
     let stage = Stage::showing(with_more_names(ordinary(now())), &past(now()));
@@ -28,14 +33,14 @@ async fn a_change_appears_without_reloading_the_page_and_keeps_the_focus() {
     browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
     browser
         .evaluate(
-            "window.same = true; document.querySelector('#further-names summary').click(); \
-             document.querySelector('#further-names summary').focus()",
+            "window.same = true; document.querySelector('#left-alone summary').click(); \
+             document.querySelector('#left-alone summary').focus()",
         )
         .await;
     assert!(records(&mut browser).await[0].contains("Up to date"));
     stage.status.send_replace(Arc::new(with_more_names(troubled(now()))));
     browser
-        .wait_until("document.querySelector('#records tbody tr').innerText.includes('Failing')")
+        .wait_until("document.querySelector('#records td.status').innerText.includes('Failing')")
         .await;
     let kept = "[window.same, document.activeElement.tagName, \
                 document.querySelector('details').open, document.title, \
@@ -128,7 +133,7 @@ async fn all_controls_are_reachable_by_keyboard_with_a_visible_focus() {
     reached.dedup();
     let expected = [
         "Skip to the content",
-        "Hide IP addresses",
+        "Hide addresses and domains",
         "Status",
         "History",
         "Diagnosis",

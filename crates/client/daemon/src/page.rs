@@ -14,6 +14,7 @@ mod first_screen;
 mod frame;
 mod history;
 mod icon;
+mod impact;
 mod incidents;
 mod left_behind;
 mod other_addresses;
@@ -23,6 +24,7 @@ mod problems;
 mod recent_events;
 mod records;
 mod route;
+mod tasks;
 #[cfg(test)]
 mod tests;
 mod timeline;
@@ -45,6 +47,7 @@ use dynflare_report::status::DaemonStatus;
 pub use dynflare_report::time_format::TimeFormatter;
 use dynflare_report::time_format::format_ago;
 use dynflare_report::words::capitalize;
+use itertools::Itertools as _;
 use maud::{Markup, html};
 use overview::OverallStatus;
 use std::net::IpAddr;
@@ -76,7 +79,7 @@ pub fn status_page(page: PageContent<'_>) -> PageBody {
         };
         return PageBody {
             has_problem: !problems.is_empty(),
-            ..live_page("No hostnames yet", &main)
+            ..live_page(page, "No hostnames yet", &main)
         };
     }
     let state = OverallStatus::new(page.status, problems.len());
@@ -92,17 +95,17 @@ pub fn status_page(page: PageContent<'_>) -> PageBody {
             (other_addresses::render_other_addresses(page))
         }
     };
-    PageBody { has_problem: !problems.is_empty(), ..live_page(&state.title(), &main) }
+    PageBody { has_problem: !problems.is_empty(), ..live_page(page, &state.title(), &main) }
 }
 
 /// The addresses, the tasks and the problems of the past.
 pub fn history_page(page: PageContent<'_>) -> PageBody {
-    live_page("History", &history::render_history(page))
+    live_page(page, "History", &history::render_history(page))
 }
 
 /// The internal figures.
 pub fn diagnosis_page(page: PageContent<'_>) -> PageBody {
-    live_page("Diagnosis", &diagnosis::render_diagnosis(page))
+    live_page(page, "Diagnosis", &diagnosis::render_diagnosis(page))
 }
 
 /// The beginning of the page of a name in an account: its state, its problems and its last events.
@@ -122,20 +125,29 @@ pub fn name_page(page: PageContent<'_>, account: &str, name: &str) -> PageBody {
         (other_addresses::render_other_addresses(of_name))
         (history::render_recent_events(of_name))
     };
-    live_page(name, &main)
+    live_page(page, name, &main)
 }
 
-fn live_page(title: &str, main: &Markup) -> PageBody {
+fn live_page(page: PageContent<'_>, title: &str, main: &Markup) -> PageBody {
     PageBody {
         title: text(title),
-        main: html! { div #content { (main) } },
+        main: html! { div #content data-domains=(own_domains(page.status)) { (main) } },
         reload_offer: Some(html! { a href="" { "Reload" } }),
         has_problem: false,
     }
 }
 
+/// The zones that are known to be the user's own, separated by spaces. The script that hides the
+/// domains can leave the labels before them visible. In a shared zone such as `duckdns.org`, the
+/// first label would give the user away.
+fn own_domains(status: &DaemonStatus) -> String {
+    let listable = status.records.iter().filter(|record| !record.is_write_only);
+    let zones = listable.filter_map(|record| record.zone.as_deref()).unique();
+    text(&zones.flat_map(|zone| [zone.into(), to_unicode(zone)]).dedup().join(" "))
+}
+
 /// A table with the title of this ID. Each column has a class and a heading.
-fn table(title: &str, columns: &[(&str, &str)], rows: &Markup) -> Markup {
+fn table(title: &str, columns: &[(&str, &str)], row_groups: &[Markup]) -> Markup {
     html! {
         table role="table" aria-labelledby=(title) {
             thead role="rowgroup" {
@@ -145,7 +157,7 @@ fn table(title: &str, columns: &[(&str, &str)], rows: &Markup) -> Markup {
                     }
                 }
             }
-            tbody role="rowgroup" { (rows) }
+            @for rows in row_groups { tbody role="rowgroup" { (rows) } }
         }
     }
 }

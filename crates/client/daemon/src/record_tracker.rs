@@ -6,6 +6,7 @@
 //! again.
 
 mod dns;
+mod impact;
 mod outdated;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -34,6 +35,7 @@ use dynflare_report::status::{
 };
 use dynflare_report::warning::explain_warnings;
 use dynflare_report::words::clean_all;
+use impact::ImpactTracker;
 
 /// How many seconds must be between two notifications that a change waits. An address can alternate
 /// for hours.
@@ -74,6 +76,7 @@ pub(super) struct RecordTracker {
     outdated_since: Option<u64>,
     /// Whether the last attempt has failed, because the address could not be found or published.
     pub(super) delays_address: bool,
+    pub(super) impact: ImpactTracker,
     dns: DnsState,
     /// The problem that was logged last, so that it is not logged after each attempt: the outcome,
     /// its fault class, and whether the record waits. The message is not compared, because it may
@@ -179,6 +182,7 @@ impl RecordTracker {
         let status = &mut self.status;
         status.state = RecordState::from(&event.outcome);
         status.unanswered = None;
+        status.is_write_only = event.provider.is_write_only();
         if let Some(zone) = &event.zone {
             status.zone = Some(zone.to_string());
         }
@@ -302,6 +306,9 @@ impl RecordTracker {
         }
         self.details.clone_from(details);
 
+        let known_values = details.values.as_ref().or(self.status.values.as_ref());
+        self.impact.note(event, known_values.map_or(&[], Vec::as_slice), now);
+
         // A check that does not read the record keeps the earlier warnings.
         let known = explain_warnings(event, cleaner)
             .into_iter()
@@ -342,7 +349,11 @@ impl RecordTracker {
 
     /// The status with its details, and with what the name servers have returned.
     pub(super) fn complete_status(&self) -> RecordStatus {
-        self.status.clone().with_details(&self.details).with_dns(&self.dns)
+        let mut status = self.status.clone().with_details(&self.details).with_dns(&self.dns);
+        if status.is_address() && status.condition() == RecordCondition::Failing {
+            status.impact = Some(self.impact.impact());
+        }
+        status
     }
 
     /// When a failure of this record makes the daemon unhealthy, if that is sooner than for any
@@ -358,10 +369,11 @@ impl RecordTracker {
         at: u64,
         details: impl Fn(String) -> HistoryEventDetails,
     ) -> HistoryEvent {
-        let details = details(self.status.cause.clone().unwrap_or_default());
+        let cause = self.status.cause.clone().unwrap_or_default();
         HistoryEvent {
             ballots: self.ballots.clone(),
-            ..HistoryEvent::new(at, self.status.record.clone(), details)
+            short_cause: self.status.short_cause(&cause).map(str::to_owned),
+            ..HistoryEvent::new(at, self.status.record.clone(), details(cause))
         }
     }
 

@@ -26,7 +26,8 @@ use dynflare_report::fault_text::waiting_hint;
 use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::{
-    AddressStatus, Confirmation, DaemonStatus, NextRound, RecordState, RecordStatus, TriggerStatus,
+    AddressStatus, AddressVerdict, Confirmation, DaemonStatus, NextRound, RecordState,
+    RecordStatus, TriggerStatus,
 };
 use dynflare_report::time_format::format_until;
 use dynflare_round_setup::RoundSetup;
@@ -178,8 +179,12 @@ impl Recorder {
             self.sightings.lock().entry(event.account_rrset_key()).or_default().reset();
         }
 
+        let mut changes = history::unreported_changes(event, state, now, cleaner);
+        for change in &mut changes {
+            change.is_correction = is_correction(change, &tracker.status, state);
+        }
+
         let is_new = tracker.note_outcome(event, now, cleaner);
-        let changes = history::unreported_changes(event, state, now, cleaner);
         let warnings = tracker.note_details(event, state, now, cleaner);
         let dns = tracker.note_dns(event, state, now, cleaner);
         let has_other_news = !changes.is_empty() || dns.is_some();
@@ -295,12 +300,39 @@ impl Recorder {
         }
         // The records show the addresses of named sources, which need not be public.
         if report.named_source.is_none() {
-            self.addresses.entry(report.path()).or_default().note_detection(report, now, cleaner);
+            self.note_public_address(report, now, cleaner);
             // A record can switch to another uplink at any time, which needs a complete vote.
             match translate::agreed_opinion(report).filter(|_| report.uplink.is_none()) {
                 Some((path, Opinion::Address(address))) => self.agreed.insert(path, address),
                 _ => self.agreed.remove(&report.path()),
             };
+        }
+    }
+
+    /// Stores a detection of the public address, and what it means for the failing records.
+    fn note_public_address(&mut self, report: &DetectionReport, now: u64, cleaner: &Cleaner) {
+        let status = self.addresses.entry(report.path()).or_default();
+        let previous = status.address;
+        status.note_detection(report, now, cleaner);
+        let is_agreed = status.verdict == AddressVerdict::Agreed;
+        if previous.is_none() || (is_agreed && status.address == previous) {
+            return;
+        }
+
+        let rtype = if status.family == 6 { "AAAA" } else { "A" };
+        let is_affected = |record: &&mut RecordTracker| {
+            !record.status.right
+                && record.status.record.rtype == rtype
+                && record.details.source.is_none()
+        };
+        // Only the next result shows which of several uplinks a record uses.
+        let has_uplinks = self.addresses.values().any(|address| address.uplink.is_some());
+        for record in self.records.iter_mut().filter(is_affected) {
+            if is_agreed && !has_uplinks {
+                record.impact.note_new_address(now);
+            } else {
+                record.impact.note_unknown_address();
+            }
         }
     }
 
@@ -348,4 +380,20 @@ impl Recorder {
             ..self.daemon.clone()
         })
     }
+}
+
+/// Whether a change has replaced an address that this machine is not known to have had. `earlier`
+/// is the status of the record before the change.
+fn is_correction(change: &HistoryEvent, earlier: &RecordStatus, state: &SavedState) -> bool {
+    let HistoryEventDetails::Changed { from: Some(from), .. } = &change.details else {
+        return false;
+    };
+    let [replaced] = from.as_slice() else { return false };
+    let Ok(address) = replaced.parse::<IpAddr>() else { return false };
+
+    let was_up_to_date = earlier.values.iter().flatten().any(|value| value == replaced);
+    let watch = state.watch();
+    !was_up_to_date
+        && !watch.current_addresses().contains(&address)
+        && !watch.previous_addresses().contains(&address)
 }

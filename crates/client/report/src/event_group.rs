@@ -111,12 +111,7 @@ mod tests {
             RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: "A".into() };
         let details =
             HistoryEventDetails::Recovered { since: 1, skipped: false, left_alone: false };
-        LogEvent::Incident(Box::new(HistoryEvent {
-            at: 601,
-            record: Some(record),
-            details,
-            ballots: Vec::new(),
-        }))
+        LogEvent::Incident(Box::new(HistoryEvent::new(601, Some(record), details)))
     }
 
     fn texts(events: &[LogEvent]) -> Vec<String> {

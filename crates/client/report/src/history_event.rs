@@ -37,6 +37,17 @@ pub struct HistoryEvent {
     /// The answers of the sources, if they are relevant.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ballots: Vec<StoredBallot>,
+    /// For a failure, its cause without the details that differ between attempts, such as a
+    /// server's reply. Missing in events of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub short_cause: Option<String>,
+    /// For a change, whether it has replaced an address that this machine is not known to have had,
+    /// such as an outdated one at the first start. Missing in events of earlier versions.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_correction: bool,
+    /// Whether [`Self::without_ballots`] has removed answers.
+    #[serde(skip)]
+    pub had_ballots: bool,
 }
 
 impl HistoryEvent {
@@ -46,7 +57,26 @@ impl HistoryEvent {
         record: impl Into<Option<RecordIdentity>>,
         details: HistoryEventDetails,
     ) -> Self {
-        Self { at, record: record.into(), details, ballots: Vec::new() }
+        Self {
+            at,
+            record: record.into(),
+            details,
+            ballots: Vec::new(),
+            short_cause: None,
+            is_correction: false,
+            had_ballots: false,
+        }
+    }
+
+    /// A copy without the answers of the sources, which take most of the memory.
+    #[must_use]
+    pub fn without_ballots(&self) -> Self {
+        Self { ballots: Vec::new(), had_ballots: self.has_vote(), ..self.clone() }
+    }
+
+    /// Whether the event was saved with the answers of the sources. The changes of a task are not.
+    pub fn has_vote(&self) -> bool {
+        self.had_ballots || !self.ballots.is_empty()
     }
 
     /// Creates the event for a changed record, with the answers of the sources. `None` for any
@@ -61,7 +91,7 @@ impl HistoryEvent {
         let to = words::clean_all(&effect.added, cleaner);
         let details = HistoryEventDetails::Changed { from, to };
         let ballots = StoredBallot::for_event(event, cleaner);
-        Some(Self { at, record: Some(event.identity()), details, ballots })
+        Some(Self { ballots, ..Self::new(at, event.identity(), details) })
     }
 
     /// Creates the event for a record whose options were changed. `None` for any other outcome.

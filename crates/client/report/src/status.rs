@@ -26,6 +26,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 mod condition;
+mod impact;
 pub mod last_run;
 mod name_rows;
 mod problem;
@@ -36,6 +37,7 @@ pub mod text;
 
 pub use condition::RecordCondition;
 pub use dynflare_engine::confirm::{Confirmation, ConfirmationState};
+pub use impact::{FailureImpact, ImpactGroup};
 pub use problem::DaemonProblem;
 pub use states::{AddressVerdict, RecordState, ReplicaRole};
 
@@ -56,7 +58,7 @@ pub struct DaemonStatus {
     /// expression or only by events.
     pub interval: Option<u64>,
     /// The longest time between two lookups of the sentinel, in seconds. `None` without one.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sentinel_interval: Option<u64>,
     /// When the last round ended in which every record was up to date or updated.
     pub fine: Option<u64>,
@@ -298,6 +300,13 @@ impl DaemonStatus {
         deadline.is_some_and(|deadline| now > deadline)
     }
 
+    /// The seconds between two lookups of the public address, if those happen more often than the
+    /// checks. Without a public address, all records have sources of their own.
+    pub fn watch_interval(&self) -> Option<u64> {
+        let watch = self.sentinel_interval.filter(|_| !self.addresses.is_empty())?;
+        self.interval.is_none_or(|checks| watch < checks).then_some(watch)
+    }
+
     /// When the next check starts, as a clause with this subject: `next check in 5 minutes`.
     pub fn next_check(&self, subject: &str, now: u64) -> String {
         let time = match &self.next {
@@ -462,6 +471,9 @@ pub struct RecordStatus {
     pub record: RecordIdentity,
     /// The zone, if known.
     pub zone: Option<String>,
+    /// Whether the provider cannot list its records. Its zone may then be shared with other users.
+    #[serde(skip)]
+    pub is_write_only: bool,
     /// The last known values. `None` if they were never read or written.
     pub values: Option<Vec<String>>,
     /// The outcome of the last round, or why there is none.
@@ -477,6 +489,10 @@ pub struct RecordStatus {
     /// The same without less likely causes, if it has any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub short_hint: Option<String>,
+    /// Whether an A or AAAA record still has the right address. Only set while it fails, and only
+    /// by the daemon.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub impact: Option<FailureImpact>,
     /// The number of consecutive failures.
     pub failures: u32,
     /// When the next request is sent after a failure. Without a daemon, the first run after this
@@ -549,9 +565,14 @@ pub struct ServiceStatus {
 impl RecordStatus {
     /// Whether the record is fine according to its provider, and only the proxy keeps DNS from
     /// confirming that.
-    fn is_hidden_by_proxy(&self) -> bool {
+    pub fn is_hidden_by_proxy(&self) -> bool {
         self.condition().is_accepted()
             && self.dns == Some(dynflare_core::dns_finding::DnsObstacle::Proxy.into())
+    }
+
+    /// Whether it is an A or AAAA record.
+    pub fn is_address(&self) -> bool {
+        matches!(self.record.rtype.as_str(), "A" | "AAAA")
     }
 
     /// Whether the record is known to have a value.
@@ -617,6 +638,13 @@ impl RecordStatus {
             let known = self.explanations.iter().find(|known| known.cause == cause);
             known.cloned().unwrap_or_else(|| Explanation::of_texts(cause, hint))
         })
+    }
+
+    /// One of the record's causes without its technical details. `None` unless this process has
+    /// found it.
+    pub fn short_cause(&self, cause: &str) -> Option<&str> {
+        let known = self.explanations.iter().find(|known| known.cause == cause)?;
+        Some(known.short_cause.as_deref().unwrap_or(&known.cause))
     }
 
     /// The cause and the hint of each problem and warning, the worst first.

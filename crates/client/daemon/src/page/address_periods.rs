@@ -1,13 +1,28 @@
-//! Finds out from the changes of single records which addresses were published, and for how long.
+//! Finds out which public addresses were published, and for how long. The history has no events for
+//! the connection, only for single records, so this module replays their changes.
 //!
-//! Not every change of a record is a change of the address: a name was added or got another source,
-//! or its record was repaired. And not every address has an event: a record can be correct from the
-//! start.
+//! **The rule:** if a check moves a record away from the current address, the connection has a new
+//! one. Any other change, such as that of a new or a repaired record, only starts a period if no
+//! address is current.
+//!
+//! | day | event | result |
+//! |---|---|---|
+//! | 1 | `home` is created with A | A starts, because no address is current |
+//! | 2 | `www` is added: X → A | `www` joins A |
+//! | 3 | `home`: A → B | A ends, and B starts |
+//! | 3 | `www`: A → B | `www` joins B |
+//! | 4 | `www` is repaired: X → B | nothing, because B is current |
+//!
+//! IPv4 and IPv6 are replayed separately. Each can have several current addresses, for example for
+//! several hosts in one IPv6 network.
+
+mod public_changes;
 
 use crate::page::PageContent;
 use crate::page::incidents::ONE_CHECK;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use public_changes::{AddressChange, ChangeReason, PublicChanges};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How a period has begun.
@@ -18,7 +33,7 @@ pub(super) enum PeriodOrigin<'a> {
     /// The same for the first change in the history, which does not say since when the records have
     /// had this address.
     FirstChange(&'a str),
-    /// A task has taken over a record with this address.
+    /// Dynflare has taken over a record with this address, which the connection may never have had.
     Takeover(&'a str),
     /// A provider that cannot list its records has accepted the address.
     FirstUpdate,
@@ -27,6 +42,16 @@ pub(super) enum PeriodOrigin<'a> {
 }
 
 impl<'a> PeriodOrigin<'a> {
+    /// The origin of a period that starts while no address is current.
+    fn of_first(change: &AddressChange<'a>) -> Self {
+        match (change.from, change.reason) {
+            (None, _) => Self::FirstUpdate,
+            (Some([from]), ChangeReason::Check) => Self::FirstChange(from),
+            (Some([from]), ChangeReason::Correction | ChangeReason::Task) => Self::Takeover(from),
+            (Some(_), _) => Self::Other,
+        }
+    }
+
     /// The address that the records had before, if it is known.
     pub(super) fn replaced(self) -> Option<&'a str> {
         match self {
@@ -48,235 +73,202 @@ pub(super) struct AddressPeriod<'a> {
     pub(super) end: Option<u64>,
     /// The names that have received it.
     pub(super) names: BTreeSet<&'a str>,
-    /// The records that still have it, each after the time of its last use.
-    records: BTreeSet<(u64, &'a RecordIdentity)>,
+    /// The records that still have it.
+    records: BTreeSet<&'a RecordIdentity>,
 }
 
 impl<'a> AddressPeriod<'a> {
     fn new(address: &'a str, origin: PeriodOrigin<'a>, start: u64) -> Self {
-        let (names, records) = Default::default();
-        Self { address, origin, start, end: None, names, records }
+        Self { address, origin, start, end: None, names: BTreeSet::new(), records: BTreeSet::new() }
     }
 
-    /// Until when one of its records is known to have been in use.
-    fn last_use(&self) -> u64 {
-        self.records.last().map_or(0, |(at, _)| *at)
-    }
-
-    /// Whether a record's first change only repeats how this period has begun.
-    fn explains(&self, change: &AddressChange<'_>) -> bool {
-        match change.from {
-            Some(from) => from.first().is_some_and(|from| self.origin.replaced() == Some(from)),
-            None => {
-                self.origin == PeriodOrigin::FirstUpdate
-                    && change.at.abs_diff(self.start) <= ONE_CHECK
-            }
+    /// Whether the first change of a record only repeats how this period has begun.
+    fn has_begun_like(&self, change: &AddressChange<'_>) -> bool {
+        if change.from.is_some() {
+            return change.replaced().is_some() && change.replaced() == self.origin.replaced();
         }
+        self.origin == PeriodOrigin::FirstUpdate && change.at.abs_diff(self.start) <= ONE_CHECK
     }
 }
 
-/// The change of an A or AAAA record.
-struct AddressChange<'a> {
-    record: &'a RecordIdentity,
-    /// `None` if the provider cannot list its records.
-    from: Option<&'a [String]>,
-    to: Option<&'a str>,
-    at: u64,
-    is_of_task: bool,
-}
-
-impl<'a> AddressChange<'a> {
-    /// The origin of a period that begins with a record's first change.
-    fn first_origin(&self) -> PeriodOrigin<'a> {
-        match self.from {
-            None => PeriodOrigin::FirstUpdate,
-            Some([from]) if self.is_of_task => PeriodOrigin::Takeover(from),
-            Some([from]) => PeriodOrigin::FirstChange(from),
-            Some(_) => PeriodOrigin::Other,
-        }
-    }
-}
-
-/// The periods, and the events that they do not explain.
-#[derive(Debug, Default)]
+/// The periods, and the events that they do not explain. Both start with the oldest.
+#[derive(Debug)]
 pub(super) struct AddressTimeline<'a> {
     pub(super) periods: Vec<AddressPeriod<'a>>,
     pub(super) other_events: Vec<&'a HistoryEvent>,
-    /// The indexes of the periods without an end, by record type and address.
-    open: BTreeMap<(&'a str, &'a str), usize>,
-    /// The record type, the last use and the index of periods that may have been abandoned since.
-    expiries: BTreeSet<(&'a str, u64, usize)>,
-    /// The address that each record has received last.
-    written: BTreeMap<&'a RecordIdentity, &'a str>,
-    /// Until when each record is known to have been in use.
-    last_uses: BTreeMap<&'a RecordIdentity, u64>,
 }
 
 impl<'a> AddressTimeline<'a> {
-    /// The periods and the events both start with the oldest.
     pub(super) fn new(page: PageContent<'a>) -> Self {
-        let PageContent { events, status, .. } = page;
+        let changes = PublicChanges::new(page);
+        let mut by_type: BTreeMap<&str, Replay<'a>> = BTreeMap::new();
+        let mut other_events = Vec::new();
 
-        // A task writes its own event and those of its records with the same time.
-        let tasks = events.iter().filter(|event| event.details.is_task());
-        let of_tasks: BTreeSet<_> =
-            tasks.flat_map(|task| task.records().map(|record| (task.at, record))).collect();
+        for event in page.events {
+            for record in removed_records(event) {
+                by_type.entry(&record.rtype).or_default().leave(record, event.at);
+            }
 
-        // A record that was removed from the file has no event for that.
-        let uses = events.iter().filter_map(|event| Some((event.record.as_ref()?, event.at)));
-        let last_uses =
-            uses.chain(status.records.iter().map(|record| (&record.record, u64::MAX))).collect();
-
-        let mut timeline = Self { last_uses, ..Self::default() };
-        for event in events {
-            let is_explained = match (&event.details, &event.record) {
-                (HistoryEventDetails::Changed { from, to }, Some(record))
-                    if matches!(&*record.rtype, "A" | "AAAA") =>
-                {
-                    timeline.note_change(&AddressChange {
-                        record,
-                        from: from.as_deref(),
-                        to: to.first().map(String::as_str),
-                        at: event.at,
-                        is_of_task: of_tasks.contains(&(event.at, record)),
-                    })
-                }
-                (HistoryEventDetails::Task { removed, .. }, _) => {
-                    for record in removed {
-                        timeline.note_removal(record, event.at);
-                    }
-                    false
-                }
-                _ => false,
-            };
+            let is_explained = changes.read(event).is_some_and(|change| {
+                by_type.entry(&change.record.rtype).or_default().note_change(&change)
+            });
             if !is_explained {
-                timeline.other_events.push(event);
+                other_events.push(event);
             }
         }
 
-        timeline.add_current_addresses(page);
-        timeline.periods.sort_by_key(|period| period.start);
-        timeline
+        let mut periods: Vec<_> = by_type.into_values().flat_map(|replay| replay.periods).collect();
+        periods.extend(periods_without_change(page, &periods));
+        periods.sort_by_key(|period| period.start);
+        Self { periods, other_events }
     }
+}
 
-    /// Returns whether a period says all that this change says.
+fn removed_records(event: &HistoryEvent) -> &[RecordIdentity] {
+    match &event.details {
+        HistoryEventDetails::Task { removed, .. } => removed,
+        _ => &[],
+    }
+}
+
+/// The periods of one record type, up to the event that is being replayed.
+#[derive(Default)]
+struct Replay<'a> {
+    periods: Vec<AddressPeriod<'a>>,
+    /// The current addresses, each with the index of its period.
+    current: BTreeMap<&'a str, usize>,
+    /// The address that each record has received last.
+    written: BTreeMap<&'a RecordIdentity, &'a str>,
+    /// Until when any record that has received a current address is known to have been in use.
+    in_use_until: u64,
+}
+
+impl<'a> Replay<'a> {
+    /// Applies the rule. Returns whether a period says all that this change says.
     fn note_change(&mut self, change: &AddressChange<'a>) -> bool {
-        let AddressChange { record, to, at, .. } = *change;
-        let rtype = record.rtype.as_str();
-
-        // The first event of a record can replace an address that this machine never had.
-        let from = change.from.and_then(<[String]>::first).map(String::as_str);
-        let known_from = from.filter(|from| self.open.contains_key(&(rtype, from)));
-        let previous = self.written.get(record).copied().or(known_from);
-        if previous == to {
+        let previous = self.previous_address(change);
+        if previous == change.to {
             return false;
         }
 
-        self.note_removal(record, at);
-        let Some(address) = to else { return false };
-        let key = (rtype, address);
-        let followed = previous.filter(|_| !change.is_of_task);
-        if let Some(previous) = followed {
-            self.end((rtype, previous), at);
-        }
+        self.leave(change.record, change.at);
+        let Some(address) = change.to else { return false };
 
-        if !self.open.contains_key(&key) {
-            if let Some(previous) = followed {
-                self.begin(key, PeriodOrigin::Change(previous), at);
-            } else {
-                self.end_abandoned(rtype, at);
-                if !self.has_open_period(rtype) {
-                    self.begin(key, change.first_origin(), at);
-                }
+        // A task can give a record another address although the connection has kept its own.
+        let moved_from = previous.filter(|_| change.reason != ChangeReason::Task);
+        if let Some(old) = moved_from {
+            self.end(old, change.at);
+            self.start(address, PeriodOrigin::Change(old), change.at);
+        } else if !self.current.contains_key(address) {
+            self.end_abandoned(change.at);
+            if self.current.is_empty() {
+                self.start(address, PeriodOrigin::of_first(change), change.at);
             }
         }
-        self.written.insert(record, address);
 
-        let Some(&index) = self.open.get(&key) else { return false };
-        let last_use = self.last_use(record);
-        let period = &mut self.periods[index];
-        period.names.insert(&record.name);
-        period.records.insert((last_use, record));
-        self.expiries.insert((rtype, period.last_use(), index));
+        let Some(period) = self.join(change, address) else { return false };
+        moved_from.is_some() || (previous.is_none() && period.has_begun_like(change))
+    }
 
-        followed.is_some() || (previous.is_none() && period.explains(change))
+    /// The connection's address that the record had before this change. A record that was right
+    /// from the start has no earlier event, so the replaced value counts if it is current.
+    fn previous_address(&self, change: &AddressChange<'a>) -> Option<&'a str> {
+        let replaced = change.replaced().filter(|address| self.current.contains_key(address));
+        self.written.get(change.record).copied().or(replaced)
+    }
+
+    /// Notes the new address of a record, and returns its period if it is current.
+    fn join(&mut self, change: &AddressChange<'a>, address: &'a str) -> Option<&AddressPeriod<'a>> {
+        self.written.insert(change.record, address);
+
+        let period = &mut self.periods[*self.current.get(address)?];
+        period.names.insert(&change.record.name);
+        period.records.insert(change.record);
+        self.in_use_until = self.in_use_until.max(change.in_use_until);
+        Some(period)
     }
 
     /// Notes that a record no longer has its address. A period ends with its last record.
-    fn note_removal(&mut self, record: &'a RecordIdentity, at: u64) {
+    fn leave(&mut self, record: &RecordIdentity, at: u64) {
         let Some(address) = self.written.remove(record) else { return };
-        let key = (record.rtype.as_str(), address);
-        let Some(&index) = self.open.get(&key) else { return };
+        let Some(&index) = self.current.get(address) else { return };
 
-        let last_use = self.last_use(record);
-        let period = &mut self.periods[index];
-        if period.records.remove(&(last_use, record)) && period.records.is_empty() {
-            self.end(key, at);
-        } else {
-            self.expiries.insert((key.0, period.last_use(), index));
+        let records = &mut self.periods[index].records;
+        if records.remove(record) && records.is_empty() {
+            self.end(address, at);
         }
     }
 
-    /// Ends the periods whose records are all out of use.
-    fn end_abandoned(&mut self, rtype: &'a str, at: u64) {
-        while let Some(&expiry) = self.expiries.range((rtype, 0, 0)..(rtype, at, 0)).next() {
-            self.expiries.remove(&expiry);
-
-            let (_, _, index) = expiry;
-            let period = &self.periods[index];
-            if period.end.is_none() && period.last_use() < at {
-                self.end((rtype, period.address), at);
+    /// Ends the current addresses if none of their records is used any more. If the user replaces
+    /// all hostnames in the file, no event says so, and the old address would stay current forever.
+    fn end_abandoned(&mut self, at: u64) {
+        if self.in_use_until < at {
+            for index in std::mem::take(&mut self.current).into_values() {
+                self.periods[index].end = Some(at);
             }
         }
     }
 
-    /// Adds the public addresses that records have, although no period explains that.
-    fn add_current_addresses(&mut self, page: PageContent<'a>) {
-        for status in &page.status.addresses {
-            let (Some(address), Some(since)) = (status.address, status.since) else { continue };
-            let value = address.to_string();
-
-            let mut records = BTreeSet::new();
-            let mut key = None;
-            for record in &page.status.records {
-                if let Some(found) = record.values.iter().flatten().find(|one| **one == value) {
-                    records.insert(&record.record);
-                    key = Some((record.record.rtype.as_str(), found.as_str()));
-                }
-            }
-            let Some(key) = key.filter(|key| !self.open.contains_key(key)) else { continue };
-
-            // The daemon only knows the time since its start. But each change has an event, so the
-            // records have had the address since their last change, or else their first event.
-            let is_own = |event: &&HistoryEvent| event.records().any(|one| records.contains(one));
-            let mut own = page.events.iter().filter(is_own);
-            let last_change = own.clone().rfind(|event| event.details.is_changed());
-            let earlier = last_change.or_else(|| own.next()).map_or(since, |event| event.at);
-
-            let index = self.begin(key, PeriodOrigin::Other, earlier.min(since));
-            self.periods[index].names = records.iter().map(|record| &*record.name).collect();
+    /// Starts a period, unless the address is current already.
+    fn start(&mut self, address: &'a str, origin: PeriodOrigin<'a>, at: u64) {
+        if self.current.is_empty() {
+            self.in_use_until = 0;
+        }
+        if !self.current.contains_key(address) {
+            self.current.insert(address, self.periods.len());
+            self.periods.push(AddressPeriod::new(address, origin, at));
         }
     }
 
-    fn last_use(&self, record: &RecordIdentity) -> u64 {
-        self.last_uses.get(record).copied().unwrap_or_default()
-    }
-
-    fn has_open_period(&self, rtype: &'a str) -> bool {
-        self.open.range((rtype, "")..).next().is_some_and(|((other, _), _)| *other == rtype)
-    }
-
-    /// Returns the index of the new period.
-    fn begin(&mut self, key: (&'a str, &'a str), origin: PeriodOrigin<'a>, at: u64) -> usize {
-        let index = self.periods.len();
-        self.open.insert(key, index);
-        self.periods.push(AddressPeriod::new(key.1, origin, at));
-        index
-    }
-
-    fn end(&mut self, key: (&'a str, &'a str), at: u64) {
-        if let Some(index) = self.open.remove(&key) {
+    fn end(&mut self, address: &str, at: u64) {
+        if let Some(index) = self.current.remove(address) {
             self.periods[index].end = Some(at);
         }
     }
+}
+
+/// The periods of the public addresses that records have now, although no change has led to them.
+/// A record that was right from the start has no event.
+fn periods_without_change<'a>(
+    page: PageContent<'a>,
+    known: &[AddressPeriod<'a>],
+) -> Vec<AddressPeriod<'a>> {
+    let mut periods: Vec<AddressPeriod<'a>> = Vec::new();
+    for status in &page.status.addresses {
+        let (Some(address), Some(since)) = (status.address, status.since) else { continue };
+        let address = address.to_string();
+
+        let mut all = known.iter().chain(&periods);
+        if !all.any(|period| period.end.is_none() && period.address == address) {
+            periods.extend(period_of_records(page, &address, since));
+        }
+    }
+    periods
+}
+
+/// The period of the records that have this address, if any does. The daemon knows the address
+/// `since` its start at most, but each change has an event. So the records have had the address
+/// since their last change, or else since their first event.
+fn period_of_records<'a>(
+    page: PageContent<'a>,
+    address: &str,
+    since: u64,
+) -> Option<AddressPeriod<'a>> {
+    let mut records = BTreeSet::new();
+    let mut value = None;
+    for record in &page.status.records {
+        if let Some(found) = record.values.iter().flatten().find(|value| *value == address) {
+            records.insert(&record.record);
+            value = Some(found.as_str());
+        }
+    }
+
+    let is_own = |event: &&HistoryEvent| event.records().any(|record| records.contains(record));
+    let mut events = page.events.iter().filter(is_own);
+    let last_change = events.clone().rfind(|event| event.details.is_changed());
+    let start = last_change.or_else(|| events.next()).map_or(since, |event| event.at.min(since));
+
+    let mut period = AddressPeriod::new(value?, PeriodOrigin::Other, start);
+    period.names = records.iter().map(|record| record.name.as_str()).collect();
+    Some(period)
 }

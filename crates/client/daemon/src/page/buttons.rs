@@ -1,6 +1,6 @@
 //! The buttons that a user gets after the login, mostly for the actions of hints.
 
-use crate::page::frame::{PageFrame, hidden};
+use crate::page::frame::{GUIDED_FIELD, PageFrame, hidden};
 use crate::page::route::PageRoute;
 use dynflare_messages::hint::HintAction;
 use dynflare_net::encoding::percent;
@@ -62,7 +62,8 @@ impl PageButton {
             HintAction::AddName(names) => {
                 let label =
                     if names.contains(' ') { "Add these hostnames" } else { "Add this hostname" };
-                Self::new(label, PageRoute::Add, Request::Query("names", names))
+                let fields = vec![("names", names), (GUIDED_FIELD, "true".to_owned())];
+                Self::new(label, PageRoute::Add, Request::Form(fields))
             }
             HintAction::CheckPort => {
                 Self::new("Choose a hostname to check a port", PageRoute::Home, Request::Link)

@@ -37,7 +37,7 @@ pub(super) fn render_detection(
             summary id=(title) {
                 "Last lookup of " (address.label()) span.quiet { (Vote::of(address).summary()) }
             }
-            (table(&title, &columns, &rows))
+            (table(&title, &columns, &[rows]))
             @if address.panel > 0 && answers > address.panel as usize {
                 p.quiet { "Dynflare has asked more sources than usual to check this IP address." }
             } @else if address.panel > 0 {

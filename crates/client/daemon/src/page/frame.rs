@@ -193,7 +193,7 @@ impl PageFrame {
                 }
                 @if self.viewer != PageViewer::Outsider {
                     button #hide-addresses type="button" role="switch" aria-checked="false" {
-                        (crossed_eye()) span { "Hide IP addresses" } i {}
+                        (crossed_eye()) span { "Hide addresses and domains" } i {}
                     }
                 }
                 @if self.is_for_owner() {

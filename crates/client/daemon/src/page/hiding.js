@@ -1,6 +1,7 @@
 "use strict";
-// The switch that hides the IP addresses. It searches the whole document after each change, so no text has to mark its
-// addresses. A mask does not reveal the length of its address, and forms still send the real values.
+// The switch that hides the IP addresses, and the domains, because anyone can look up the address of a hostname. It
+// searches the whole document after each change, so no text has to mark them. A mask does not reveal the length of
+// what it hides, and forms still send the real values.
 const showTitle = (() => {
   const KEY = "dynflare-hide-addresses";
   const ATTRIBUTES = ["title", "aria-label", "alt", "placeholder", "href"];
@@ -16,6 +17,21 @@ const showTitle = (() => {
     { pattern: /\b(?:[\da-f]\.){8,}[\da-f]\b/gi, mask: IPV6_MASK },
   ];
 
+  const DOMAIN_MASK = "••••••.•••";
+  const WORD = /[\p{L}\p{M}\p{N}_-]+(?:\.[\p{L}\p{M}\p{N}_-]+)*/gu;
+  const TOP_LEVEL_DOMAIN = /\.(?:[\p{L}\p{M}]{2,}|xn--[\w-]+)$/u;
+  // These look like domains: files, and Cloudflare's permission Zone.DNS.
+  const OTHER_ENDING = /\.(?:conf|env|json|jsonl|lock|pem|service|sock|toml|txt|yaml|yml|DNS)$/;
+
+  // The labels before one of the user's own zones stay visible, so that the rows can be told apart. Any other name is
+  // hidden completely: at a provider such as Duck DNS, it is the first label that identifies the user.
+  let ownDomains = new Set();
+  function domainStart(name) {
+    const labels = name.toLowerCase().split(".");
+    const first = labels.findIndex((_, index) => ownDomains.has(labels.slice(index).join(".")));
+    return first > 0 ? labels.slice(0, first).join(".").length + 1 : 0;
+  }
+
   const root = document.documentElement;
   const isOn = () => root.classList.contains("hiding");
 
@@ -30,6 +46,11 @@ const showTitle = (() => {
         const start = /^:[^:]/.test(found) ? index + 1 : index;
         characters.fill("", start, index + found.length)[start] = mask;
       }
+    }
+    for (const { 0: name, index } of text.matchAll(WORD)) {
+      if (!TOP_LEVEL_DOMAIN.test(name) || OTHER_ENDING.test(name)) continue;
+      const start = index + domainStart(name);
+      characters.fill("", start, index + name.length)[start] = DOMAIN_MASK;
     }
     let end = 0;
     return pieces.map(({ length }) => characters.slice(end, end += length).join(""));
@@ -74,6 +95,7 @@ const showTitle = (() => {
   let title = document.title;
   function apply() {
     observer.disconnect();
+    ownDomains = new Set(document.getElementById("content")?.dataset.domains?.split(" "));
     document.title = masked(title);
     document.body.querySelectorAll("*").forEach(applyToElement);
     document.getElementById("hide-addresses").setAttribute("aria-checked", isOn());

@@ -2,6 +2,7 @@
 
 use crate::page::address_periods::{AddressPeriod, AddressTimeline, PeriodOrigin};
 use crate::page::incidents::{HistoryIncident, IncidentCause, ONE_CHECK, find_incidents};
+use crate::page::tasks::{HistoryTask, find_tasks};
 use crate::page::{PageContent, capitalize, prose, section, text, time, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_messages::duration::format_rounded_duration;
@@ -23,13 +24,14 @@ const LONG_LIST: usize = 20;
 /// The same including the folded ones. The daemon keeps the memory of its largest page.
 const MAX_LIST: usize = 100;
 
-/// The maximum number of causes, and of new addresses, that an incident shows.
+/// The maximum number of causes, new addresses or changes that an entry shows.
 const MAX_DETAILS: usize = 3;
 
 /// One item of the list.
 enum Entry<'a> {
     Address(AddressPeriod<'a>),
     Incident(HistoryIncident<'a>),
+    Task(HistoryTask<'a>),
     Other(EventGroup<'a>),
 }
 
@@ -38,6 +40,7 @@ impl<'a> Entry<'a> {
         match self {
             Self::Address(period) => period.start,
             Self::Incident(incident) => incident.time.start,
+            Self::Task(task) => task.at,
             Self::Other(group) => group.at,
         }
     }
@@ -46,6 +49,7 @@ impl<'a> Entry<'a> {
         match self {
             Self::Address(period) => period.names.clone(),
             Self::Incident(incident) => incident.names(),
+            Self::Task(task) => task.names(),
             Self::Other(group) => group.names.clone(),
         }
     }
@@ -61,8 +65,7 @@ struct EventGroup<'a> {
 /// The complete page.
 pub(super) fn render_history(page: PageContent<'_>) -> Markup {
     let AddressTimeline { periods, other_events, .. } = AddressTimeline::new(page);
-    let incidents = find_incidents(page);
-    let entries = merge_entries(incidents, periods, other_events);
+    let entries = merge_entries(page, periods, other_events);
 
     let items =
         entries.iter().map(|entry| render_entry(page, entry, &format_names(&entry.names())));
@@ -74,29 +77,36 @@ pub(super) fn render_history(page: PageContent<'_>) -> Markup {
 
 /// The last events of a page that only has those of one name.
 pub(super) fn render_recent_events(page: PageContent<'_>) -> Markup {
-    let entries = merge_entries(find_incidents(page), Vec::new(), page.events.iter().collect());
+    let entries = merge_entries(page, Vec::new(), page.events.iter().collect());
 
     let items = entries.iter().take(SHORT_LIST).map(|entry| render_entry(page, entry, ""));
     section("changes", "Recent events", &render_list(&items.collect_vec()))
 }
 
-/// Lists the incidents, and the addresses and events that are not part of one, the latest first.
+/// Lists the incidents and the tasks, and the addresses and events that are not part of one, the
+/// latest first.
 fn merge_entries<'a>(
-    incidents: Vec<HistoryIncident<'a>>,
+    page: PageContent<'a>,
     mut periods: Vec<AddressPeriod<'a>>,
     mut events: Vec<&'a HistoryEvent>,
 ) -> Vec<Entry<'a>> {
+    let incidents = find_incidents(page);
+    let tasks = find_tasks(page.events);
+
     let changes = incidents.iter().flat_map(HistoryIncident::changes);
     let shown_addresses: BTreeSet<_> =
         changes.map(|change| (change.at, change.new_address())).collect();
     periods
         .retain(|period| !shown_addresses.contains(&(period.start, period.address.parse().ok())));
 
+    let of_incidents = incidents.iter().flat_map(HistoryIncident::events);
+    let of_tasks = tasks.iter().flat_map(|task| task.summaries.iter().chain(&task.changes));
     let shown_events: BTreeSet<_> =
-        incidents.iter().flat_map(HistoryIncident::events).map(ptr::from_ref).collect();
+        of_incidents.chain(of_tasks.copied()).map(ptr::from_ref).collect();
     events.retain(|event| !shown_events.contains(&ptr::from_ref(*event)));
 
     let mut entries = group_events(events).into_iter().map(Entry::Other).collect_vec();
+    entries.extend(tasks.into_iter().map(Entry::Task));
     entries.extend(periods.into_iter().map(Entry::Address));
     entries.extend(incidents.into_iter().map(Entry::Incident));
     entries.sort_by_key(Entry::start);
@@ -127,6 +137,7 @@ fn render_entry(page: PageContent<'_>, entry: &Entry<'_>, names: &str) -> Markup
     let content = match entry {
         Entry::Address(period) => render_period(page, period),
         Entry::Incident(incident) => render_incident(incident),
+        Entry::Task(task) => render_task(task),
         Entry::Other(group) => prose(&capitalize(&group.sentence)),
     };
 
@@ -154,9 +165,24 @@ fn render_period(page: PageContent<'_>, period: &AddressPeriod<'_>) -> Markup {
     }
 }
 
+/// The summary, and what has happened to the values. It says itself which options have changed.
+fn render_task(task: &HistoryTask<'_>) -> Markup {
+    let of_values = task.changes.iter().filter(|change| change.details.is_changed());
+    let changes = of_values.map(|change| describe(change)).unique().collect_vec();
+    let (shown, others) = changes.split_at(changes.len().min(MAX_DETAILS));
+
+    html! {
+        (prose(&capitalize(&task.sentence())))
+        @for change in shown { " " small.quiet.note { (prose(&capitalize(change))) } }
+        @if !others.is_empty() {
+            " " small.quiet.note { "And " (pluralize(others.len(), "more change")) }
+        }
+    }
+}
+
 fn render_incident(incident: &HistoryIncident<'_>) -> Markup {
     let causes = main_causes(incident);
-    let has_reply = causes.iter().any(|cause| cause.short_text() != cause.text);
+    let has_details = causes.iter().any(|cause| cause.short_text() != cause.text);
     let addresses = incident.changes().filter_map(HistoryEvent::new_address).unique().collect_vec();
 
     // A temporary error can give way to another one without an event.
@@ -170,9 +196,9 @@ fn render_incident(incident: &HistoryIncident<'_>) -> Markup {
         @if has_later_cause {
             ul.causes { @for cause in &causes { li { (render_cause(cause)) } } }
         }
-        @if has_reply {
+        @if has_details {
             details {
-                summary.quiet { "Server's reply" }
+                summary.quiet { "Details" }
                 @for cause in &causes { p { (prose(&capitalize(cause.text))) } }
             }
         }
@@ -208,13 +234,7 @@ fn group_events(events: Vec<&HistoryEvent>) -> Vec<EventGroup<'_>> {
     let mut entries: Vec<EventGroup<'_>> = Vec::new();
     let mut last_with_sentence: BTreeMap<String, usize> = BTreeMap::new();
 
-    // A task says itself which options it has changed.
-    let task_times: BTreeSet<u64> =
-        events.iter().filter(|event| event.details.is_task()).map(|task| task.at).collect();
-    let repeats_task =
-        |event: &HistoryEvent| event.details.is_options() && task_times.contains(&event.at);
-
-    for event in events.into_iter().filter(|event| !repeats_task(event)) {
+    for event in events {
         let sentence = describe(event);
         let name = event.record.as_ref().map(|record| record.name.as_str());
         let earlier = last_with_sentence.get(&sentence).map(|index| &mut entries[*index]);

@@ -13,6 +13,8 @@ pub enum StatusIcon {
     Bad,
     /// No result yet.
     Waiting,
+    /// Dynflare cannot tell.
+    Unknown,
 }
 
 impl StatusIcon {
@@ -24,6 +26,10 @@ impl StatusIcon {
             }
             Self::Bad => ("M8 1.5 15 14.3H1z", "M8 6v4M8 11.8v.4"),
             Self::Waiting => ("M8 .5a7.5 7.5 0 1 0 0 15a7.5 7.5 0 1 0 0-15z", "M8 4.2V8.3L10.6 10"),
+            Self::Unknown => (
+                "M8 .5a7.5 7.5 0 1 0 0 15a7.5 7.5 0 1 0 0-15z",
+                "M5.9 6a2.1 2.1 0 1 1 3.3 1.7Q8 8.4 8 9.2M8 11.8v.2",
+            ),
         }
     }
 
@@ -67,7 +73,7 @@ pub(super) fn cloud() -> Markup {
     }
 }
 
-/// The crossed-out eye of the switch that hides the IP addresses.
+/// The crossed-out eye of the switch that hides the addresses and domains.
 pub(super) fn crossed_eye() -> Markup {
     html! {
         svg viewBox="0 0 16 16" aria-hidden="true" {

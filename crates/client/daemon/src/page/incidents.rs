@@ -5,19 +5,24 @@
 //! failure, a change and a recovery for each record. To the user, all of that is one incident. If
 //! the provider rejects the token after that outage, the incident continues with a second cause.
 
+mod causes;
 mod failures;
 
+pub(super) use causes::IncidentCause;
+
 use crate::page::PageContent;
+use causes::join_causes;
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::words::{failure_duration, group};
 use failures::{RecordFailure, find_failures};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// How many seconds the events of one check can be apart.
 pub(super) const ONE_CHECK: u64 = 60;
 
+/// The worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum IncidentKind {
     FailedUpdates,
@@ -36,42 +41,7 @@ pub(super) enum IncidentState {
     EndUnknown,
 }
 
-/// A cause, from its report until that of the next one.
-#[derive(Clone, Debug)]
-pub(super) struct IncidentCause<'a> {
-    pub(super) text: &'a str,
-    pub(super) time: Range<u64>,
-}
-
-impl IncidentCause<'_> {
-    pub(super) fn seconds(&self) -> u64 {
-        self.time.end.saturating_sub(self.time.start)
-    }
-
-    /// What introduces one of several causes: `For 8 hours: `.
-    pub(super) fn duration_label(&self) -> String {
-        match self.seconds() {
-            0 => "Last error: ".to_owned(),
-            seconds => format!("For {}: ", format_rounded_duration(seconds)),
-        }
-    }
-
-    /// The text without a server's quoted reply, as in `it is locked (HTTP 403 "go away")`.
-    pub(super) fn short_text(&self) -> String {
-        let parts = self
-            .text
-            .split_once('"')
-            .and_then(|(before, rest)| rest.rsplit_once("\")").map(|(_, after)| (before, after)));
-        let Some((before, after)) = parts else { return self.text.to_owned() };
-
-        match before.strip_suffix(" (") {
-            Some(without_bracket) => format!("{without_bracket}{after}"),
-            None => format!("{}){after}", before.trim_end_matches([' ', ','])),
-        }
-    }
-}
-
-/// Failures that began together.
+/// Failures that belong together.
 pub(super) struct HistoryIncident<'a> {
     /// From the first failed check to the last time at which a record is known to have failed, in
     /// seconds since 1970-01-01 UTC.
@@ -82,6 +52,22 @@ pub(super) struct HistoryIncident<'a> {
 }
 
 impl<'a> HistoryIncident<'a> {
+    fn of(failure: RecordFailure<'a>) -> Self {
+        let RecordFailure { state, kind, .. } = failure;
+        Self { time: failure.time.clone(), state, kind, failures: vec![failure] }
+    }
+
+    /// Adds an incident that has not begun earlier.
+    fn add(&mut self, later: Self) {
+        self.time.end = self.time.end.max(later.time.end);
+        self.kind = self.kind.min(later.kind);
+        self.failures.extend(later.failures);
+    }
+
+    fn has_ended_with(&self, other: &Self) -> bool {
+        self.state == IncidentState::Ended && self.time.end.abs_diff(other.time.end) <= ONE_CHECK
+    }
+
     pub(super) fn names(&self) -> BTreeSet<&'a str> {
         let records = self.failures.iter().filter_map(|failure| failure.record);
         records.map(|record| record.name.as_str()).collect()
@@ -112,18 +98,7 @@ impl<'a> HistoryIncident<'a> {
 
     /// The known causes, oldest first. Records with the same cause share it.
     pub(super) fn causes(&self) -> Vec<IncidentCause<'a>> {
-        // The position keeps a cause apart from its return after another one.
-        let numbered = self.failures.iter().flat_map(|failure| failure.causes.iter().enumerate());
-        let groups = group(numbered.map(|(position, cause)| ((position, cause.text), &cause.time)));
-
-        let mut causes = Vec::new();
-        for ((_, text), times) in groups {
-            let start = times.iter().map(|time| time.start).min().unwrap_or_default();
-            let end = times.iter().map(|time| time.end).max().unwrap_or_default();
-            causes.push(IncidentCause { text, time: start..end });
-        }
-        causes.sort_by_key(|cause| cause.time.start);
-        causes
+        join_causes(self.failures.iter().flat_map(|failure| failure.causes.iter().cloned()))
     }
 
     /// Whether one of these causes has replaced an earlier one.
@@ -147,30 +122,50 @@ pub(super) fn find_incidents(page: PageContent<'_>) -> Vec<HistoryIncident<'_>> 
     let mut failures = find_failures(page);
     failures.sort_by_key(|failure| failure.time.start);
 
-    let groups =
-        group(failures.into_iter().map(|failure| ((failure.state, failure.kind), failure)));
-    let mut incidents: Vec<_> =
-        groups.into_iter().flat_map(|(_, failures)| join_failures(failures)).collect();
+    // The search for apps has nothing to do with the updates.
+    let key = |failure: &RecordFailure<'_>| (failure.state, failure.record.is_some());
+    let groups = group(failures.into_iter().map(|failure| (key(&failure), failure)));
+
+    let mut incidents = Vec::new();
+    for (_, failures) in groups {
+        incidents.extend(join_overlapping(join_simultaneous(failures)));
+    }
     incidents.sort_by_key(|incident| incident.time.start);
     incidents
 }
 
 /// Joins the failures that began in one check. They are sorted by their start.
-fn join_failures(failures: Vec<RecordFailure<'_>>) -> Vec<HistoryIncident<'_>> {
+fn join_simultaneous(failures: Vec<RecordFailure<'_>>) -> Vec<HistoryIncident<'_>> {
     let mut incidents: Vec<HistoryIncident<'_>> = Vec::new();
-    for failure in failures {
+    for incident in failures.into_iter().map(HistoryIncident::of) {
         match incidents.last_mut() {
-            Some(last) if failure.time.start - last.time.start <= ONE_CHECK => {
-                last.time.end = last.time.end.max(failure.time.end);
-                last.failures.push(failure);
-            }
-            _ => incidents.push(HistoryIncident {
-                time: failure.time.clone(),
-                state: failure.state,
-                kind: failure.kind,
-                failures: vec![failure],
-            }),
+            Some(last) if incident.time.start - last.time.start <= ONE_CHECK => last.add(incident),
+            _ => incidents.push(incident),
         }
     }
     incidents
+}
+
+/// Joins an incident with an earlier one that was not over yet, if both concern the same hostname
+/// or have ended in one check. If IPv4 is down first and IPv6 follows, that is one outage.
+fn join_overlapping(incidents: Vec<HistoryIncident<'_>>) -> Vec<HistoryIncident<'_>> {
+    let mut joined: Vec<HistoryIncident<'_>> = Vec::new();
+    let mut latest_of_name: BTreeMap<&str, usize> = BTreeMap::new();
+
+    for incident in incidents {
+        let names = incident.names();
+        let with_same_name = names.iter().filter_map(|name| latest_of_name.get(name)).copied();
+        let previous = joined.len().checked_sub(1);
+        let with_same_end = previous.filter(|index| joined[*index].has_ended_with(&incident));
+        let mut related = with_same_name.chain(with_same_end);
+
+        let found = related.find(|index| incident.time.start < joined[*index].time.end);
+        let index = found.unwrap_or(joined.len());
+        match joined.get_mut(index) {
+            Some(earlier) => earlier.add(incident),
+            None => joined.push(incident),
+        }
+        latest_of_name.extend(names.into_iter().map(|name| (name, index)));
+    }
+    joined
 }

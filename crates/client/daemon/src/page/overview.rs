@@ -2,6 +2,7 @@
 //! addresses.
 
 use crate::page::icon::StatusIcon;
+use crate::page::impact::{is_harmless, render_impact};
 use crate::page::outage::is_offline;
 use crate::page::problems::PageProblem;
 use crate::page::vote::Vote;
@@ -72,9 +73,10 @@ pub(super) fn render_overview(
     let buttons = [PageButton::add_name(), PageButton::check_now(!problems.is_empty())];
     html! {
         section.card.overview #overview aria-labelledby="overview-title" {
-            div.banner.{ "is-" (icon) } {
+            div.banner.{ "is-" (icon) }.harmless[is_harmless(page.status)] {
                 div {
                     h2 #overview-title { (icon.with_text(&summary)) }
+                    (render_impact(page))
                     @if !counts.is_empty() { p.quiet { (counts) } }
                     @if let Some(note) = &page.status.left_behind {
                         p { a href="#left-behind" { (note.summary()) } }
@@ -237,11 +239,10 @@ fn render_checks(page: PageContent<'_>) -> Markup {
     let next =
         status.next_check(if status.round.is_some() { "next" } else { "next check" }, page.now);
 
-    // Without a public address, all records have sources of their own.
-    let intervals = [status.sentinel_interval, status.interval].into_iter().flatten();
-    let watch_interval = intervals.min().filter(|_| !status.addresses.is_empty());
+    let check_interval = status.interval.filter(|_| !status.addresses.is_empty());
+    let watch_interval = status.watch_interval().or(check_interval);
     // "Next in 5 minutes" would suggest that a change goes unnoticed until then.
-    let is_watched_between_checks = watch_interval.is_some() && watch_interval != status.interval;
+    let is_watched_between_checks = status.watch_interval().is_some();
 
     html! {
         @if let Some(interval) = watch_interval {

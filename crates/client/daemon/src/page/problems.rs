@@ -117,10 +117,13 @@ fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>) -> Markup {
     let (hint, next) = next_step(records, problem.explanation.hint.clone(), page.now);
     let explanation = Explanation { hint, ..problem.explanation.clone() };
 
+    let is_mere_warning = records.iter().all(|record| record.condition().is_accepted());
     let fallback = match problem.explanation.hint {
         // The page asks for a name then.
         _ if page.status.records.is_empty() => None,
         _ if records.is_empty() => Some(HintAction::Diagnose),
+        // Another check does not end a mere warning.
+        Some(_) if is_mere_warning => None,
         Some(_) => Some(HintAction::TryAgain),
         // The advice is to wait, so a button would contradict it.
         None => None,

@@ -98,5 +98,5 @@ fn push(events: &mut VecDeque<HistoryEvent>, event: &HistoryEvent) {
     {
         events.pop_front();
     }
-    events.push_back(HistoryEvent::new(event.at, event.record.clone(), event.details.clone()));
+    events.push_back(event.without_ballots());
 }

@@ -2,16 +2,38 @@
 //! share one row.
 
 use crate::page::icon::{StatusIcon, cloud};
+use crate::page::impact::render_impact;
 use crate::page::{PageContent, PageRoute, ago, capitalize, section, table, text, value};
 use dynflare_net::idn::to_unicode;
+use dynflare_provider::zone_guess::guess_zone;
 use dynflare_report::status::text::{listed_evidence, proxy_footnote};
-use dynflare_report::status::{DaemonStatus, RecordCondition, RecordStatus, confirmation_text};
+use dynflare_report::status::{
+    DaemonStatus, FailureImpact, ImpactGroup, RecordCondition, RecordStatus, UNLISTED_FOLLOW,
+    confirmation_text,
+};
 use dynflare_report::words::{self, group};
 use itertools::Itertools as _;
 use maud::{Markup, html};
 
-/// How many names are visible at first. With more than twice as many, the others are folded away.
-const VISIBLE_NAMES: usize = 5;
+/// Up to this many rows, the table is clear without a heading for each domain.
+const MAX_WITHOUT_HEADINGS: usize = 6;
+
+/// The optional parts of the table.
+#[derive(Clone, Copy)]
+struct TableLayout {
+    has_accounts: bool,
+    has_headings: bool,
+    /// Whether each failing row says if its address is right. The top of the page does that if it
+    /// is the same for all.
+    has_impacts: bool,
+}
+
+/// What the rows of a group have in common, in the order of the groups.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct GroupKey {
+    is_fine: bool,
+    domain: String,
+}
 
 /// The records of one name in one account. There is at least one.
 struct NameRow<'a>(Vec<&'a RecordStatus>);
@@ -24,52 +46,65 @@ pub fn name_address(account: &str, name: &str) -> String {
 /// The table of all names.
 pub(super) fn render_names(page: PageContent<'_>) -> Markup {
     let rows = NameRow::all(page.status);
-    let has_several_accounts = !rows.iter().map(|row| &row.worst().record.account).all_equal();
-
-    let (rows, folded) = fold(rows);
-    let folded_names = folded.iter().map(NameRow::name).unique().count();
+    let layout = TableLayout {
+        has_accounts: !rows.iter().map(|row| &row.worst().record.account).all_equal(),
+        has_headings: rows.len() > MAX_WITHOUT_HEADINGS,
+        has_impacts: ImpactGroup::all(page.status).len() > 1,
+    };
 
     let mut columns = vec![("name", "Hostname"), ("values", "IP address")];
-    if has_several_accounts {
+    if layout.has_accounts {
         columns.push(("account", "Account"));
     }
     columns.extend([("status", "Status"), ("changed", "Last change")]);
-    let render = |title, rows: &[NameRow<'_>]| {
-        table(
-            title,
-            &columns,
-            &html! { @for row in rows { (row.render(page, has_several_accounts)) } },
-        )
+
+    let render_group = |(key, rows): (GroupKey, Vec<NameRow<'_>>)| {
+        html! {
+            @if layout.has_headings { (render_heading(&key, &rows, columns.len())) }
+            @for row in &rows { (row.render(page, layout)) }
+        }
     };
+    let groups = group_rows(rows).into_iter().map(render_group).collect_vec();
 
     let content = html! {
         @if page.status.records.is_empty() { p.quiet { "There are no hostnames yet." } }
-        @if !rows.is_empty() { (render("records-title", &rows)) }
-        @if !folded.is_empty() {
-            details #further-names {
-                summary #further-title { (folded_names) " more hostnames" }
-                (render("further-title", &folded))
-            }
-        }
+        @if !groups.is_empty() { (table("records-title", &columns, &groups)) }
         (render_left_names(page.status))
+        @if page.status.updates_unlisted { p.remark { (capitalize(UNLISTED_FOLLOW)) "." } }
         (render_footnote(page))
     };
     section("records", "Hostnames", &content)
 }
 
-/// Splits the rows into the visible and the folded ones. A hostname has a row for each account, and
-/// these stay together.
-fn fold(rows: Vec<NameRow<'_>>) -> (Vec<NameRow<'_>>, Vec<NameRow<'_>>) {
-    let mut names = group(rows.into_iter().map(|row| (row.name(), row)));
+/// Groups the rows by domain. Those with a problem form groups of their own, which come first.
+fn group_rows(rows: Vec<NameRow<'_>>) -> Vec<(GroupKey, Vec<NameRow<'_>>)> {
+    let keyed = rows.into_iter().map(|row| {
+        let is_fine = !row.worst().condition().is_problem();
+        (GroupKey { is_fine, domain: row.domain() }, row)
+    });
 
-    let mut folded = Vec::new();
-    if names.len() > 2 * VISIBLE_NAMES {
-        names.sort_by_key(|(_, rows)| !rows.iter().any(|row| row.worst().condition().is_problem()));
-        folded = names.split_off(VISIBLE_NAMES);
+    let mut groups = group(keyed);
+    groups.sort_by(|(first, _), (second, _)| first.cmp(second));
+    for (key, rows) in &mut groups {
+        rows.sort_by_key(|row| row.name() != key.domain);
     }
+    groups
+}
 
-    let visible = names.into_iter().flat_map(|(_, rows)| rows).collect();
-    (visible, folded.into_iter().flat_map(|(_, rows)| rows).collect())
+fn render_heading(key: &GroupKey, rows: &[NameRow<'_>], columns: usize) -> Markup {
+    let names = words::pluralize(rows.iter().map(NameRow::name).unique().count(), "hostname");
+    html! {
+        tr.domain role="row" {
+            td role="cell" colspan=(columns) {
+                h3 {
+                    (text(&to_unicode(&key.domain))) " "
+                    @if key.is_fine { span.quiet { (names) } } @else {
+                        span.quiet.bad { (names) " with a problem" }
+                    }
+                }
+            }
+        }
+    }
 }
 
 /// The hostnames of apps that are left alone. Those with the same reason are folded into one line.
@@ -108,7 +143,8 @@ pub(super) fn render_name(page: PageContent<'_>, account: &str) -> Markup {
 
     html! {
         div.card.panel {
-            p.headline { (row.render_state(page)) }
+            p.headline { (row.render_state(page)) (render_evidence(page, &row.0)) }
+            (render_impact(page))
             dl.facts {
                 dt { "IP address" } dd.values { (row.render_values()) }
                 @if row.is_proxied() { dt { "Proxy" } dd { (row.render_badge()) } }
@@ -154,6 +190,12 @@ impl<'a> NameRow<'a> {
         &self.0[0].record.name
     }
 
+    /// The zone, which is unknown until the provider has been read.
+    fn domain(&self) -> String {
+        let zone = self.0.iter().find_map(|record| record.zone.clone());
+        zone.unwrap_or_else(|| guess_zone(self.name()))
+    }
+
     fn worst(&self) -> &'a RecordStatus {
         self.0
             .iter()
@@ -161,11 +203,19 @@ impl<'a> NameRow<'a> {
             .expect("invariant: a row has a record")
     }
 
-    fn render(&self, page: PageContent<'_>, has_account: bool) -> Markup {
+    fn render(&self, page: PageContent<'_>, layout: TableLayout) -> Markup {
         let RecordStatus { record, service, .. } = self.worst();
         let name = text(&to_unicode(&record.name));
+        let impact = FailureImpact::of_hostname(&self.0).filter(|_| layout.has_impacts);
+        // Only the provider can verify a proxied record, so it is normal that this was a while ago.
+        let visible_in_dns =
+            self.0.iter().copied().filter(|record| !record.is_hidden_by_proxy()).collect_vec();
+
+        // On a phone, a long table leaves out what the top of the page has already said.
+        let is_compact = layout.has_headings && !layout.has_accounts && self.is_ordinary(page);
+
         html! {
-            tr role="row" {
+            tr.compact[is_compact] role="row" {
                 th.name role="rowheader" scope="row" {
                     @if page.frame.is_for_owner() && service.is_none() {
                         a href=(name_address(&record.account, &record.name)) { (name) }
@@ -176,11 +226,27 @@ impl<'a> NameRow<'a> {
                     @if let Some(service) = service { " " small.quiet { (text(&service.title)) } }
                 }
                 td.values role="cell" { (self.render_values()) }
-                @if has_account { td.account role="cell" { (text(&record.account)) } }
-                td.status role="cell" { (self.render_state(page)) }
+                @if layout.has_accounts { td.account role="cell" { (text(&record.account)) } }
+                td.status role="cell" {
+                    (self.render_state(page))
+                    @if let Some(impact) = impact { (render_note(&impact.label(page.now))) }
+                    (render_evidence(page, &visible_in_dns))
+                }
                 td.changed role="cell" { (self.render_last_change(page)) }
             }
         }
+    }
+
+    /// Whether all records are up to date with the public addresses.
+    fn is_ordinary(&self, page: PageContent<'_>) -> bool {
+        let is_public = |value: &String| {
+            let mut addresses = page.status.addresses.iter().filter_map(|status| status.address);
+            addresses.any(|address| value.parse() == Ok(address))
+        };
+        self.0.iter().all(|record| {
+            record.condition() == RecordCondition::UpToDate
+                && record.values.iter().flatten().all(is_public)
+        })
     }
 
     fn is_proxied(&self) -> bool {
@@ -199,7 +265,7 @@ impl<'a> NameRow<'a> {
             @if published.is_empty() { span.quiet { "none" } }
             @for record in published {
                 div {
-                    @if !matches!(record.record.rtype.as_str(), "A" | "AAAA") {
+                    @if !record.is_address() {
                         small.quiet { (text(&record.record.rtype)) } " "
                     }
                     @for one in record.values.iter().flatten() { (value(one)) " " }
@@ -241,14 +307,10 @@ impl<'a> NameRow<'a> {
         let incomplete = confirmations
             .filter(|confirmation| confirmation.is_incomplete())
             .map(confirmation_text);
-        let evidence =
-            self.0.iter().filter_map(|record| listed_evidence(page.status, record, page.now));
 
         html! {
             (icon.with_text(state))
-            @for remark in incomplete.chain(evidence).unique() {
-                " " small.quiet.note { (capitalize(&text(&remark))) }
-            }
+            @for remark in incomplete.unique() { (render_note(&remark)) }
         }
     }
 
@@ -256,6 +318,17 @@ impl<'a> NameRow<'a> {
         let changed = self.0.iter().filter_map(|record| record.changed).max();
         changed.map_or_else(|| html! { span.quiet { "not changed yet" } }, |at| ago(page, at))
     }
+}
+
+/// How it is known that these records are up to date, unless the last check has seen them in DNS.
+fn render_evidence(page: PageContent<'_>, records: &[&RecordStatus]) -> Markup {
+    let remarks = records.iter().filter_map(|one| listed_evidence(page.status, one, page.now));
+    html! { @for remark in remarks.unique() { (render_note(&remark)) } }
+}
+
+/// A line below the state.
+fn render_note(remark: &str) -> Markup {
+    html! { " " small.quiet.note { (capitalize(&text(remark))) } }
 }
 
 fn describe_source(source: &str) -> String {

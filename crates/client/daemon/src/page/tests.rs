@@ -14,6 +14,7 @@ use dynflare_report::status::{
 };
 use ring::digest;
 
+mod hostnames;
 mod incidents;
 
 /// A text that would run a script if it were not escaped. The tests use it for every external text.
@@ -109,12 +110,7 @@ fn hostile() -> (DaemonStatus, Vec<HistoryEvent>) {
     let change = HistoryEventDetails::Changed { from: Some(vec![hostile()]), to: vec![hostile()] };
     let failure = HistoryEventDetails::Failing { times: 1, since: 5, cause: hostile(), hint: None };
     let event = [change, failure, HistoryEventDetails::Refused { cause: hostile(), hint: None }];
-    let event = event.map(|details| HistoryEvent {
-        at: 5,
-        record: Some(record.clone()),
-        details,
-        ballots: Vec::new(),
-    });
+    let event = event.map(|details| HistoryEvent::new(5, Some(record.clone()), details));
     (status, event.to_vec())
 }
 
@@ -140,18 +136,6 @@ fn shown(status: &DaemonStatus, events: &[HistoryEvent]) -> String {
 
 fn shown_to_owner(status: &DaemonStatus) -> String {
     shown_to(PageViewer::Owner, status, &[], status_page)
-}
-
-#[test]
-fn a_hostname_at_two_accounts_counts_once_among_the_folded_ones() {
-    let mut records = Vec::new();
-    for number in 0..25 {
-        let public = up_to_date(&format!("app{number}"));
-        let mut local = public.clone();
-        local.record.account = "pihole".into();
-        records.extend([public, local]);
-    }
-    assert!(shown(&checked(records), &[]).contains(">20 more hostnames<"));
 }
 
 #[test]
@@ -729,10 +713,7 @@ fn the_timeline_only_has_changes_of_the_address() {
         "{text}"
     );
     assert_eq!(text.matches("used for").count(), 2, "{text}");
-    assert!(
-        text.contains("Changed b") && text.contains("198.51.100.9 → 192.168.1.5 c.example.org"),
-        "{text}"
-    );
+    assert!(text.contains("Changed c 198.51.100.9 → 192.168.1.5 c.example.org"), "{text}");
 }
 
 #[test]

@@ -1,8 +1,8 @@
-//! The timeline of up to 30 days: a row of bars that changes its colour with each new address, and
-//! is red where updates have failed. Each part has a tooltip, which needs no script.
+//! The timeline of up to 30 days: a row of green bars that changes its shade with each new address,
+//! and is red where updates have failed. Each part has a tooltip, which needs no script.
 //!
 //! It only shows what the history and the status know. Dynflare does not record when it runs, so
-//! this is no uptime, and nothing in it is green.
+//! green means that no problem was reported, and is no uptime.
 
 mod bars;
 #[cfg(test)]

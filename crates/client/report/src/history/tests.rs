@@ -33,7 +33,7 @@ fn event(at: u64) -> HistoryEvent {
         from: Some(vec!["192.0.2.1".into()]),
         to: vec!["203.0.113.7".into()],
     };
-    HistoryEvent { at, record: Some(record), details, ballots: Vec::new() }
+    HistoryEvent::new(at, Some(record), details)
 }
 
 #[test]

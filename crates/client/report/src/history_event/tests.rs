@@ -9,10 +9,7 @@ fn every_kind_of_event_is_one_sentence() {
         name: "home.example.org".into(),
         rtype: "A".into(),
     };
-    let sentence = |details| {
-        HistoryEvent { at: 10_000, record: Some(subject.clone()), details, ballots: Vec::new() }
-            .sentence()
-    };
+    let sentence = |details| HistoryEvent::new(10_000, Some(subject.clone()), details).sentence();
     let values =
         |values: &[&str]| values.iter().map(|value| (*value).to_owned()).collect::<Vec<_>>();
     let changed = |from: &[&str], to: &[&str]| {
@@ -57,12 +54,7 @@ fn every_kind_of_event_is_one_sentence() {
         }),
         "home.example.org A at cloudflare: up to date again after 2 hours"
     );
-    let program = HistoryEvent {
-        at: 1,
-        record: None,
-        details: HistoryEventDetails::Config { cause },
-        ballots: Vec::new(),
-    };
+    let program = HistoryEvent::new(1, None, HistoryEventDetails::Config { cause });
     assert_eq!(
         program.sentence(),
         "the new configuration is invalid; the previous one stays active until a restart: \
@@ -88,7 +80,7 @@ fn events_can_be_serialized_and_parsed() {
             said: "2001:db8::1".into(),
             took_ms: Some(84),
         };
-        let event = HistoryEvent { at: 7, record: None, details, ballots: vec![ballot] };
+        let event = HistoryEvent { ballots: vec![ballot], ..HistoryEvent::new(7, None, details) };
         let text = serde_json::to_string(&event).expect("the event can be serialized");
         assert_eq!(
             serde_json::from_str::<HistoryEvent>(&text).expect("the event can be parsed"),

@@ -289,6 +289,7 @@ fn text(status: &DaemonStatus, detail: DetailLevel) -> String {
 #[test]
 fn the_text_begins_with_the_result_and_lists_errors_before_the_records() {
     let expected = "1 of 2 hostnames failing · last checked 10 seconds ago, next check in 5 minutes
+cannot tell whether www.example.org still has the right IP address
 error: cannot \
          update www.example.org A at cloudflare
   cause: the token was rejected [2J
@@ -302,6 +303,19 @@ error: cannot \
 IPv4 203.0.113.7 · no \
          IPv6 over fibre";
     assert_eq!(text(&everything(), DetailLevel::All), expected);
+}
+
+#[test]
+fn names_the_lookups_between_the_checks_only_while_there_are_any() {
+    let line = "\nbetween checks, Dynflare watches your IP address every 30 seconds";
+    for (sentinel_interval, interval, is_named) in
+        [(Some(30), 300, true), (Some(30), 30, false), (None, 300, false)]
+    {
+        let status = DaemonStatus { sentinel_interval, interval: Some(interval), ..everything() };
+        let json = serde_json::to_string(&status).expect("the report can be serialized");
+        let received = serde_json::from_str(&json).expect("the report can be parsed");
+        assert_eq!(text(&received, DetailLevel::All).ends_with(line), is_named);
+    }
 }
 
 #[test]

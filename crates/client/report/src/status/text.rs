@@ -10,8 +10,9 @@ use crate::left_behind::LeftBehindNote;
 use crate::record_problem::{ListLength, WAITS_FOR_USER, describe_records};
 use crate::status::name_rows::name_rows;
 use crate::status::{
-    AddressStatus, AddressVerdict, ConfirmationState, DaemonProblem, DaemonStatus, RecordCondition,
-    RecordStatus, ServiceStatus, TriggerStatus, confirmation_text, describe_confirmation,
+    AddressStatus, AddressVerdict, ConfirmationState, DaemonProblem, DaemonStatus, FailureImpact,
+    ImpactGroup, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus, UNLISTED_FOLLOW,
+    confirmation_text, describe_confirmation,
 };
 use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
@@ -20,7 +21,7 @@ use crate::words::{format_count, group, pluralize};
 use dynflare_core::dns_finding::DnsObstacle;
 use dynflare_core::scheduler::RoundCause;
 use dynflare_messages::clean::Cleaner;
-use dynflare_messages::duration::format_rounded_duration;
+use dynflare_messages::duration::{format_rounded_duration, format_wait};
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
@@ -32,6 +33,7 @@ use std::collections::BTreeMap;
 /// 1970-01-01 UTC.
 pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<Block> {
     let mut blocks = vec![Block::Text(headline(status, now))];
+    blocks.extend(impact_lines(status, now));
     if let Some(lease) = &status.lease
         && lease.cause.is_none()
     {
@@ -41,6 +43,7 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
 
     if detail >= DetailLevel::Verbose {
         blocks.extend(record_table(status, now));
+        blocks.extend(unlisted_line(status));
         blocks.extend(left_names(status, detail));
         blocks.extend(address_notes::text::block(&status.other_addresses, detail));
         blocks.extend(status.left_behind.iter().flat_map(LeftBehindNote::blocks));
@@ -49,6 +52,7 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
         blocks.push(Block::Text(daemon_text(status, now)));
     } else {
         blocks.extend(record_list(status, now));
+        blocks.extend(unlisted_line(status));
         blocks.extend(left_names(status, detail));
         blocks.extend(address_notes::text::block(&status.other_addresses, detail));
         blocks.extend(status.left_behind.iter().flat_map(LeftBehindNote::blocks));
@@ -58,6 +62,11 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
         status.addresses.iter().map(|address| address_text(status, address)).join(" · ");
     if !addresses.is_empty() {
         blocks.push(Block::Text(addresses));
+    }
+    if let Some(interval) = status.watch_interval() {
+        let interval = format_wait(interval);
+        let text = format!("between checks, Dynflare watches your IP address every {interval}");
+        blocks.push(Block::Text(text));
     }
     blocks
 }
@@ -91,8 +100,10 @@ pub fn last_run_blocks(
     let last =
         status.round.as_ref().map(|round| format!(" · last run {}", format_ago(round.at, now)));
     blocks.push(Block::Text(state + &last.unwrap_or_default()));
+    blocks.extend(impact_lines(status, now));
     blocks.extend(problem_block(status, problems, now, detail));
     blocks.extend(record_list(status, now));
+    blocks.extend(unlisted_line(status));
     blocks.extend(left_names(status, detail));
     blocks.extend(address_notes::text::block(&status.other_addresses, detail));
     blocks.extend(status.left_behind.iter().flat_map(LeftBehindNote::blocks));
@@ -109,6 +120,22 @@ pub fn last_run_blocks(
 
     blocks.push(Block::Text(reason.to_owned()));
     blocks
+}
+
+/// Whether the failing hostnames still have the right address.
+fn impact_lines(status: &DaemonStatus, now: u64) -> Vec<Block> {
+    let line = |group: &ImpactGroup<'_>| {
+        let sentence = clean(group.sentence(now));
+        Block::Text(match group.impact {
+            FailureImpact::WrongAddress { .. } => Style::Bad.paint(sentence),
+            FailureImpact::RightAddress | FailureImpact::Unknown => sentence,
+        })
+    };
+    ImpactGroup::all(status).iter().map(line).collect()
+}
+
+fn unlisted_line(status: &DaemonStatus) -> Option<Block> {
+    status.updates_unlisted.then(|| Block::Text(UNLISTED_FOLLOW.to_owned()))
 }
 
 /// All problems. `general` are those that concern no single record. Their warnings come last,
@@ -349,9 +376,16 @@ pub fn next_step(
 /// there are several.
 fn record_list(status: &DaemonStatus, now: u64) -> Vec<Block> {
     let records = name_rows(status, |record| evidence_text(status, record, now).is_some());
+    // The lines below the headline only count the hostnames.
+    let has_several_impacts = ImpactGroup::all(status).len() > 1;
+
     let mut rows = Vec::new();
     for record in &records {
-        let state = with_service(listed_state(status, record, now), record);
+        let mut state = listed_state(status, record, now);
+        if has_several_impacts && let Some(impact) = FailureImpact::of_hostname(&[record]) {
+            state = format!("{state} · {}", impact.label(now));
+        }
+        let state = with_service(state, record);
         rows.push((&record.record, clean(values_text(record)), state));
     }
     for note in &status.other_addresses {

@@ -167,14 +167,10 @@ mod tests {
     /// Values are separated by spaces, and `?` means that they are unknown.
     fn findings(changes: &[(&str, &str)]) -> Vec<(ProblemLevel, String)> {
         let words = |text: &str| text.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
-        let history_event = changes.iter().rev().zip(1..).map(|((from, to), hours)| HistoryEvent {
-            at: NOW - hours * 3600,
-            record: Some(event().identity()),
-            details: HistoryEventDetails::Changed {
-                from: (*from != "?").then(|| words(from)),
-                to: words(to),
-            },
-            ballots: vec![],
+        let history_event = changes.iter().rev().zip(1..).map(|((from, to), hours)| {
+            let from = (*from != "?").then(|| words(from));
+            let details = HistoryEventDetails::Changed { from, to: words(to) };
+            HistoryEvent::new(NOW - hours * 3600, event().identity(), details)
         });
         let mut history: Vec<HistoryEvent> = history_event.collect();
         history.reverse();

@@ -284,7 +284,7 @@ fn news(details: HistoryEventDetails) -> HistoryEvent {
         name: "home.example.org".into(),
         rtype: "A".into(),
     };
-    HistoryEvent { at: EXAMPLE_TIME + 3 * 3600, record: Some(record), details, ballots: vec![] }
+    HistoryEvent::new(EXAMPLE_TIME + 3 * 3600, Some(record), details)
 }
 
 fn examples() -> Vec<HistoryEvent> {

@@ -1,7 +1,23 @@
-//! Reads from the events and the status of each record when it has failed, and why.
+//! Finds out when each record has failed.
+//!
+//! **The rule:** each recovery ends one failure, and says when that began. The alarms since then
+//! give its causes. After the last recovery, a record only fails if the status says so. An alarm
+//! that belongs to neither is a failure with an unknown end.
+//!
+//! | time | event of the record | failure |
+//! |---|---|---|
+//! | 9:05 | alarm: offline since 9:00 | 9:00 to 11:00, with two causes |
+//! | 9:30 | alarm: the token was rejected | the same |
+//! | 11:00 | recovery from the failure since 9:00 | the same |
+//! | 14:05 | alarm: offline since 14:00 | since 14:00, if the record still fails |
+//!
+//! An *alarm* is the event for a notification that updates fail or are refused. If DNS is wrong
+//! although no update fails, there is a warning in its place. The search for apps is treated like a
+//! record: its events are those without one.
 
 use crate::page::PageContent;
-use crate::page::incidents::{IncidentCause, IncidentKind, IncidentState};
+use crate::page::incidents::causes::{IncidentCause, read_causes};
+use crate::page::incidents::{IncidentKind, IncidentState};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::{RecordCondition, RecordStatus};
@@ -21,6 +37,42 @@ pub(super) struct RecordFailure<'a> {
     pub(super) events: Vec<&'a HistoryEvent>,
 }
 
+/// The failures of all records.
+pub(super) fn find_failures(page: PageContent<'_>) -> Vec<RecordFailure<'_>> {
+    let mut failures = Vec::new();
+
+    // The events of each record since its last recovery.
+    let mut latest = BTreeMap::new();
+    for (record, events) in group(page.events.iter().map(|event| (event.record.as_ref(), event))) {
+        let mut earlier = Vec::new();
+        for event in events {
+            if let HistoryEventDetails::Recovered { since, .. } = event.details {
+                failures.push(ended_failure(event, since, &earlier));
+                failures.extend(unfinished_failures(&earlier, Some(since)));
+                earlier.clear();
+            } else {
+                earlier.push(event);
+            }
+        }
+        latest.insert(record, earlier);
+    }
+
+    let events_of = |record| latest.get(&record).map_or(&[][..], Vec::as_slice);
+    let mut lasting = Vec::new();
+    for status in &page.status.records {
+        lasting.extend(lasting_failure(page, status, events_of(Some(&status.record))));
+    }
+    lasting.extend(lasting_search_failure(page, events_of(None)));
+
+    let starts: BTreeMap<_, _> = lasting.iter().map(|one| (one.record, one.time.start)).collect();
+    for (record, events) in &latest {
+        failures.extend(unfinished_failures(events, starts.get(record).copied()));
+    }
+
+    failures.extend(lasting);
+    failures
+}
+
 impl<'a> RecordFailure<'a> {
     /// The failure during this time, with the causes from those events that belong to it.
     fn new(
@@ -30,165 +82,125 @@ impl<'a> RecordFailure<'a> {
         events: &[&'a HistoryEvent],
     ) -> Self {
         let own = events.iter().copied().filter(|event| belongs_to(event, time.start));
-        let mut reports = own.clone().filter(|event| is_alarm(event)).collect_vec();
+        let alarms = own.clone().filter(|event| is_alarm(event)).collect_vec();
+        let first_warning = own.filter(|event| event.details.is_warning()).take(1).collect_vec();
 
-        let kind = match record {
-            None => IncidentKind::FailedSearch,
-            Some(_) if reports.is_empty() => IncidentKind::WrongRecords,
-            Some(_) => IncidentKind::FailedUpdates,
+        let (kind, reports) = match record {
+            None => (IncidentKind::FailedSearch, alarms),
+            Some(_) if alarms.is_empty() => (IncidentKind::WrongRecords, first_warning),
+            Some(_) => (IncidentKind::FailedUpdates, alarms),
         };
-        if reports.is_empty() {
-            reports.extend(own.filter(|event| event.details.is_warning()).take(1));
-        }
-
         let causes = read_causes(&reports, &time);
         Self { record, kind, state, time, causes, events: reports }
     }
-
-    /// The failure that this recovery has ended. `earlier` are the record's events before it.
-    fn ended(recovery: &'a HistoryEvent, since: u64, earlier: &[&'a HistoryEvent]) -> Self {
-        let record = recovery.record.as_ref();
-        let mut failure = Self::new(record, IncidentState::Ended, since..recovery.at, earlier);
-
-        let from_alarm =
-            earlier.iter().skip_while(|event| !(is_alarm(event) && belongs_to(event, since)));
-        failure.events.extend(from_alarm.filter(|event| event.new_address().is_some()));
-
-        // That a record is skipped now needs an entry of its own.
-        if matches!(recovery.details, HistoryEventDetails::Recovered { skipped: false, .. }) {
-            failure.events.push(recovery);
-        }
-        failure
-    }
-
-    /// The failure that the status shows. `events` are those since the record's last recovery.
-    fn current(
-        page: PageContent<'_>,
-        status: &'a RecordStatus,
-        events: &[&'a HistoryEvent],
-    ) -> Option<Self> {
-        let condition = status.condition();
-        if !condition.is_failure() && condition != RecordCondition::Outdated {
-            return None;
-        }
-
-        let since = start_of_current_failure(page, status, events)?;
-        let mut failure =
-            Self::new(Some(&status.record), IncidentState::Lasts, since..page.now, events);
-        let is_line_down = page.status.addresses.iter().any(|address| address.is_down_for(status));
-        if condition == RecordCondition::Failing || is_line_down {
-            failure.kind = IncidentKind::FailedUpdates;
-        }
-
-        // Not every cause has an event, so the status can know another one.
-        if let Some((text, _)) = status.problems().next() {
-            let start = if failure.causes.is_empty() { since } else { page.now };
-            let cause = IncidentCause { text, time: start..page.now };
-            if failure.causes.last().is_none_or(|last| last.short_text() != cause.short_text()) {
-                failure.causes.push(cause);
-            }
-        }
-        Some(failure)
-    }
-
-    /// The search for apps, if it still fails after these events.
-    fn current_search(page: PageContent<'_>, events: &[&'a HistoryEvent]) -> Option<Self> {
-        page.status.failure()?;
-        let alarm = events.iter().rfind(|event| is_alarm(event))?;
-        Some(Self::new(None, IncidentState::Lasts, alarm_start(alarm)..page.now, events))
-    }
 }
 
-/// The failures of all records.
-pub(super) fn find_failures(page: PageContent<'_>) -> Vec<RecordFailure<'_>> {
-    let mut statuses: BTreeMap<&RecordIdentity, &RecordStatus> =
-        page.status.records.iter().map(|record| (&record.record, record)).collect();
+/// The failure that this recovery has ended. `earlier` are the record's events before it.
+fn ended_failure<'a>(
+    recovery: &'a HistoryEvent,
+    since: u64,
+    earlier: &[&'a HistoryEvent],
+) -> RecordFailure<'a> {
+    let record = recovery.record.as_ref();
+    let mut failure = RecordFailure::new(record, IncidentState::Ended, since..recovery.at, earlier);
 
-    let mut failures = Vec::new();
-    for (record, events) in group(page.events.iter().map(|event| (event.record.as_ref(), event))) {
-        let mut rest = events.as_slice();
-        while let Some((index, since)) = find_recovery(rest) {
-            let failure = RecordFailure::ended(rest[index], since, &rest[..index]);
-            failures.extend(other_alarms(&rest[..index], Some(since)));
-            failures.push(failure);
-            rest = &rest[index + 1..];
-        }
+    // A connection often returns with a new address, which is part of the same story.
+    let is_own_alarm = |event: &HistoryEvent| is_alarm(event) && belongs_to(event, since);
+    let since_alarm = earlier.iter().skip_while(|event| !is_own_alarm(event));
+    failure.events.extend(since_alarm.filter(|event| event.new_address().is_some()));
 
-        let current = match record {
-            Some(record) => statuses
-                .remove(record)
-                .and_then(|status| RecordFailure::current(page, status, rest)),
-            None => RecordFailure::current_search(page, rest),
-        };
-        failures.extend(other_alarms(rest, current.as_ref().map(|failure| failure.time.start)));
-        failures.extend(current);
+    // If the record is skipped now, the user would otherwise think that it is updated again.
+    let is_skipped =
+        matches!(recovery.details, HistoryEventDetails::Recovered { skipped: true, .. });
+    if !is_skipped {
+        failure.events.push(recovery);
+    }
+    failure
+}
+
+/// The failure that the status shows. `events` are those since the record's last recovery.
+fn lasting_failure<'a>(
+    page: PageContent<'_>,
+    status: &'a RecordStatus,
+    events: &[&'a HistoryEvent],
+) -> Option<RecordFailure<'a>> {
+    let condition = status.condition();
+    if !condition.is_failure() && condition != RecordCondition::Outdated {
+        return None;
     }
 
-    // These records have no events.
-    let others = statuses.into_values();
-    failures.extend(others.filter_map(|status| RecordFailure::current(page, status, &[])));
-    failures
+    let time = start_of_lasting_failure(page, status, events)?..page.now;
+    let mut failure = RecordFailure::new(Some(&status.record), IncidentState::Lasts, time, events);
+
+    // The alarm only follows after several attempts, but the status knows at once.
+    let is_line_down = page.status.addresses.iter().any(|address| address.is_down_for(status));
+    if condition == RecordCondition::Failing || is_line_down {
+        failure.kind = IncidentKind::FailedUpdates;
+    }
+    add_latest_cause(&mut failure, status);
+    Some(failure)
 }
 
-/// The position of the first recovery, and the start of its failure.
-fn find_recovery(events: &[&HistoryEvent]) -> Option<(usize, u64)> {
-    events.iter().enumerate().find_map(|(index, event)| match event.details {
-        HistoryEventDetails::Recovered { since, .. } => Some((index, since)),
-        _ => None,
-    })
-}
-
-/// The alarms that do not belong to the failure with this start. Their end is unknown.
-fn other_alarms<'a>(events: &[&'a HistoryEvent], since: Option<u64>) -> Vec<RecordFailure<'a>> {
-    let is_other = |event: &HistoryEvent| !since.is_some_and(|since| belongs_to(event, since));
-    let failure = |alarm: &'a HistoryEvent| {
-        let time = alarm_start(alarm)..alarm.at;
-        RecordFailure::new(alarm.record.as_ref(), IncidentState::EndUnknown, time, &[alarm])
-    };
-    events.iter().copied().filter(|event| is_alarm(event) && is_other(event)).map(failure).collect()
-}
-
-/// When the failure in the status began. After a restart, only its alarm knows that.
-fn start_of_current_failure(
+/// When the failure in the status began. The status only knows the time since the daemon's start,
+/// so an alarm can know an earlier one.
+fn start_of_lasting_failure(
     page: PageContent<'_>,
     status: &RecordStatus,
     events: &[&HistoryEvent],
 ) -> Option<u64> {
+    // An alarm is about an earlier failure if the record has been changed or up to date since.
     let since_last_change = events.iter().rev().take_while(|event| !event.details.is_changed());
-    let has_not_worked_since =
-        |alarm: &HistoryEvent| status.since <= alarm.at.max(page.status.started);
-    let alarms = since_last_change.filter(|event| is_alarm(event) && has_not_worked_since(event));
+    let still_applies = |alarm: &HistoryEvent| status.since <= alarm.at.max(page.status.started);
+    let alarms = since_last_change.filter(|event| is_alarm(event) && still_applies(event));
 
-    let mut start = Some(status.since).filter(|since| *since > 0);
-    for alarm in alarms {
-        if alarm.details.is_failing() {
-            return Some(alarm_start(alarm));
-        }
-        start = Some(start.unwrap_or(alarm.at).min(alarm.at));
-    }
-    start
+    // A refusal does not say when its failure began, so the earliest known time counts.
+    let known_start = alarms.clone().find(|alarm| alarm.details.is_failing());
+    let in_status = Some(status.since).filter(|since| *since > 0);
+    let earliest = alarms.map(|alarm| alarm.at).chain(in_status).min();
+    known_start.map(|alarm| alarm_start(alarm)).or(earliest)
 }
 
-/// Each cause lasts until the next report. The first one starts with the failure.
-fn read_causes<'a>(reports: &[&'a HistoryEvent], time: &Range<u64>) -> Vec<IncidentCause<'a>> {
-    let checks = reports.chunk_by(|first, second| first.at == second.at).collect_vec();
+/// Adds the cause from the status, if no alarm has it. One temporary error can give way to another
+/// without a second alarm.
+fn add_latest_cause<'a>(failure: &mut RecordFailure<'a>, status: &'a RecordStatus) {
+    let Some((text, _)) = status.problems().next() else { return };
+    let Range { start, end: now } = failure.time;
+    let latest = IncidentCause { text, short: status.short_cause(text), time: now..now };
 
-    let mut causes: Vec<IncidentCause<'a>> = Vec::new();
-    for (index, check) in checks.iter().enumerate() {
-        let start = if index == 0 { time.start } else { check[0].at };
-        let end = checks.get(index + 1).map_or(time.end, |next| next[0].at);
-
-        for text in check.iter().copied().filter_map(|report| report.details.cause()) {
-            match causes.last_mut() {
-                Some(last) if last.text == text => last.time.end = end,
-                _ => causes.push(IncidentCause { text, time: start..end }),
-            }
-        }
+    match failure.causes.last() {
+        None => failure.causes.push(IncidentCause { time: start..now, ..latest }),
+        Some(last) if !last.is_like(&latest) => failure.causes.push(latest),
+        Some(_) => {}
     }
-    causes
 }
 
-/// Whether the event reports a failure, or that it has turned into one that needs the user.
+/// The search for apps, if it still fails after these events.
+fn lasting_search_failure<'a>(
+    page: PageContent<'_>,
+    events: &[&'a HistoryEvent],
+) -> Option<RecordFailure<'a>> {
+    page.status.failure()?;
+    let alarm = events.iter().rfind(|event| is_alarm(event))?;
+    Some(RecordFailure::new(None, IncidentState::Lasts, alarm_start(alarm)..page.now, events))
+}
+
+/// One failure for each alarm that does not belong to the failure with the start `known`. Its
+/// recovery is missing, for example because the user has removed the hostname.
+fn unfinished_failures<'a>(
+    events: &[&'a HistoryEvent],
+    known: Option<u64>,
+) -> Vec<RecordFailure<'a>> {
+    let mut failures = Vec::new();
+    for &event in events {
+        if is_alarm(event) && !known.is_some_and(|start| belongs_to(event, start)) {
+            let record = event.record.as_ref();
+            let time = alarm_start(event)..event.at;
+            failures.push(RecordFailure::new(record, IncidentState::EndUnknown, time, &[event]));
+        }
+    }
+    failures
+}
+
 fn is_alarm(event: &HistoryEvent) -> bool {
     event.details.is_failing() || event.details.is_refused()
 }

@@ -170,3 +170,118 @@ fn only_the_reply_of_a_server_is_folded_away() {
         assert!(page.contains(&format!("First error: {visible}")), "{page}");
     }
 }
+
+fn of_ipv6(mut event: HistoryEvent) -> HistoryEvent {
+    "AAAA".clone_into(&mut event.record.as_mut().expect("a record").rtype);
+    event
+}
+
+#[test]
+fn a_failure_is_listed_once_if_ipv4_was_down_first() {
+    let token = "the token was rejected";
+    let events = [
+        alarm("a", 0, "IPv4 is down"),
+        refusal("a", 1200, token),
+        of_ipv6(refusal("a", 1200, token)),
+        of_ipv6(refusal("only-ipv6", 1500, token)),
+        recovery("a", 0, 30_000),
+        of_ipv6(recovery("a", 1200, 30_000)),
+        of_ipv6(recovery("only-ipv6", 1500, 30_000)),
+    ];
+
+    assert_eq!(
+        entries(up_to_date("a"), &events),
+        ["Updates failed for 8 hours. For 20 minutes: IPv4 is down. For 8 hours: the token was \
+          rejected. 2 hostnames"]
+    );
+}
+
+#[test]
+fn unrelated_failures_stay_apart_although_they_overlap() {
+    let events = [
+        alarm("a", 0, "it is locked"),
+        alarm("b", 1200, "it is down"),
+        recovery("b", 1200, 1800),
+        recovery("a", 0, 30_000),
+    ];
+    assert_eq!(entries(up_to_date("a"), &events).len(), 2);
+}
+
+#[test]
+fn causes_are_compared_by_their_saved_short_form() {
+    let short_cause = Some("it is down".to_owned());
+    let events =
+        [HistoryEvent { short_cause: short_cause.clone(), ..alarm("a", 10, "it is down [502]") }];
+    let cause = "it is down [503]";
+    let explanations = vec![Explanation { short_cause, ..Explanation::of_texts(cause, None) }];
+    let record = RecordStatus { cause: Some(cause.into()), explanations, ..failing("a") };
+
+    assert_eq!(
+        entries(record, &events),
+        ["Updates have been failing for 90 seconds. First error: it is down. Details It is down \
+          [502] a.example.org"]
+    );
+}
+
+#[test]
+fn a_task_for_several_hostnames_is_one_entry_with_its_changes() {
+    let added = |name| {
+        let summary = format!("added {name}.example.org");
+        let details =
+            HistoryEventDetails::Task { summary, records: vec![subject(name)], removed: vec![] };
+        HistoryEvent::new(50, None, details)
+    };
+    let changes = ["a", "b"].map(|name| change(name, 48, "192.168.1.2"));
+    let events = [changes, ["a", "b"].map(added)].concat();
+
+    assert_eq!(
+        entries(up_to_date("a"), &events),
+        ["Added a.example.org and b.example.org Set to 192.168.1.2 2 hostnames"]
+    );
+
+    // A check has saved its vote, so this change is not the task's.
+    let events = [HistoryEvent { had_ballots: true, ..events[0].clone() }, added("a")];
+    assert_eq!(entries(up_to_date("a"), &events).len(), 2);
+}
+
+/// Version 0.11.0 has written this history: a first run, two tasks, and two changes of the address,
+/// of which the second had to wait for a valid token.
+#[test]
+fn a_history_of_an_earlier_version_keeps_its_past() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let file = folder.path().join(dynflare_report::history::FILE_NAME);
+    std::fs::write(file, include_str!("history-0.11.jsonl")).expect("the folder is writable");
+    let recent = RecentEvents::new(Some(folder.path().to_owned()));
+    let events = &*recent.read();
+
+    let status = &checked(vec![up_to_date("home")]);
+    let now = events.last().expect("an event").at + 1800;
+    let page = PageContent {
+        status,
+        events,
+        now,
+        clock: &TimeFormatter::utc(),
+        frame: &PageFrame::default(),
+    };
+    let text = |body: PageBody| visible_text(&format!("<body>{}", body.main.into_string()));
+
+    let overview = text(status_page(page));
+    assert!(overview.contains("has changed 2 times 1 problem reported"), "{overview}");
+    assert!(!overview.contains("192.168.1.2"), "{overview}");
+
+    let history = text(history_page(page));
+    let entries: Vec<_> = history.split(" UTC ").skip(1).collect();
+    let expected = [
+        "Updates failed for 5 seconds. First error: your Cloudflare token has expired or is \
+         invalid (HTTP 403, 9109). New IP address: 203.0.113.7",
+        "203.0.113.6 used for 7 seconds 3 hostnames",
+        "Added lan.example.org Created the record with 192.168.1.2",
+        "Added a.example.org and b.example.org Created the record with 203.0.113.5 2 hostnames",
+        "203.0.113.5 used for 10 seconds 3 hostnames",
+        "Created the record with 203.0.113.5 home.example.org",
+    ];
+    assert_eq!(entries.len(), expected.len(), "{history}");
+    for (entry, start) in entries.into_iter().zip(expected) {
+        assert!(entry.starts_with(start), "{entry}");
+    }
+}

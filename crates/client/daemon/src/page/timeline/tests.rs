@@ -48,7 +48,7 @@ fn started_at(started: u64) -> DaemonStatus {
 
 /// The changes of one record, which was created at the first time.
 fn changes(times: impl IntoIterator<Item = u64>) -> Vec<HistoryEvent> {
-    let address = |number: usize| vec![format!("10.0.{}.{}", number / 256, number % 256)];
+    let address = |number: usize| vec![format!("11.0.{}.{}", number / 256, number % 256)];
     let change = |(number, at): (usize, u64)| {
         let from = Some(number.checked_sub(1).map(address).unwrap_or_default());
         event(at, HistoryEventDetails::Changed { from, to: address(number) })
@@ -127,8 +127,8 @@ fn each_address_has_a_part_and_older_ones_are_left_out() {
     assert_eq!(
         tooltips(&timeline),
         [
-            "10.0.0.1 1970-03-02 00:00 UTC to 1970-04-05 00:00 UTC",
-            "10.0.0.2 Since 1970-04-05 00:00 UTC"
+            "11.0.0.1 1970-03-02 00:00 UTC to 1970-04-05 00:00 UTC",
+            "11.0.0.2 Since 1970-04-05 00:00 UTC"
         ]
     );
     assert!(timeline.contains(">The IP address has changed once<"), "{timeline}");
@@ -150,6 +150,54 @@ fn the_first_change_of_an_existing_record_has_a_part_for_both_addresses() {
         assert_eq!(tooltips(&timeline)[1], "203.0.113.5 Until 1970-04-10 23:50 UTC");
         assert!(timeline.contains(">The IP address has changed once<"), "{timeline}");
     }
+}
+
+#[test]
+fn the_correction_of_an_outdated_record_is_no_change_of_address() {
+    let from = Some(vec!["203.0.113.5".into()]);
+    let change = HistoryEventDetails::Changed { from, to: vec!["203.0.113.7".into()] };
+    let events = [HistoryEvent { is_correction: true, ..event(NOW - 600, change) }];
+
+    let timeline = timeline_of(&started_at(NOW - 600), &events);
+    assert_eq!(shapes(&timeline), ["unknown 50", "published 10"]);
+    assert!(timeline.contains("The IP address has not changed"), "{timeline}");
+}
+
+#[test]
+fn hostnames_with_other_addresses_neither_appear_nor_hide_a_change() {
+    // The first hostname is no longer configured, so only its address shows what it was.
+    for (source, address) in [
+        (None, "192.168.1.2"),
+        (Some("static:198.51.100.9"), "198.51.100.9"),
+        (Some("interface:wg0"), "198.51.100.9"),
+    ] {
+        let other = RecordIdentity { name: "other.example.org".into(), ..record().record };
+        let created = HistoryEventDetails::Changed { from: Some(vec![]), to: vec![address.into()] };
+        let mut events = vec![HistoryEvent::new(NOW - 3000, other.clone(), created)];
+        events.extend(changes([NOW - 3000, NOW - 600]));
+
+        let mut status = DaemonStatus { addresses: Vec::new(), ..started_at(NOW) };
+        if let Some(source) = source {
+            status.records.push(RecordStatus {
+                record: other,
+                source: Some(source.into()),
+                ..record()
+            });
+        }
+
+        let timeline = timeline_of(&status, &events);
+        assert_eq!(shapes(&timeline), ["unknown 10", "alternate 40", "published 10"]);
+        assert!(!timeline.contains(address), "{timeline}");
+    }
+}
+
+#[test]
+fn a_source_that_all_records_have_stands_for_the_connection() {
+    let records = vec![RecordStatus { source: Some("interface:ppp0".into()), ..record() }];
+    let status = DaemonStatus { records, ..DaemonStatus::default() };
+
+    let timeline = timeline_of(&status, &changes([NOW - 3000, NOW - 600]));
+    assert!(timeline.contains("The IP address has changed once"), "{timeline}");
 }
 
 #[test]

@@ -20,9 +20,8 @@ fn complete() -> Vec<HistoryEvent> {
         ballot("ifconfig", 6, "HTTP 500 \"\\ \u{fc}\"", None),
     ];
     let cause = || "the token was rejected".to_owned();
-    let record_event =
-        |at, details| HistoryEvent { at, record: Some(record()), details, ballots: vec![] };
-    let program_event = |at, details| HistoryEvent { at, record: None, details, ballots: vec![] };
+    let record_event = |at, details| HistoryEvent::new(at, Some(record()), details);
+    let program_event = |at, details| HistoryEvent::new(at, None, details);
     vec![
         HistoryEvent {
             ballots,

@@ -119,18 +119,16 @@ pub(super) fn save_history(folder: &Path, events: usize) -> Result<(), String> {
         said: "203.0.113.7".to_owned(),
         took_ms: Some(50),
     };
-    let event = |number| HistoryEvent {
-        at: TIME,
-        record: Some(RecordIdentity {
+    let event = |number| {
+        let record = RecordIdentity {
             account: "cloudflare".to_owned(),
             name: name(number),
             rtype: "A".to_owned(),
-        }),
-        details: HistoryEventDetails::Changed {
-            from: Some(Vec::new()),
-            to: vec!["203.0.113.7".to_owned()],
-        },
-        ballots: ["amazon", "hetzner", "ipify"].map(ballot).to_vec(),
+        };
+        let to = vec!["203.0.113.7".to_owned()];
+        let details = HistoryEventDetails::Changed { from: Some(Vec::new()), to };
+        let ballots = ["amazon", "hetzner", "ipify"].map(ballot).to_vec();
+        HistoryEvent { ballots, ..HistoryEvent::new(TIME, record, details) }
     };
     let events: Vec<HistoryEvent> = (0..events).map(event).collect();
     let mut history = History::open(folder);

@@ -1,0 +1,78 @@
+//! Finds the events that belong to one task, such as adding ten hostnames.
+//!
+//! A task saves its events together: first the changes of its records, and then a summary for each
+//! hostname, so that the history of a single hostname is complete. The summaries all have the same
+//! time.
+
+use crate::page::incidents::ONE_CHECK;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::words::{group, join_some};
+use itertools::Itertools as _;
+use std::collections::BTreeSet;
+
+/// The events of one task.
+pub(super) struct HistoryTask<'a> {
+    /// In seconds since 1970-01-01 UTC.
+    pub(super) at: u64,
+    /// The summaries, one for each hostname.
+    pub(super) summaries: Vec<&'a HistoryEvent>,
+    /// The changes of values and options.
+    pub(super) changes: Vec<&'a HistoryEvent>,
+}
+
+impl<'a> HistoryTask<'a> {
+    /// `earlier` are the events between the previous task and these summaries.
+    fn new(summaries: &'a [HistoryEvent], earlier: &'a [HistoryEvent]) -> Self {
+        let at = summaries[0].at;
+        let records: BTreeSet<_> = summaries.iter().flat_map(HistoryEvent::records).collect();
+
+        // A change has the time of its request, which can be a little earlier. A check may have
+        // changed the same record in that time, but it also saves its vote.
+        let is_own = |event: &&HistoryEvent| {
+            let is_change = event.details.is_changed() || event.details.is_options();
+            let is_in_time =
+                event.at == at || (at.abs_diff(event.at) <= ONE_CHECK && !event.has_vote());
+            is_change && is_in_time && event.records().any(|record| records.contains(record))
+        };
+        let changes = earlier.iter().filter(is_own).collect();
+        Self { at, summaries: summaries.iter().collect(), changes }
+    }
+
+    pub(super) fn names(&self) -> BTreeSet<&'a str> {
+        let records = self.summaries.iter().flat_map(|summary| summary.records());
+        records.map(|record| record.name.as_str()).collect()
+    }
+
+    /// What was done: `added a.example.org and b.example.org`.
+    pub(super) fn sentence(&self) -> String {
+        let by_wording = group(self.summaries.iter().filter_map(|event| split_at_name(event)));
+        let sentence = |((start, end), names): ((&str, &str), Vec<&str>)| {
+            format!("{start}{}{end}", join_some(&names.into_iter().unique().collect_vec()))
+        };
+        by_wording.into_iter().map(sentence).join("; ")
+    }
+}
+
+/// The parts of a summary before and after its hostname, and the hostname if it has one.
+fn split_at_name(event: &HistoryEvent) -> Option<((&str, &str), &str)> {
+    let HistoryEventDetails::Task { summary, .. } = &event.details else { return None };
+    let name = event.records().next().map_or("", |record| record.name.as_str());
+
+    Some(summary.split_once(name).map_or(((summary.as_str(), ""), ""), |parts| (parts, name)))
+}
+
+/// The tasks among these events, oldest first.
+pub(super) fn find_tasks(events: &[HistoryEvent]) -> Vec<HistoryTask<'_>> {
+    let task_time = |event: &HistoryEvent| event.details.is_task().then_some(event.at);
+
+    let mut tasks = Vec::new();
+    let mut earlier: &[HistoryEvent] = &[];
+    for run in events.chunk_by(|first, second| task_time(first) == task_time(second)) {
+        if run[0].details.is_task() {
+            tasks.push(HistoryTask::new(run, std::mem::take(&mut earlier)));
+        } else {
+            earlier = run;
+        }
+    }
+    tasks
+}
