@@ -39,6 +39,47 @@ async fn host_id_does_not_guess_between_the_prefixes_of_two_interfaces() {
 }
 
 #[dynflare_testkit::test(multi_thread)]
+async fn a_second_address_of_the_interface_gets_advice_that_updates_both() {
+    let Some(world) = DaemonNetwork::new() else { return };
+    world.lab.cable((LabHost::HOME, "br-lan"), (LabHost::ROUTER, "nas0"));
+    world.lab.ip(LabHost::ROUTER, "link set nas0 up");
+    world.lab.ip(LabHost::HOME, "link set br-lan up");
+
+    let addresses = |prefix: &str| [1, 2].map(|host| format!("2001:db8:{prefix}::{host}"));
+    let change = |verb: &str, prefix: &str| {
+        for address in addresses(prefix) {
+            world.lab.ip(LabHost::HOME, &format!("addr {verb} {address}/64 dev br-lan nodad"));
+        }
+    };
+    let publish = |comment: &str| {
+        for record in world.fake.records("example.com") {
+            world.fake.remove_record(&record.id);
+        }
+        for address in addresses("e2") {
+            let record = FakeRecord::new("AAAA", "nas.example.com", &address);
+            world.fake.add_record("example.com", record.comment(comment));
+        }
+    };
+    change("add", "e2");
+    publish("");
+
+    let config = world.usual_config().replace("A:home", "AAAA:nas?source=interface:br-lan");
+    let config = config.replace("192.0.2.0/24", "2001:db8::/32");
+    let plan = world.command(&["plan"], &config, 0);
+    assert!(plan.contains("add `?all` to the source"), "{plan}");
+
+    let config = config.replace("br-lan", "br-lan?all");
+    publish("dynflare");
+    change("del", "e2");
+    change("add", "e3");
+    world.command(&["update"], &config, 0);
+
+    let mut published = world.fake.contents("example.com", "nas.example.com", "AAAA");
+    published.sort();
+    assert_eq!(published, addresses("e3"));
+}
+
+#[dynflare_testkit::test(multi_thread)]
 async fn a_record_stays_on_one_of_two_lines_until_that_one_fails() {
     let Some(world) = DaemonNetwork::new() else { return };
     let config = world.usual_config();

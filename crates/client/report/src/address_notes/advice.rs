@@ -37,6 +37,18 @@ pub(super) fn for_unmanaged_value(owner: Option<&OwnerMark>) -> String {
     }
 }
 
+/// The hint for a further address of the interface that is the record's source. `owner` is this
+/// instance's mark, if the provider has marks.
+pub(super) fn for_address_of_interface(owner: Option<&OwnerMark>) -> String {
+    let marking = owner
+        .map(|mark| format!(", and write `{mark}` into the comment of each record"))
+        .unwrap_or_default();
+    format!(
+        "to update all addresses of the interface, add `?all` to the source, as in \
+         `interface:eth0?all`{marking}; otherwise, delete the record at your DNS provider"
+    )
+}
+
 /// Who deletes a record that the configuration no longer has.
 #[derive(Clone, Copy)]
 pub(super) enum DeletionMethod {

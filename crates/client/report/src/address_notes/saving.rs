@@ -9,6 +9,7 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{KeptRecord, SavedState, SeenAddresses};
 use dynflare_messages::clean::Cleaner;
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::path::Path;
 
 /// Notes the job of a configured record, and the addresses that its event shows.
@@ -28,10 +29,13 @@ pub fn note_event(
     }
 
     let is_skipped = event.desired_values().is_empty();
+    let mark = other.can_be_marked.then_some(record.template.owner());
     let hint = if is_skipped {
         advice::for_skipped_record(record, settings)
+    } else if other.values.iter().all(|address| is_on_source_interface(*address, event)) {
+        advice::for_address_of_interface(mark)
     } else {
-        advice::for_unmanaged_value(other.can_be_marked.then_some(record.template.owner()))
+        advice::for_unmanaged_value(mark)
     };
 
     let seen = SeenAddresses {
@@ -41,6 +45,12 @@ pub fn note_event(
         hint: cleaner.clean(&hint),
     };
     state.note_seen_addresses(&key, seen);
+}
+
+/// Whether a source of the record is an interface that also has this address.
+fn is_on_source_interface(address: IpAddr, event: &RecordEvent) -> bool {
+    let mut answers = event.detections.iter().flat_map(|report| &report.detection.answers);
+    answers.any(|answer| answer.details.equivalent_addresses.contains(&address))
 }
 
 fn note_job(state: &mut SavedState, record: &RecordSettings, settings: &Settings) {
