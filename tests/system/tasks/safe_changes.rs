@@ -50,6 +50,26 @@ async fn a_task_for_one_account_leaves_the_same_name_in_another_alone() {
 }
 
 #[dynflare_testkit::test]
+async fn an_option_that_only_the_full_api_has_names_that_provider() {
+    let home = ConfiguredUser::new().await;
+    let config = |options: &str| {
+        format!(
+            "version = 1\nrecords = [\"home.dedyn.io{options}\"]\n\
+             [providers.desec-dyndns]\ntoken = \"file:token\"\n"
+        )
+    };
+
+    home.lab.folder.file("dynflare.toml", &config(""));
+    assert_says(
+        &home.type_in("set home.dedyn.io ttl=3600").await.exits(2),
+        "`dynflare add home.dedyn.io --move --provider desec ",
+    );
+
+    home.lab.folder.file("dynflare.toml", &config("?ttl=3600"));
+    assert_says(&home.type_in("check").await.exits(2), "use the provider `desec`");
+}
+
+#[dynflare_testkit::test]
 async fn a_task_without_an_effect_says_why() {
     let home = ConfiguredUser::new().await;
     home.type_in("set home.example.org paused=true").await.exits(0);

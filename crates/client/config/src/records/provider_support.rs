@@ -4,7 +4,7 @@ use crate::records::options::RecordOptions;
 use crate::records::record::RecordSettings;
 use crate::values::diagnostic::Diagnostic;
 use dynflare_core::record::RecordType;
-use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
+use dynflare_provider::registry::{self, AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_provider::update_url;
 use itertools::Itertools;
 
@@ -98,6 +98,25 @@ pub fn supports_option(info: &ProviderInfo, option: &str) -> bool {
     }
 }
 
+/// The full API of a provider, if it has an option that the provider's update URL lacks. The
+/// identifier of such an update URL is that of the API with a suffix, as in `desec-dyndns`.
+pub fn full_api_with_option(info: &ProviderInfo, option: &str) -> Option<&'static ProviderInfo> {
+    if info.adapter != AdapterKind::Push || supports_option(info, option) {
+        return None;
+    }
+    let (id, _) = info.id.rsplit_once('-')?;
+    registry::find(id).filter(|api| supports_option(api, option))
+}
+
+/// What to do about an option that a provider does not support.
+fn unsupported_option_hint(info: &ProviderInfo, option: &str) -> Option<String> {
+    if option == "refresh_after" {
+        return Some("records do not expire there; remove the option".to_owned());
+    }
+    let api = full_api_with_option(info, option)?;
+    Some(format!("remove the option, or use the provider `{}`, which supports it", api.id))
+}
+
 /// The properties and options of a record that its provider does not support, or not with this
 /// value.
 pub(crate) fn check_provider_support(
@@ -124,9 +143,8 @@ pub(crate) fn check_option_support(
     for (option, location) in &options.given {
         if !supports_option(info, option) {
             let message = format!("{} does not support `{option}`", info.name);
-            let reason = (option == "refresh_after")
-                .then_some("records do not expire there; remove the option");
-            errors.push(Diagnostic::error(message, location).with_optional_hint(reason));
+            let hint = unsupported_option_hint(info, option);
+            errors.push(Diagnostic::error(message, location).with_optional_hint(hint));
         }
         if option == "ttl" && options.is_ttl_automatic && !info.supports(AttributeKind::Proxied) {
             errors.push(

@@ -70,6 +70,13 @@ impl Diagnostic {
         self
     }
 
+    /// The same as a warning, which does not stop the program either.
+    #[must_use]
+    pub fn into_warning(mut self) -> Self {
+        self.problem.level = ProblemLevel::Warning;
+        self
+    }
+
     /// The message, in lower case and without a final period.
     pub fn message(&self) -> &str {
         &self.problem.title

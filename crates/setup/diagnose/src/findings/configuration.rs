@@ -29,8 +29,9 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
         }
 
         let hint = notice.hint().unwrap_or("no action needed; `dynflare check` shows the line");
-        let note = Finding::note(Configuration, cleaner.clean(&notice.sentence()));
-        findings.push(note.hint(cleaner.clean(hint)));
+        let message = cleaner.clean(&notice.sentence());
+        let finding = Finding::new(notice.problem.level, Configuration, message);
+        findings.push(finding.hint(cleaner.clean(hint)));
     }
 
     for account in &settings.unused_accounts {

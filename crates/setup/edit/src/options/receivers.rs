@@ -6,9 +6,10 @@ use crate::entries::{ConfigEntry, list_names};
 use crate::entry_parts::EntryOptions;
 use crate::options::VALUE_OPTIONS;
 use dynflare_config::record::removes_option;
-use dynflare_config::supports_option;
+use dynflare_config::{full_api_with_option, supports_option};
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
+use dynflare_messages::shell::quote;
 use dynflare_net::suggest::quoted_list;
 use itertools::Itertools as _;
 
@@ -53,7 +54,9 @@ fn receivers(
         |entry| if removes_option((key, value)) { None } else { obstacle(draft, entry, key) };
     let mut indices = entries.iter().positions(|entry| obstacle(entry).is_none()).collect_vec();
     if indices.is_empty() {
-        return Err(EditError::usage(&head, &obstacle(&entries[0]).unwrap_or_default(), None));
+        let cause = obstacle(&entries[0]).unwrap_or_default();
+        let hint = move_hint(draft, &entries[0], key);
+        return Err(EditError::usage(&head, &cause, hint.as_deref()));
     }
 
     // The content of an address record is rarely a template.
@@ -110,6 +113,16 @@ fn obstacle(draft: &ConfigDraft, entry: &ConfigEntry<'_>, key: &str) -> Option<S
         _ => return None,
     };
     Some(reason.to_owned())
+}
+
+/// How to get an option that only the full API of the entry's provider has.
+fn move_hint(draft: &ConfigDraft, entry: &ConfigEntry<'_>, key: &str) -> Option<String> {
+    let api = full_api_with_option(draft.provider_of(&entry.record.account)?, key)?.id;
+    let name = quote(entry.record.name().as_str());
+    Some(format!(
+        "switch to the provider `{api}`, which supports it: run `dynflare add {name} --move \
+         --provider {api}`, and then set `{key}` again"
+    ))
 }
 
 /// Fails if entries are in several accounts. An address for one of them, such as a private one, can

@@ -3,13 +3,18 @@
 use crate::values::diagnostic::{ColourMode, Diagnostic};
 use crate::values::origin::ConfigInput;
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
+use dynflare_messages::problem::ProblemLevel;
 
 pub(super) fn render(diagnostic: &Diagnostic, colour: ColourMode) -> String {
     let renderer = match colour {
         ColourMode::Never => Renderer::plain(),
         ColourMode::Ansi => Renderer::styled(),
     };
-    let level = if diagnostic.is_error() { Level::ERROR } else { Level::NOTE };
+    let level = match diagnostic.problem.level {
+        ProblemLevel::Error => Level::ERROR,
+        ProblemLevel::Warning => Level::WARNING,
+        ProblemLevel::Note | ProblemLevel::Ok => Level::NOTE,
+    };
     let mut group = Group::with_title(level.primary_title(diagnostic.message()));
 
     let mut excerpt = String::new();
