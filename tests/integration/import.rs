@@ -9,6 +9,8 @@ mod credentials;
 mod encodings;
 #[cfg(unix)]
 mod existing_records;
+#[cfg(unix)]
+mod first_update;
 mod guides;
 mod includes;
 mod mistakes;

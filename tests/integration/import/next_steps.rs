@@ -38,6 +38,33 @@ fn a_user_of_compose_gets_a_service_that_can_read_the_new_files() {
 }
 
 #[test]
+fn the_start_follows_the_steps_that_are_still_needed() {
+    let file = COMPOSE_FILE.replace("DOMAINS", "INTERVAL=5, DOMAINS");
+    let printed = import_in_container(&Folder::new(), &file, "dynflare.toml");
+
+    let (_, later_steps) = printed.split_once("fix the problems listed above").expect(&printed);
+    assert!(later_steps.contains("\nservices:\n  dynflare:\n"), "{printed}");
+}
+
+#[test]
+fn all_printed_commands_pass_on_a_variable_from_outside() {
+    let folder = Folder::new();
+    folder.file("old", &COMPOSE_FILE.replace("test-token", "$CF_TOKEN"));
+    let command = dynflare(["import", "old", "--output", "new.toml"]).current_dir(folder.path());
+    let printed = command.env("DYNFLARE_IN_CONTAINER", "true").run_blocking().exits(1).stderr;
+
+    for expected in [
+        "`export CF_TOKEN=…`",
+        " --env CF_TOKEN dynflare check ",
+        " --env CF_TOKEN dynflare plan ",
+        "\n      CF_TOKEN: ${CF_TOKEN}\n",
+        " --env CF_TOKEN --env DYNFLARE_CONFIG=",
+    ] {
+        assert!(printed.contains(expected), "{expected}: {printed}");
+    }
+}
+
+#[test]
 fn a_user_of_docker_run_only_gets_that_command() {
     let script = "docker run -e CLOUDFLARE_API_TOKEN=test-token -e DOMAINS=home.example.org \
                   favonia/cloudflare-ddns";

@@ -115,15 +115,13 @@ fn remarks_that_need_no_action_are_only_counted_without_a_report() {
 }
 
 #[test]
-fn the_service_is_not_recommended_while_an_action_is_required() {
+fn the_service_is_started_after_the_action_that_is_required() {
     let contents =
         "provider freedns {\nusername = a\npassword = made\nhostname = a.example.org\n}\n";
     let folder = Folder::new();
     let printed = import(folder.path(), contents, &[]).stderr;
-    assert!(
-        printed.contains("`dynflare plan --config") && !printed.contains("service install"),
-        "{printed}"
-    );
+    let (_, later_steps) = printed.split_once("complete them as described above").expect(&printed);
+    assert!(later_steps.contains("service install --config"), "{printed}");
 }
 
 #[test]
@@ -302,7 +300,6 @@ fn a_variable_that_is_not_set_is_named_and_the_file_is_kept() {
         assert_eq!(output.code, 1, "{output:?}");
         let printed = output.stderr;
         assert!(printed.contains("the environment variable `OTHER_TOKEN` is not set"), "{printed}");
-        assert!(!printed.contains("service install"), "{printed}");
     }
     assert!(folder.path().join("dynflare.toml").is_file());
 }

@@ -86,6 +86,7 @@ fn describe_for_host(engine: ContainerEngine, is_podman: bool) -> HostCommands {
         is_rootless: engine != ContainerEngine::Rootful,
         work_folder: folder.map(|folder| folder.display().to_string()),
         keeps_running: is_started_by_exec().into(),
+        variables: OnceLock::new(),
     }
 }
 

@@ -8,6 +8,7 @@ mod run;
 mod settings;
 mod unit;
 
+use crate::added_ipv6::ClientNetwork;
 use crate::draft::{DraftValue, ImportDraft};
 use crate::env::{self, EnvFileSyntax, is_usual_name};
 use crate::error::ImportError;
@@ -57,6 +58,7 @@ pub(crate) struct ClientContainer {
     pub(crate) variables: Option<Vec<NodeEntry>>,
     /// Whether further variables are in a file that cannot be read.
     pub(crate) is_incomplete: bool,
+    pub(crate) network: ClientNetwork,
 }
 
 /// A container as a file defines it. All texts are expanded.
@@ -72,6 +74,8 @@ struct Container {
     /// The path in the container of each mounted file or folder, with its path on this machine.
     mounts: BTreeMap<PathBuf, NamedScalar>,
     network: Option<NamedScalar>,
+    /// Whether it is in a network for which its file turns on IPv6.
+    has_ipv6_network: bool,
     /// The settings that the import does not use.
     others: Vec<NodeEntry>,
     /// Remarks that only matter if the container belongs to a client.
@@ -237,6 +241,7 @@ impl Container {
         tool: Tool,
         mut variables: Vec<NodeEntry>,
     ) -> ClientContainer {
+        let network = self.client_network();
         draft.report_all(std::mem::take(&mut self.remarks));
         for variable in &mut variables {
             self.resolve_path(draft, variable);
@@ -257,7 +262,16 @@ impl Container {
         }
 
         let label = self.image.with_text("");
-        ClientContainer { tool, label, variables, is_incomplete: self.is_incomplete }
+        ClientContainer { tool, label, variables, is_incomplete: self.is_incomplete, network }
+    }
+
+    fn client_network(&self) -> ClientNetwork {
+        let uses_host = self.network.as_ref().is_some_and(|network| network.text == "host");
+        if self.is_native || uses_host || self.has_ipv6_network {
+            ClientNetwork::LikeMachine
+        } else {
+            ClientNetwork::WithoutIpv6
+        }
     }
 
     /// Its name, or else its image. After a stray space, a part of a secret can be in the place of

@@ -13,6 +13,7 @@ use crate::{
 use dynflare_config::converters::{ConvertedFile, ConvertedTarget, FileConversion};
 use dynflare_config::origin::{ConfigInput, ConfigLocation, ConfigText};
 use dynflare_config::{ConfigNotice, Diagnostic};
+use dynflare_messages::problem::ProblemLevel;
 use dynflare_messages::shell::quote;
 use itertools::Itertools;
 use std::collections::BTreeSet;
@@ -21,6 +22,9 @@ use std::sync::Arc;
 
 /// The maximum number of ignored settings that the note names.
 const MAX_NAMED: usize = 5;
+
+const WARNING_HINT: &str =
+    "check that your script or webhook still works; this warning ends when you import the file";
 
 /// The characters around the key of a setting.
 const SEPARATORS: [char; 7] = [' ', '\t', '"', ',', ':', '=', '('];
@@ -54,11 +58,20 @@ pub(crate) fn convert_urls(urls: &str) -> Result<Vec<ConvertedTarget>, String> {
 }
 
 /// The differences from the other client that the user must know.
-fn notes(imported: &ImportedConfig) -> impl Iterator<Item = ConfigNotice> {
-    let findings = imported.findings.iter().filter(|finding| finding.needs_note);
-    let messages =
-        findings.map(|finding| format!("`{}`: {}", finding.key(), finding.reason)).unique();
-    messages.map(|message| ConfigNotice::new_note(message, None))
+fn differences(imported: &ImportedConfig) -> impl Iterator<Item = ConfigNotice> {
+    let notices = imported.findings.iter().filter_map(finding_notice);
+    notices.unique_by(|notice| notice.message().to_owned())
+}
+
+fn finding_notice(finding: &ImportFinding) -> Option<ConfigNotice> {
+    let level = finding.notice_level?;
+    let message = format!("`{}`: {}", finding.key(), finding.reason);
+
+    let notice = ConfigNotice::new_note(message, None);
+    if level == ProblemLevel::Warning {
+        return Some(notice.into_warning().with_hint(WARNING_HINT).before_changes());
+    }
+    Some(notice)
 }
 
 /// The part of a message that names the ignored settings. Empty if there are none.
@@ -246,7 +259,7 @@ impl<'f> OtherFile<'f> {
         }
 
         let mut notices = vec![self.notice(imported)];
-        notices.extend(notes(imported));
+        notices.extend(differences(imported));
 
         let prefix = format!("{}:", imported.files[0]);
         let has_secret = imported.secrets.iter().any(|secret| secret.origin.starts_with(&prefix));

@@ -13,7 +13,7 @@ use crate::tree::NamedScalar;
 pub(crate) use crate::value::{DraftEntry, DraftValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_provider::registry::ProviderInfo;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::Path;
 use toml_edit::Value;
 
@@ -199,6 +199,8 @@ pub(crate) struct ImportDraft {
     pub(crate) tools: Vec<Vec<Tool>>,
     /// Whether one of the files is a Compose file.
     pub(crate) has_compose_file: bool,
+    /// The programs whose containers probably have no IPv6. Their settings can be in another file.
+    pub(crate) tools_without_ipv6: HashSet<Tool>,
     /// The mark in the comments of all records.
     pub(crate) owner: OwnerMark,
     pub(crate) settings: Vec<DraftSetting>,

@@ -1,6 +1,7 @@
 //! Findings: what the user should know about the import.
 
 use crate::place::ImportPlace;
+use dynflare_messages::problem::ProblemLevel;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -18,10 +19,8 @@ pub struct ImportFinding {
     /// Whether Dynflare could update other records without the setting, or use another address.
     /// This is assumed of unknown settings as well.
     pub affects_records: bool,
-    /// Whether a record can differ from that of the other program, depending on facts that are not
-    /// in the file: the machine that runs Dynflare, the existing records, or the kind of a secret.
-    /// The user must also see this if the file is used directly.
-    pub needs_note: bool,
+    /// The level of its notice, if the user must also see it when the file is used directly.
+    pub notice_level: Option<ProblemLevel>,
 }
 
 impl ImportFinding {
@@ -48,6 +47,8 @@ pub(crate) enum ImportRemark {
     /// It was imported, but can change a record in another way, depending on the machine, the
     /// existing records, or the kind of a secret.
     Caution,
+    /// It was imported, but a script or a service that it calls gets other input than before.
+    Warning,
     /// It was imported, but the records or their addresses may not be those of the other program.
     Uncertain,
     /// It was not imported, and affects neither records nor addresses.
@@ -74,7 +75,7 @@ impl ImportRemark {
         let (kind, affects_records) = match self {
             Self::None => return None,
             Self::Needless => (ImportFindingKind::Needless, false),
-            Self::Changed | Self::Caution => (ImportFindingKind::Changed, false),
+            Self::Changed | Self::Caution | Self::Warning => (ImportFindingKind::Changed, false),
             Self::Uncertain => (ImportFindingKind::Changed, true),
             Self::Ignored => (ImportFindingKind::Lost, false),
             Self::Lost => (ImportFindingKind::Lost, true),
@@ -82,13 +83,19 @@ impl ImportRemark {
             Self::Conditional => (ImportFindingKind::Missing, false),
             Self::Unknown => (ImportFindingKind::Unknown, true),
         };
+        let notice_level = match self {
+            Self::Caution => Some(ProblemLevel::Note),
+            Self::Warning => Some(ProblemLevel::Warning),
+            _ => None,
+        };
+
         Some(ImportFinding {
             place,
             setting: single_line(setting),
             kind,
             reason: single_line(reason),
             affects_records,
-            needs_note: self == Self::Caution,
+            notice_level,
         })
     }
 }

@@ -7,6 +7,7 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
+mod added_ipv6;
 mod container;
 mod direct_use;
 mod draft;

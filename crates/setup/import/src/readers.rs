@@ -21,6 +21,7 @@ mod recognition;
 mod timothymiller;
 mod update_url;
 
+use crate::added_ipv6::ClientNetwork;
 use crate::container::{self, ClientContainer};
 use crate::draft::{DraftSetting, ImportDraft};
 use crate::env::{self, EnvFileSyntax};
@@ -75,6 +76,9 @@ pub(crate) fn read_files(draft: &mut ImportDraft, from: Option<Tool>) -> Result<
         };
         for client in &clients {
             note_variables(draft, client);
+            if client.network == ClientNetwork::WithoutIpv6 {
+                draft.tools_without_ipv6.insert(client.tool);
+            }
         }
         draft.tools.push(tools_of_file(kind, &clients));
         clients_by_file.push(clients);
@@ -128,7 +132,7 @@ fn read_current_file(
             let contents = env::parse(&text, start, EnvFileSyntax::Unknown, &mut known)?;
             draft.report_all(contents.remarks());
             let variables = draft.ledger.variables(start, contents.variables);
-            read_variables(draft, tool, &variables)?;
+            read_variables(draft, tool, &variables, ClientNetwork::Unknown)?;
         }
         ImportFileKind::ContainerVariables if !draft.files.list[draft.file].is_used => {
             let label = NamedScalar::new("file", start, "");
@@ -170,11 +174,11 @@ fn read_containers(
 ) -> Result<(), ImportError> {
     let earlier = std::mem::take(&mut draft.settings);
     let mut of_containers: Vec<Vec<DraftSetting>> = Vec::new();
-    for ClientContainer { tool, label, variables, is_incomplete } in clients {
+    for ClientContainer { tool, label, variables, is_incomplete, network } in clients {
         let Some(variables) = variables else { continue };
         let mut variables = draft.ledger.variables(label.place, variables);
         variables.is_incomplete = is_incomplete;
-        read_variables(draft, tool, &variables)?;
+        read_variables(draft, tool, &variables, network)?;
         if tool.reads_variables() {
             of_containers.push(std::mem::take(&mut draft.settings));
         }
@@ -212,9 +216,12 @@ fn read_variables(
     draft: &mut ImportDraft,
     tool: Tool,
     variables: &SettingTable,
+    network: ClientNetwork,
 ) -> Result<(), ImportError> {
     draft.tool = tool;
     draft.begin_input_section();
+    let first_record = draft.records.len();
+
     let known = match tool {
         Tool::Ddns => ddns::read_variables(draft, variables),
         Tool::DdnsUpdater => ddns_updater::read_variables(draft, variables)?,
@@ -227,6 +234,8 @@ fn read_variables(
             &[]
         }
     };
+
+    draft.report_network(network, first_record);
     draft.close_ledger(&[known, COMMON_VARIABLES], tool.name())
 }
 
@@ -234,6 +243,8 @@ fn read_variables(
 fn read_settings(draft: &mut ImportDraft, tool: Tool, text: &str) -> Result<(), ImportError> {
     draft.tool = tool;
     draft.begin_input_section();
+    let first_record = draft.records.len();
+
     let known = match tool {
         Tool::Curl => curl::read(draft, text),
         Tool::Ddclient => ddclient::read(draft, text),
@@ -250,6 +261,10 @@ fn read_settings(draft: &mut ImportDraft, tool: Tool, text: &str) -> Result<(), 
             Err(ImportError::about_file(format!("{} only has variables", tool.name())))
         }
     }?;
+
+    if draft.tools_without_ipv6.contains(&tool) {
+        draft.report_network(ClientNetwork::WithoutIpv6, first_record);
+    }
     let common = if tool == Tool::Dynflare { COMMON_VARIABLES } else { &[] };
     draft.close_ledger(&[known, common], tool.name())
 }

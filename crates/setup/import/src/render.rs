@@ -12,6 +12,7 @@ use crate::source::{PLACEHOLDER, PLACEHOLDER_EXAMPLE};
 use crate::toml_text::{TomlValues, assignment, quoted};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
+use crate::value::is_name;
 use dynflare_core::account_field::FieldVisibility;
 use itertools::Itertools as _;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -35,6 +36,8 @@ pub struct ImportedConfig {
     pub unused_zones: Vec<String>,
     /// For each line of the configuration, the place from which it was created.
     pub origins: Vec<ImportPlace>,
+    /// The environment variables from which the configuration reads values.
+    pub variables: BTreeSet<String>,
     /// The names of the files. Those of the user are followed by those that they refer to.
     pub files: Vec<String>,
     /// The key of each setting in lower case, after its place.
@@ -369,7 +372,12 @@ impl Writer<'_> {
     fn entry(&mut self, table: &str, DraftEntry { key, value, visibility, place }: &DraftEntry) {
         self.origin = *place;
         let (text, origin) = match value {
-            DraftValue::Reference(text) => return self.line(&assignment(key, &text.into())),
+            DraftValue::Reference(text) => {
+                if let Some(name) = text.strip_prefix("env:").filter(|name| is_name(name)) {
+                    self.config.variables.insert(name.to_owned());
+                }
+                return self.line(&assignment(key, &text.into()));
+            }
             DraftValue::Literal(text)
                 if *visibility == FieldVisibility::Plain && !is_reference(text) =>
             {

@@ -42,6 +42,12 @@ fn check(name: &str, noun: &str, single_label: &str) -> Result<(), String> {
     if name.is_empty() {
         return Err(format!("the {noun} is empty"));
     }
+    if name.contains([',', ';']) {
+        return Err(format!(
+            "this setting takes one {noun}, not a list; keep one and import again, then add the \
+             other hostnames with `dynflare add NAME`"
+        ));
+    }
     let reason = match DomainName::parse(&latin) {
         _ if !latin.contains('.') => single_label.to_owned(),
         Ok(_) => return Ok(()),

@@ -1,11 +1,12 @@
 //! A user copies a command from the log, a notification or the page, and pastes it on the host,
 //! where Dynflare is not installed. The container is not called `dynflare`.
 
-use super::{API, GUIDE, HOME, Host, TOKEN, block, recommended, with_variables};
-use dynflare_testkit::cloudflare::FakePermissions;
+use super::{API, GUIDE, HOME, Host, TOKEN, block, recommended, span, with_variables};
+use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord};
 use dynflare_testkit::harness::wait_for_blocking;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabBind, LabHost};
+use dynflare_testkit::length::length;
 use regex_lite::Regex;
 use std::sync::{Arc, Mutex};
 
@@ -46,7 +47,10 @@ impl Host {
              echo {secret}; until [ -e ended ]; do sleep 0.1; done"
         );
         let terminal = "timeout 60 script -qfec 'sh pasted.sh' screen; touch ended";
-        self.docker.shell(&format!("rm -f ended; ({typing}) | ({terminal})")).1
+        let (_, screen) = self.docker.shell(&format!("rm -f ended; ({typing}) | ({terminal})"));
+
+        let colours = Regex::new("\x1b\\[[0-9;]*m").expect("a pattern");
+        colours.replace_all(&screen, "").into_owned()
     }
 
     fn exec(&self, arguments: &str) -> String {
@@ -166,8 +170,7 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
     assert!(!imported.contains("service install"), "{imported}");
     assert!(host.paste(&copy(&imported, "dynflare check"), "").contains("is valid"));
     let plan = host.paste(&copy(&imported, "dynflare plan"), "");
-    let colours = Regex::new("\x1b\\[[0-9;]*m").expect("a pattern");
-    assert!(colours.replace_all(&plan, "").contains("1 hostname will change"), "{plan}");
+    assert!(plan.contains("1 hostname will change"), "{plan}");
     assert!(!host.has_record("home"));
 
     host.paste(&copy(&imported, "--detach"), "");
@@ -177,14 +180,107 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
     host.docker.wait_for("docker exec dynflare dynflare status --check; echo code $?", "code 0");
 
     // The printed Compose file starts the same configuration.
-    let lines = imported.lines().skip_while(|line| line.trim_end() != "services:");
-    let lines: Vec<&str> = lines.take_while(|line| !line.contains("hint:")).collect();
-    host.docker.write("docker-compose.yml", &lines.join("\n"));
+    host.docker.write("docker-compose.yml", &printed_compose_file(&imported));
     host.docker.succeed("docker rm --force dynflare");
     host.paste(&copy(&imported, "compose up"), "");
     host.docker.wait_for("docker exec dynflare dynflare status", "up to date: 2 hostnames");
     host.docker.succeed("docker exec dynflare dynflare add git.example.org");
     host.wait_for_record("git", ADDRESS);
+}
+
+/// The template of favonia's README, with a comment for new records.
+const FAVONIA: &str = "services:
+  cloudflare-ddns:
+    image: favonia/cloudflare-ddns:1
+    network_mode: host
+    restart: always
+    user: \"1000:1000\"
+    read_only: true
+    cap_drop: [all]
+    security_opt: [no-new-privileges:true]
+    environment:
+      - CLOUDFLARE_API_TOKEN=SECRET
+      - DOMAINS=example.org,www.example.org
+      - PROXIED=false
+      - RECORD_COMMENT=at home
+";
+
+/// The template of oznu's README, with a variable that its image does not know.
+const OZNU: &str = "version: '2'
+services:
+  cloudflare-ddns:
+    image: oznu/cloudflare-ddns:latest
+    restart: always
+    environment:
+      - API_KEY=SECRET
+      - ZONE=example.org
+      - SUBDOMAIN=cloud
+      - PROXIED=false
+      - INTERVAL=300
+";
+
+#[dynflare_testkit::test(multi_thread)]
+async fn the_migration_guide_leads_to_a_running_container_without_changing_dns() {
+    let Some(host) = Host::new() else { return };
+    for (name, comment) in [("", "at home"), ("www.", ""), ("cloud.", "")] {
+        let record = FakeRecord::new("A", &format!("{name}example.org"), ADDRESS);
+        host.cloudflare.add_record("example.org", record.comment(comment));
+    }
+    // The old clients only have to run, and to stop at once.
+    for image in ["favonia/cloudflare-ddns:1", "oznu/cloudflare-ddns:latest"] {
+        host.docker.succeed(&format!(
+            "printf 'FROM busybox\\nSTOPSIGNAL KILL\\n' | docker build --quiet --tag {image} -"
+        ));
+    }
+
+    let cases = [
+        (FAVONIA, "${CF_TOKEN}", "2 hostnames"),
+        (OZNU, TOKEN, "1 hostname"),
+        (FAVONIA, TOKEN, "2 hostnames"),
+        (OZNU, "${CF_TOKEN}", "1 hostname"),
+    ];
+    for (file, secret, names) in cases.into_iter().take(length(2, 4)) {
+        migrate(&host, &file.replace("SECRET", secret), names);
+    }
+    assert_eq!(host.cloudflare.writes().len(), 0);
+}
+
+/// Follows the guide's steps for this Compose file, and then removes all that they have created.
+fn migrate(host: &Host, old_file: &str, names: &str) {
+    let docker = &host.docker;
+    docker.write("docker-compose.yml", old_file);
+    docker.succeed(&format!("CF_TOKEN={TOKEN} docker compose up --detach"));
+
+    let imported = host.paste(&block(MIGRATION_GUIDE, "import docker-compose.yml"), "");
+    let export = span(MIGRATION_GUIDE, "export ");
+    let has_variable = old_file.contains("${CF_TOKEN}");
+    assert_eq!(imported.contains(export), has_variable, "{imported}");
+    let export = if has_variable { export.replace('…', TOKEN) } else { String::new() };
+    let paste = |command: &str| host.paste(&format!("{export}\n{command}"), "");
+
+    let checked = paste(&copy(&imported, "dynflare check"));
+    assert!(checked.contains("is valid"), "{checked}");
+    let plan = paste(&copy(&imported, "dynflare plan"));
+    assert!(plan.contains("no changes pending") && !plan.contains("warning"), "{plan}");
+
+    let printed = printed_compose_file(&imported);
+    docker.write("docker-compose.yml", &format!("{old_file}{}", &printed["services:\n".len()..]));
+    paste(span(MIGRATION_GUIDE, "docker compose up --detach"));
+    let log = docker.wait_for(span(MIGRATION_GUIDE, "docker logs"), "up to date");
+    assert!(!log.contains("not up to date") && !log.contains("warning"), "{log}");
+
+    paste(span(MIGRATION_GUIDE, "docker compose rm"));
+    docker.write("docker-compose.yml", &printed);
+    assert_eq!(docker.succeed("docker ps --all --format '{{.Names}}'"), "dynflare\n");
+    docker.wait_for("docker exec dynflare dynflare status", &format!("up to date: {names}"));
+
+    docker.succeed("docker compose down --volumes && rm -r dynflare.*");
+}
+
+/// The Compose file in the output of an import.
+fn printed_compose_file(imported: &str) -> String {
+    let lines = imported.lines().map(str::trim_end).skip_while(|line| *line != "services:");
+    lines.take_while(|line| !line.contains("hint:")).collect::<Vec<_>>().join("\n")
 }
 
 #[dynflare_testkit::test(multi_thread)]

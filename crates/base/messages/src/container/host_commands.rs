@@ -7,6 +7,7 @@
 use crate::quoting::{quote, quote_path};
 use std::fmt::Display;
 use std::path::Path;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The name of the image and of the Compose service in the manual.
@@ -35,9 +36,19 @@ pub struct HostCommands {
     pub(super) work_folder: Option<String>,
     /// Whether the container still runs when the user reads the message.
     pub(super) keeps_running: AtomicBool,
+    /// The variables that a new container gets from the user's shell.
+    pub(super) variables: OnceLock<Vec<String>>,
 }
 
 impl HostCommands {
+    /// Lets all later commands pass these variables to their new containers, because the
+    /// configuration reads them. Returns whether there are such commands and variables. The names
+    /// must need no quotes.
+    pub fn pass_variables(&self, names: Vec<String>) -> bool {
+        let is_passed = !names.is_empty() && !self.keeps_running() && self.work_folder.is_some();
+        is_passed && self.variables.set(names).is_ok()
+    }
+
     /// The complete command for these arguments of Dynflare. `None` if the command stays as it is.
     /// A command that `reads_pipe` cannot have a terminal.
     pub fn command_line(&self, arguments: &str, reads_pipe: bool) -> Option<String> {
@@ -91,6 +102,9 @@ impl HostCommands {
         let mount = quote_for_compose(&format!(".:{folder}"));
         let folder = quote_for_compose(folder);
         let config = quote_for_compose(&std::path::absolute(config).ok()?.to_string_lossy());
+        let mut variables = format!("DYNFLARE_CONFIG: {config}");
+        variables.extend(self.variables().map(|name| format!("\n      {name}: ${{{name}}}")));
+
         Some(format!(
             "services:
   {NAME}:
@@ -102,7 +116,7 @@ impl HostCommands {
     user: '{user}'
     working_dir: {folder}
     environment:
-      DYNFLARE_CONFIG: {config}
+      {variables}
     volumes:
       - {mount}
       - {NAME}:/var/lib/dynflare
@@ -124,7 +138,15 @@ volumes:
     fn folder_options(&self) -> String {
         let user = if self.is_rootless { "0:0" } else { "\"$(id -u):$(id -g)\"" };
         let folder = quote(self.work_folder.as_deref().unwrap_or(WORK_FOLDER));
-        format!("--network host --user {user} --volume \"$PWD\":{folder} --workdir {folder}")
+
+        let mut options =
+            format!("--network host --user {user} --volume \"$PWD\":{folder} --workdir {folder}");
+        options.extend(self.variables().map(|name| format!(" --env {name}")));
+        options
+    }
+
+    fn variables(&self) -> impl Iterator<Item = &String> {
+        self.variables.get().into_iter().flatten()
     }
 }
 
@@ -147,6 +169,7 @@ mod tests {
             is_rootless: false,
             work_folder: work_folder.map(str::to_owned),
             keeps_running: keeps_running.into(),
+            variables: OnceLock::new(),
         }
     }
 

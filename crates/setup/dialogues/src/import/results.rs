@@ -28,11 +28,13 @@ pub(super) fn print(
         }
         (OutputFormat::Text, Outcome::Complete) => {
             print_result(imported, configuration, arguments, output);
-            print_next_hint(imported, arguments, output);
+            print_next_steps(&[], imported, arguments, output);
         }
         (OutputFormat::Text, Outcome::Incomplete(errors)) => {
             print_result(imported, configuration, arguments, output);
-            print_remaining_errors(errors, arguments, output);
+            output.error("\nThe configuration is not complete yet:");
+            report_errors(errors, output.format);
+            print_next_steps(errors, imported, arguments, output);
         }
         (OutputFormat::Text, Outcome::Failed) => {
             print_failure(imported, configuration, arguments, output);
@@ -119,27 +121,50 @@ fn is_in_existing_file(secret: &ExtractedSecret, arguments: &ImportArgs) -> bool
     secret.expose().is_none() && secret_path(secret, arguments).exists()
 }
 
-/// Prints the hint with the next commands. It only recommends the service if the user has nothing
-/// to correct.
-fn print_next_hint(imported: &ImportedConfig, arguments: &ImportArgs, output: &Output) {
+/// Prints the next commands, up to the one that starts Dynflare. No other command prints that for a
+/// container, so it is also needed if the user has something to correct first.
+fn print_next_steps(
+    errors: &[Diagnostic],
+    imported: &ImportedConfig,
+    arguments: &ImportArgs,
+    output: &Output,
+) {
     let Some(path) = &arguments.output else { return };
-    if arguments.generate.is_some() {
-        return;
-    }
+    let has_service_steps = arguments.generate.is_some();
     let config = format!("--config {}", quote_path(path));
+
+    if let Some(host) = container::host()
+        && host.pass_variables(imported.variables.iter().cloned().collect())
+    {
+        let assignments = imported.variables.iter().map(|name| format!("{name}=…")).join(" ");
+        output.hint(&format!(
+            "the configuration reads variables, which the commands below take from your shell; \
+             unless they are set there, run `export {assignments}` with their values"
+        ));
+    }
 
     let needs_action = |finding: &ImportFinding| {
         finding.affects_records || finding.kind == ImportFindingKind::Missing
     };
-    if imported.findings.iter().any(needs_action) {
-        output.hint(&format!("fix the problems listed above, then {}", check_advice(path)));
+    let check = format!("run `dynflare check {config}` and `dynflare plan {config}`");
+    if !errors.is_empty() {
+        output.hint(&format!(
+            "the files were written; complete them as described above, then {check}"
+        ));
+    } else if has_service_steps {
         return;
-    }
-    output.hint(&check_advice(path));
-    if let Some(host) = container::host() {
-        print_container_start(host, imported, path, output);
+    } else if imported.findings.iter().any(needs_action) {
+        output.hint(&format!("fix the problems listed above, then {check}"));
     } else {
-        output.hint(&format!("to start the service, run `sudo dynflare service install {config}`"));
+        output.hint(&check);
+    }
+
+    match container::host() {
+        _ if has_service_steps => {}
+        Some(host) => print_container_start(host, imported, path, output),
+        None => output.hint(&format!(
+            "after that, start the service with `sudo dynflare service install {config}`"
+        )),
     }
 }
 
@@ -164,24 +189,6 @@ fn print_container_start(
         output.hint(&format!("to start Dynflare without Compose, {steps}"));
     } else {
         output.hint(&format!("to start Dynflare, {steps}"));
-    }
-}
-
-fn check_advice(path: &Path) -> String {
-    let config = format!("--config {}", quote_path(path));
-    format!("run `dynflare check {config}` and `dynflare plan {config}`")
-}
-
-/// Prints what the user must still do before the result passes `dynflare check`.
-fn print_remaining_errors(errors: &[Diagnostic], arguments: &ImportArgs, output: &Output) {
-    output.error("\nThe configuration is not complete yet:");
-    report_errors(errors, output.format);
-
-    if let Some(path) = &arguments.output {
-        output.hint(&format!(
-            "the files were written; complete them as described above, then {}",
-            check_advice(path)
-        ));
     }
 }
 

@@ -72,6 +72,7 @@ pub(super) fn read(
 
     let mut containers = Vec::new();
     let mut secrets = Secrets::new();
+    let mut ipv6_networks = BTreeSet::new();
     for entry in documents.iter().filter(|document| has_sections(document)).flat_map(Node::entries)
     {
         match entry.key.as_str() {
@@ -85,13 +86,41 @@ pub(super) fn read(
                     secrets.insert(&secret.key, &secret.node);
                 }
             }
+            "networks" => {
+                let networks =
+                    entry.node.entries().iter().filter(|network| has_ipv6(&network.node));
+                ipv6_networks.extend(networks.map(|network| network.key.clone()));
+                draft.ledger.note_unread(entry.clone());
+            }
             key if key == "services" || key.starts_with("x-") => {}
             _ => draft.ledger.note_unread(entry.clone()),
         }
     }
 
-    containers.extend(read_services(draft, &services(&documents), &secrets, &known)?);
+    for mut container in read_services(draft, &services(&documents), &secrets, &known)? {
+        container.has_ipv6_network = !network_names(&container).is_disjoint(&ipv6_networks);
+        containers.push(container);
+    }
     Ok(containers)
+}
+
+/// Whether the definition of a network turns on IPv6.
+fn has_ipv6(network: &Node) -> bool {
+    field(network, "enable_ipv6").is_some_and(|value| value == "true")
+}
+
+/// The networks of the Compose file that a service joins.
+fn network_names(service: &Container) -> BTreeSet<String> {
+    let mut names = BTreeSet::new();
+    for NodeEntry { node, .. } in service.others.iter().filter(|entry| entry.key == "networks") {
+        names.extend(node.entries().iter().map(|network| network.key.clone()));
+        names.extend(node.items().iter().filter_map(Node::scalar));
+    }
+
+    if names.is_empty() && service.network.is_none() {
+        names.insert("default".to_owned());
+    }
+    names
 }
 
 /// Opens the override file of the file that begins at `start`. Only default names have one.

@@ -2,7 +2,7 @@
 //! the same.
 
 use crate::draft::{AddressSource, DraftEntry, Families, ImportDraft};
-use crate::finding::ImportRemark::{Ignored, Lost, Needless};
+use crate::finding::ImportRemark::{Caution, Ignored, Lost, Needless};
 use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
 use crate::readers::expression;
 use crate::readers::reasons::{FAMILY_OF_REQUESTS, LOG};
@@ -62,6 +62,12 @@ const KNOWN: KnownSettings = &[
         "only the comment of list items can be set: use `comment` in `[providers.cloudflare-list]`",
     ),
 ];
+
+/// <https://github.com/favonia/cloudflare-ddns/blob/41c28477/docs/designs/features/local-iface-multi-address.markdown>
+const ONE_ADDRESS: &str = "recent versions of favonia's client publish all addresses of the \
+                           interface, but this source selects one; to update all of them, add \
+                           `?all` to the imported source, as in `interface:eth0?all`, and write \
+                           `dynflare` into the comment of each record";
 
 /// The variables with lists of names, and the families of these names.
 const NAME_VARIABLES: [(&str, Families); 3] =
@@ -262,6 +268,9 @@ pub(super) fn add_address_source(
         "ipify" => AddressSource::Public("ipify".to_owned()),
         "local" => AddressSource::Custom("interface".to_owned()),
         "local.iface" | "local.iface.stable" => {
+            if draft.tool == Tool::Favonia {
+                draft.report(Caution, scalar, ONE_ADDRESS);
+            }
             AddressSource::Custom(format!("interface:{}", rest.trim()))
         }
         "url" => source::classify_url(rest.trim()),

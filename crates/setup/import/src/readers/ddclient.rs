@@ -168,11 +168,10 @@ fn read_global_settings(draft: &mut ImportDraft, settings: &SettingTable) {
         let target =
             DraftTarget::new("program").with_list("command", scalar.text.split_whitespace());
         draft.add_target(scalar.place, target.with_list("on", ["changed"]));
-        draft.report_changed(
-            &scalar,
-            "the program receives the address in $DYNFLARE_TO and all details as JSON on standard \
-             input, not as arguments",
-        );
+        let reason = "the script no longer gets the new IP address as its argument, so it must \
+                      read $DYNFLARE_TO; it now runs once for each changed record, and Dynflare's \
+                      service does not run it as root";
+        draft.report(ImportRemark::Warning, &scalar, reason);
     }
 }
 

@@ -189,7 +189,8 @@ fn read_webhook(draft: &mut ImportDraft, keys: &SettingTable) {
         }
     }
 
-    draft.report_changed(
+    draft.report(
+        ImportRemark::Warning,
         &url,
         "each message is about one record, so the placeholders for IPv4 and IPv6 are now the same: \
          {to}, {kind} and {name}",

@@ -136,8 +136,7 @@ fn read_setting(draft: &mut ImportDraft, keys: &SettingTable) -> Option<()> {
 
     if draft.records[before..].iter().any(|record| record.families == Families::Both) {
         let label = if keys.has("ip_version") { keys.label("ip_version") } else { domain };
-        draft
-            .report_changed(&label, "ddns-updater updates either A or AAAA; Dynflare updates both");
+        draft.report_either_type(&label);
     }
     Some(())
 }

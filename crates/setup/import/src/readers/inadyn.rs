@@ -268,10 +268,7 @@ fn families(
 fn usable_families(draft: &mut ImportDraft, account: usize, globals: &SettingTable) -> Families {
     let [has_v4, has_v6] = address_types(draft.accounts[account].provider);
     if has_v4 && has_v6 {
-        draft.report_changed(
-            &globals.label("allow-ipv6"),
-            "inadyn updates either A or AAAA; Dynflare updates both",
-        );
+        draft.report_either_type(&globals.label("allow-ipv6"));
     }
     Families::from_switches(has_v4, has_v6).unwrap_or(Families::Both)
 }

@@ -1,11 +1,13 @@
 //! An import keeps the behaviour of the other client, or says what will change.
 
-use crate::common::{configuration, one, problems, records};
+use crate::common::{configuration, files, one, problems, records};
 
 const FAVONIA: &str = "CLOUDFLARE_API_TOKEN=t\nDOMAINS=vpn.example.com\n";
 const OZNU: &str = "API_KEY=t\nZONE=example.com\n";
 const INADYN: &str =
     "provider cloudflare.com {\nusername = example.com\npassword = t\nhostname = vpn.example.com\n";
+const AT_PORKBUN: &str = "use=web\nprotocol=porkbun, apikey=a, secretapikey=b, \
+                          root-domain=example.com vpn.example.com\n";
 
 fn ddns_go(source: &str, parameters: &str) -> String {
     format!(
@@ -25,7 +27,7 @@ fn remarks(text: &str) -> Vec<(String, bool)> {
 
     let findings =
         imported.findings.into_iter().filter(|finding| finding.reason.contains("existing"));
-    findings.map(|finding| (finding.reason, finding.needs_note)).collect()
+    findings.map(|finding| (finding.reason, finding.notice_level.is_some())).collect()
 }
 
 #[test]
@@ -35,7 +37,8 @@ fn an_option_that_treats_existing_records_differently_gets_a_remark() {
         (format!("{FAVONIA}PROXIED=true"), "turns on Cloudflare's proxy", true),
         (format!("{FAVONIA}PROXIED=is(vpn.example.com)"), "turns on Cloudflare's proxy", true),
         (format!("{FAVONIA}TTL=300"), "no longer only for new records", true),
-        (format!("{FAVONIA}RECORD_COMMENT=home"), "no longer only for new records", true),
+        (format!("{FAVONIA}RECORD_COMMENT=home"), "keeps its comment", true),
+        (format!("{FAVONIA}PROXIED=false"), "that is proxied stays proxied", false),
         (format!("{FAVONIA}DELETE_ON_STOP=true"), "existing ones are kept", false),
         (format!("{OZNU}PROXIED=true"), "turns on Cloudflare's proxy", true),
         (format!("{OZNU}PROXIED=false"), "that is proxied stays proxied", false),
@@ -43,6 +46,8 @@ fn an_option_that_treats_existing_records_differently_gets_a_remark() {
         (format!("{INADYN}ttl = 300\n}}"), "only gets this value if", false),
         (ddns_go("gettype: url", "?proxied=true"), "turns on Cloudflare's proxy", true),
         (ddns_go("gettype: url", "?comment=wan1"), "no longer selects the record", true),
+        (format!("max-interval=14d\n{AT_PORKBUN}"), "writes each existing record again", false),
+        (format!("ttl=600\n{AT_PORKBUN}"), "warns if it differs", false),
         (updater.to_owned(), "turns on Cloudflare's proxy", true),
     ] {
         let found = remarks(&text);
@@ -55,9 +60,60 @@ fn an_option_that_treats_existing_records_differently_gets_a_remark() {
 
 #[test]
 fn an_option_with_the_same_effect_gets_no_remark() {
-    for more in ["", "PROXIED=false", "PROXIED=is(www.example.com)", "DELETE_ON_STOP=false"] {
+    for more in ["", "DELETE_ON_STOP=false"] {
         assert_eq!(remarks(&format!("{FAVONIA}{more}")), [], "{more}");
     }
+}
+
+#[test]
+fn a_client_that_probably_had_no_ipv6_gets_the_setting_for_ipv4_only() {
+    let compose = |more: &str| {
+        format!(
+            "services:\n  ddns:\n    image: favonia/cloudflare-ddns\n    environment:\n      \
+             CF_API_TOKEN: t\n      DOMAINS: home.example.com\n{more}"
+        )
+    };
+    let run = |options: &str| {
+        format!(
+            "docker run {options} -e CF_API_TOKEN=t -e DOMAINS=a.example.com \
+             favonia/cloudflare-ddns"
+        )
+    };
+    let networks = "networks:\n  default: {}\n  six: {enable_ipv6: true}\n";
+
+    for (text, has_remark) in [
+        (compose(""), true),
+        (compose("    network_mode: bridge\n"), true),
+        (compose(networks), true),
+        (compose("    network_mode: host\n"), false),
+        (compose("      IP6_PROVIDER: none\n"), false),
+        (compose("networks:\n  default: {enable_ipv6: true}\n"), false),
+        (compose(&format!("    networks: [six]\n{networks}")), false),
+        (compose(&format!("    networks: {{six: {{}}}}\n{networks}")), false),
+        (run(""), true),
+        (run("--network host"), false),
+        (FAVONIA.to_owned(), true),
+    ] {
+        let report = one(&text).report();
+        assert_eq!(report.contains("set `IP6_PROVIDER=none`"), has_remark, "{text}: {report}");
+    }
+}
+
+#[test]
+fn the_network_of_a_container_also_applies_to_its_file_with_settings() {
+    let settings = r#"{"dns": "cloudflare", "token": "t", "ipv4": ["a.example.com"], "ipv6": ["a.example.com"]}"#;
+    for (network, has_remark) in [("bridge", true), ("host", false)] {
+        let compose =
+            format!("services:\n  ddns:\n    image: newfuture/ddns\n    network_mode: {network}\n");
+        let report = files(&[("config.json", settings), ("compose.yml", &compose)]).report();
+        assert_eq!(report.contains("probably had no IPv6"), has_remark, "{report}");
+    }
+}
+
+#[test]
+fn an_interface_of_favonia_gets_the_option_for_all_addresses() {
+    let report = one(&format!("{FAVONIA}IP6_PROVIDER=local.iface:eth0")).report();
+    assert!(report.contains("`interface:eth0?all`"), "{report}");
 }
 
 #[test]

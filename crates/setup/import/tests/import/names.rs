@@ -26,6 +26,17 @@ fn ddclient_uses_the_zone_only_for_protocols_that_have_one() {
 }
 
 #[test]
+fn a_list_in_the_place_of_one_name_is_explained() {
+    for names in ["ZONE=example.com\nSUBDOMAIN=www,cloud", "ZONE=example.com,example.org"] {
+        let imported = one(&format!("API_KEY=t\n{names}\n"));
+
+        assert_eq!(records(&imported), [""; 0], "{names}");
+        let problems = problems(&imported);
+        assert!(problems[0].contains("not a list; keep one and import again"), "{problems:?}");
+    }
+}
+
+#[test]
 fn leaves_out_names_outside_their_zone() {
     let ddclient = "use=web\n\
                     protocol=cloudflare\n\
