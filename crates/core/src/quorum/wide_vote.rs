@@ -24,6 +24,10 @@ use core::time::Duration;
 /// How long each step waits at least for its answers.
 const MIN_WAIT: Duration = Duration::from_secs(1);
 
+/// How many failures are replaced before the first answer. A service that a firewall or a DNS filter
+/// blocks fails at once, and waiting with its replacement would delay the result by a whole request.
+const EARLY_REPLACEMENTS: usize = 2;
+
 /// Which operators are asked. Times count from the start of the vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Step {
@@ -112,14 +116,21 @@ impl WideVote {
         if let Some(panel_verdict) = self.panel_verdict.clone() {
             self.widen(now, &panel_verdict);
         } else {
-            // Only a vote from `at_once` asks further operators this early. It replaces none before
-            // the first answer, because their failures may mean that this machine is offline.
-            if event == QuorumEvent::Start || !self.ballots.is_empty() {
+            // Only a vote from `at_once` asks further operators this early.
+            if !self.may_be_offline() {
                 self.ask_further(now);
             }
             self.wake_by(self.panel_wake);
         }
         core::mem::take(&mut self.actions)
+    }
+
+    /// Whether the failures so far may mean that this machine is offline. Further operators then
+    /// wait for the first answer, so that such a machine does not try all of them.
+    fn may_be_offline(&self) -> bool {
+        let failures =
+            self.candidates(|question| matches!(question, Question::Failed | Question::Late));
+        self.ballots.is_empty() && failures.len() > EARLY_REPLACEMENTS
     }
 
     fn note_event(&mut self, now: Duration, event: QuorumEvent) {

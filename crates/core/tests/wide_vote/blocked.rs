@@ -1,9 +1,10 @@
 //! Networks that block some operators, for example with a DNS filter. All others agree.
 
-use crate::simulation::{GROUPS, LIMITS, SourceReply, operator_of, pool, run, run_with};
+use crate::simulation::{GROUPS, LIMITS, SourceReply, operator_of, panel, pool, run, run_with};
 use crate::{HONEST, TRUE, knowing};
+use core::time::Duration;
 use dynflare_core::breaker::SourcePriority;
-use dynflare_core::quorum::{QuorumRules, QuorumVote, Verdict, WideVote};
+use dynflare_core::quorum::{QuorumAction, QuorumRules, QuorumVote, Verdict, WideVote};
 
 const OPERATORS: usize = GROUPS.len();
 const OPENDNS: usize = 11;
@@ -32,12 +33,12 @@ fn panel_avoiding(avoided: u64, seed: u64) -> QuorumVote {
 }
 
 /// The verdicts of the panel alone, for a known address, and for a new one.
-fn verdicts(panel: &QuorumVote, reply: impl Fn(usize) -> SourceReply) -> [Verdict; 3] {
-    let mut alone = panel.clone();
+fn verdicts(drawn: &QuorumVote, reply: impl Fn(usize) -> SourceReply) -> [Verdict; 3] {
+    let mut alone = drawn.clone();
     [
         run_with(|now, event| alone.handle_event(now, event), &reply).0,
-        run(knowing("203.0.113.7/32", panel.clone()), &reply).0,
-        run(WideVote::at_once(panel.clone()), &reply).0,
+        run(knowing("203.0.113.7/32", drawn.clone()), &reply).0,
+        run(WideVote::at_once(drawn.clone()), &reply).0,
     ]
 }
 
@@ -74,5 +75,48 @@ fn a_dns_filter_and_a_firewall_that_drops_port_853_never_prevent_a_result() {
                 assert_eq!(verdict.outcome.agreed(), Some(TRUE), "seed {seed}");
             }
         }
+    }
+}
+
+#[test]
+fn one_or_two_blocked_services_do_not_delay_a_first_vote() {
+    const MULLVAD: usize = 9;
+
+    for blocked in [1 << OPENDNS, 1 << OPENDNS | 1 << MULLVAD] {
+        let reply = |source| if is_in(blocked, source) { SourceReply::Failure(1) } else { HONEST };
+        for seed in 0..500 {
+            let (verdict, millis) = run(WideVote::at_once(panel(OPERATORS, seed)), reply);
+
+            // An answer takes 150 ms.
+            assert!(millis <= 152, "{blocked:013b}, seed {seed}: {millis} ms");
+            assert_eq!(verdict.outcome.agreed(), Some(TRUE));
+            assert_eq!(verdict.asked(), 7 + verdict.failed.len(), "{blocked:013b}, seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn from_the_third_failure_on_only_the_panel_asks_before_the_first_answer() {
+    for seed in 0..100 {
+        // The panel's three sources answer, and the next ones fail at once.
+        let mut asked = 0;
+        let reply = |_| {
+            asked += 1;
+            if asked <= 3 { HONEST } else { SourceReply::Failure(1) }
+        };
+
+        let mut vote = WideVote::at_once(panel(OPERATORS, seed));
+        let mut early_questions = 0;
+        let handle_event = |now: Duration, event| {
+            let actions = vote.handle_event(now, event);
+            if now < Duration::from_millis(150) {
+                let is_question = |action: &&QuorumAction| matches!(action, QuorumAction::Ask(_));
+                early_questions += actions.iter().filter(is_question).count();
+            }
+            actions
+        };
+
+        run_with(handle_event, reply);
+        assert_eq!(early_questions, 7 + 2, "seed {seed}");
     }
 }

@@ -2,6 +2,7 @@
 //! latency, and the size of the program. Prints the figures, and writes the most important ones
 //! into `docs/performance.md`.
 
+mod blocked;
 mod child;
 mod cluster;
 mod daemon;
@@ -18,6 +19,7 @@ pub(crate) mod soak;
 
 pub(crate) use child::measure_for_parent;
 use child::{DurationStats, RunMeasurement};
+use lookup_services::Reachable;
 pub(crate) use scale::confirm_for_parent;
 use servers::{BenchServers, InitialRecords};
 use std::path::{Path, PathBuf};
@@ -131,6 +133,7 @@ pub(crate) fn update_single_runs(program: &str) -> Result<(), String> {
     let size = std::fs::metadata(program).map_err(|error| format!("{program}: {error}"))?.len();
     let (probe, remote, local) = measured(Path::new(program))?;
     println!("{}", page::section(&probe, &remote, &local, Some(size)));
+    println!("{}", blocked::section(Path::new(program))?);
     page::update(&root()?.join("docs/performance.md"), &page::rows(&remote, &local, size))
 }
 
@@ -149,6 +152,7 @@ pub(crate) fn run_on(program: &str) -> Result<(), String> {
 pub(crate) fn print_single_runs(program: &str) -> Result<(), String> {
     let (probe, remote, local) = measured(Path::new(program))?;
     println!("{}", page::section(&probe, &remote, &local, None));
+    println!("{}", blocked::section(Path::new(program))?);
     Ok(())
 }
 
@@ -202,14 +206,17 @@ fn root() -> Result<&'static Path, String> {
 fn measured(
     program: &Path,
 ) -> Result<(probe::Probe, Vec<BenchOutcome>, Vec<BenchOutcome>), String> {
-    // Each part has its own runtime, whose end frees port 53.
-    let runtime =
-        || tokio::runtime::Runtime::new().map_err(|error| format!("cannot start: {error}"));
-
     let probe = runtime()?.block_on(Box::pin(probe::measure(ROUND_TRIP)))?;
-    let remote = runtime()?.block_on(measure(program, ROUND_TRIP, &REMOTE_CASES, 25))?;
-    let local = runtime()?.block_on(measure(program, Duration::ZERO, &LOCAL_CASES, 100))?;
+    let remote =
+        runtime()?.block_on(measure(program, ROUND_TRIP, Reachable::All, &REMOTE_CASES, 25))?;
+    let local =
+        runtime()?.block_on(measure(program, Duration::ZERO, Reachable::All, &LOCAL_CASES, 100))?;
     Ok((probe, remote, local))
+}
+
+/// Each part of a measurement has its own runtime, whose end frees port 53.
+fn runtime() -> Result<tokio::runtime::Runtime, String> {
+    tokio::runtime::Runtime::new().map_err(|error| format!("cannot start: {error}"))
 }
 
 /// Builds the program with the release profile.
@@ -236,10 +243,11 @@ fn build(root: &Path) -> Result<PathBuf, String> {
 async fn measure(
     program: &Path,
     away: Duration,
+    reachable: Reachable,
     cases: &[BenchCase],
     count: usize,
 ) -> Result<Vec<BenchOutcome>, String> {
-    let servers = BenchServers::new(away).await?;
+    let servers = BenchServers::new(away, reachable).await?;
     let looks_at_dns = servers.check_name_servers(program).await?;
     if !looks_at_dns {
         println!("The program does not compare records with DNS.");

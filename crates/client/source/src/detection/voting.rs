@@ -76,3 +76,66 @@ impl RunningVote {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::failure::unavailable;
+    use crate::{AddressFilters, DetectionContext, Engine, Source, SourceError, SourceQuestion};
+    use async_trait::async_trait;
+    use dynflare_core::address::Family;
+    use dynflare_core::quorum::{Opinion, QuorumRules};
+    use dynflare_net::{Network, NetworkSettings};
+
+    const ANSWER_TIME: Duration = Duration::from_millis(150);
+
+    /// A service that answers after [`ANSWER_TIME`], or whose port is closed.
+    #[derive(Debug)]
+    struct Service {
+        is_blocked: bool,
+    }
+
+    #[async_trait]
+    impl Engine for Service {
+        fn kind(&self) -> &'static str {
+            "test"
+        }
+
+        fn is_remote(&self) -> bool {
+            false
+        }
+
+        async fn ask(&self, _: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+            if self.is_blocked {
+                return Err(unavailable("connection refused").into());
+            }
+
+            tokio::time::sleep(ANSWER_TIME).await;
+            Ok(Opinion::Address([203, 0, 113, 7].into()))
+        }
+    }
+
+    #[dynflare_testkit::test(start_paused)]
+    async fn a_blocked_service_does_not_delay_a_first_vote() {
+        let source = |number| Source::new(format!("{number}"), Service { is_blocked: number == 0 });
+        let sources: Vec<Source> = (0..13).map(source).collect();
+        let allow = vec!["203.0.113.0/24".parse().expect("a prefix")];
+        let context = DetectionContext {
+            sources: &sources,
+            rules: &QuorumRules::default(),
+            filters: &AddressFilters { allow, deny: Vec::new() },
+            network: &Network::new(NetworkSettings::default()),
+        };
+
+        let mut failures = 0;
+        for seed in 0..20 {
+            let vote = context.vote(Family::V4, &[], seed, Widening::AtOnce).await;
+            let Detection { verdict, duration, .. } = vote.expect("there are enough sources");
+
+            assert_eq!((verdict.ballots.len(), duration), (7, ANSWER_TIME), "seed {seed}");
+            assert_eq!(verdict.asked(), 7 + verdict.failed.len(), "seed {seed}");
+            failures += verdict.failed.len();
+        }
+        assert!(failures > 0, "the blocked service was never drawn");
+    }
+}

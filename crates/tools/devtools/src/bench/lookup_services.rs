@@ -28,6 +28,14 @@ pub(super) fn prepare_host(lab: &Lab) {
     lab.hosts(LabHost::HOME, &entries);
 }
 
+/// Which of the services can be reached.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reachable {
+    All,
+    /// Port 853 is closed, as in many company networks, so OpenDNS fails at once.
+    AllButOne,
+}
+
 struct State {
     address: IpAddr,
     lookups: usize,
@@ -43,12 +51,17 @@ impl BenchLookupServices {
     pub(super) async fn start(
         authority: &CertificateAuthority,
         round_trip: Duration,
+        reachable: Reachable,
     ) -> Result<Self, String> {
         let listen = async |address: &str, port: u16| {
             let listener = TcpListener::bind((address, port)).await;
             listener.map_err(|error| format!("cannot listen at {address}: {error}"))
         };
-        let listeners = [listen(WEB_SERVER, 443).await?, listen(OPENDNS, 853).await?];
+        let dns_port = match reachable {
+            Reachable::All => 853,
+            Reachable::AllButOne => 0,
+        };
+        let listeners = [listen(WEB_SERVER, 443).await?, listen(OPENDNS, dns_port).await?];
 
         let state = Arc::new(Mutex::new(State { address: [0; 4].into(), lookups: 0 }));
         let shared = Arc::clone(&state);

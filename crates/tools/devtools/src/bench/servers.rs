@@ -2,7 +2,7 @@
 //! its zones, all with the same simulated round trip.
 
 use crate::bench::child::{self, RunMeasurement};
-use crate::bench::lookup_services::BenchLookupServices;
+use crate::bench::lookup_services::{BenchLookupServices, Reachable};
 use crate::bench::name_servers::BenchZones;
 use crate::bench::{BenchCase, BenchRecords};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
@@ -50,7 +50,7 @@ pub(super) struct BenchServers {
 }
 
 impl BenchServers {
-    pub(super) async fn new(away: Duration) -> Result<Self, String> {
+    pub(super) async fn new(away: Duration, reachable: Reachable) -> Result<Self, String> {
         let authority = CertificateAuthority::new();
         let identity = authority.loopback();
         let cloudflare = FakeCloudflare::new();
@@ -65,7 +65,7 @@ impl BenchServers {
         } else {
             TestHttpServer::https(&identity, cloudflare.handler()).await
         };
-        let sources = BenchLookupServices::start(&authority, away).await?;
+        let sources = BenchLookupServices::start(&authority, away, reachable).await?;
 
         let names = zones().map(|(zone, _)| zone).collect();
         BenchZones { names, cloudflare: cloudflare.clone() }.serve(away).await?;
