@@ -43,12 +43,15 @@ async fn many_updates_stay_within_the_documented_limits() {
         ("desec", false, (50, 60)),
         ("easydns", false, (1, 1)),
         ("godaddy", false, (60, 60)),
+        ("hostinger", false, (90, 60)),
+        ("infomaniak", false, (60, 60)),
         ("namecheap", false, (20, 60)),
         ("route53", false, (50, 5)),
         ("tencentcloud", false, (20, 1)),
     ] {
         let world = RunningFake::new(limited(fake(id), only_writes, limit)).await;
-        for number in 0..20 {
+        // Each update needs two reads and a write.
+        for number in 0..20.max(limit.0 / 3 + 1) {
             let name = format!("host{number}.example.org");
             let written = world.put(&key(&name, A), &["192.0.2.1"], 3600).await;
             assert_eq!(written, Ok(()), "{id} {limit:?}");

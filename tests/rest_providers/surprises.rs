@@ -1,5 +1,6 @@
 //! What a provider shows is never overlooked, and its surprises only affect their own record.
 
+mod earlier_records;
 mod lab;
 
 use crate::fake::Fake;

@@ -311,6 +311,7 @@ async fn ipv6_from_reports_is_only_sent_for_records_that_ask_for_it() {
         ("easydns-dyndns", "home.example.org", "NOERROR"),
         ("freemyip", "home.freemyip.com", "OK"),
         ("joker", "home.example.org", "good"),
+        ("selfhost", "home.example.org", "good"),
         ("zoneedit", "home.example.org", r#"<SUCCESS CODE="200">"#),
     ] {
         for (types, expected) in [("", &[IPV4][..]), ("auto:A+AAAA:", &[IPV4, IPV6][..])] {

@@ -7,6 +7,10 @@ use serde_json::{Value, json};
 
 pub(crate) struct Dnspod;
 
+/// The minimum TTL of an account with a paid edition. No write may have less, even if the record
+/// has.
+pub(super) const MIN_TTL: u32 = 60;
+
 fn status(code: &str, message: &str) -> Value {
     json!({ "code": code, "message": message, "created_at": "2026-05-28 20:26:40" })
 }
@@ -108,7 +112,9 @@ impl Fake for Dnspod {
                 }
                 done(json!({ "domain": { "id": zone.id, "name": zone.name }, "records": records }))
             }
-            "/Record.Create" if ttl < 600 => failed("28", "TTL value is too small"),
+            "/Record.Create" | "/Record.Modify" if ttl < MIN_TTL => {
+                failed("32", "Record ttl is limited")
+            }
             "/Record.Create" => {
                 let name = absolute(field("sub_domain"), &zone.name);
                 let id = store.add(&name, field("record_type"), field("value"), ttl);
@@ -120,9 +126,6 @@ impl Fake for Dnspod {
                 let Some(record) = store.record(field("record_id")) else {
                     return failed("8", "Record id invalid");
                 };
-                if ttl < 600 && ttl != record.ttl {
-                    return failed("29", "TTL value is too small");
-                }
                 field("value").clone_into(&mut record.value);
                 record.ttl = ttl;
                 record.is_disabled = false;

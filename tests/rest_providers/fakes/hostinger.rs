@@ -1,4 +1,5 @@
-//! Hostinger, based on its `OpenAPI` document (<https://github.com/hostinger/api>).
+//! Hostinger, based on its `OpenAPI` document (<https://github.com/hostinger/api>), and on the
+//! trial that the adapter cites.
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
@@ -43,10 +44,24 @@ fn shown(store: &Store, zone: &str) -> Value {
     sets.collect()
 }
 
+/// The message for an RRset whose TTL is too short, or that conflicts with an alias.
+fn broken_rule(store: &Store, zone: &str, set: &Value) -> Option<String> {
+    if set["ttl"].as_u64()? < 60 {
+        return Some("Resource record TTL must be at least 60 seconds!".to_owned());
+    }
+
+    let name = absolute(set["name"].as_str()?, zone);
+    let rtype = set["type"].as_str().filter(|rtype| ["A", "AAAA"].contains(rtype))?;
+    let has_alias = !store.values(&name, "ALIAS").is_empty();
+    has_alias.then(|| {
+        format!("[DNS:4005] RRset {name} IN ALIAS must not be used with {rtype} on the same name.")
+    })
+}
+
 /// Replaces an RRset. `None` if the API refuses it.
 fn replace(store: &mut Store, zone: &str, set: &Value) -> Option<()> {
     let (name, rtype) = (absolute(set["name"].as_str()?, zone), set["type"].as_str()?);
-    let ttl = u32::try_from(set["ttl"].as_u64()?).ok().filter(|ttl| *ttl >= 60)?;
+    let ttl = u32::try_from(set["ttl"].as_u64()?).ok()?;
     let records = set["records"].as_array().filter(|records| !records.is_empty())?;
     let values = records
         .iter()
@@ -100,7 +115,9 @@ impl Fake for Hostinger {
                     return unknown(asked);
                 }
                 let sets = asked.json["zone"].as_array().cloned().unwrap_or_default();
-                if sets.iter().all(|set| replace(store, zone, set).is_some()) {
+                if let Some(message) = sets.iter().find_map(|set| broken_rule(store, zone, set)) {
+                    failed(422, &message)
+                } else if sets.iter().all(|set| replace(store, zone, set).is_some()) {
                     accepted()
                 } else {
                     failed(

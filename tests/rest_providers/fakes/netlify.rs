@@ -32,6 +32,16 @@ fn listed(all: &[Value], asked: &Asked) -> Reply {
     reply
 }
 
+/// Whether the record of a Netlify site takes the place of this type.
+fn has_site(store: &Store, name: &str, rtype: &str) -> bool {
+    let site_type = match rtype {
+        "A" => "NETLIFY",
+        "AAAA" => "NETLIFYv6",
+        _ => return false,
+    };
+    !store.values(name, site_type).is_empty()
+}
+
 impl Fake for Netlify {
     fn id(&self) -> &'static str {
         "netlify"
@@ -77,6 +87,10 @@ impl Fake for Netlify {
                         422,
                         &json!({ "code": 422, "message": "hostname is not in the zone" }),
                     );
+                }
+                if has_site(store, name, asked.text("/type")) {
+                    let message = "link exists, all config must be empty";
+                    return with(400, &json!({ "code": 400, "message": message }));
                 }
                 let ttl = asked.ttl("/ttl").unwrap_or(3600);
                 let id = store.add(name, asked.text("/type"), asked.text("/value"), ttl);

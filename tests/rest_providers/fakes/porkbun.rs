@@ -3,7 +3,7 @@
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
 use crate::intercepted::intercepted;
-use crate::running_fake::{NAME, RunningFake, ZONE, key};
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::store::{FakeRecord, Store, absolute};
 use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
@@ -110,26 +110,6 @@ impl Fake for Porkbun {
             _ => error(404, "NOT_FOUND", "There is no such endpoint."),
         }
     }
-}
-
-#[dynflare_testkit::test]
-async fn names_the_alias_of_a_parked_domain() {
-    let world = RunningFake::filled(&Porkbun, |store| {
-        store.add(ZONE, "ALIAS", "pixie.porkbun.com", 600);
-    })
-    .await;
-    let fault =
-        world.put(&key(ZONE, RecordType::A), &["192.0.2.1"], 600).await.expect_err("they conflict");
-    assert!(fault.what.ends_with("at Porkbun (it points to pixie.porkbun.com)"), "{fault}");
-    assert_eq!(world.writes(), 0);
-    world
-        .change(&key(ZONE, RecordType::Txt), &["\"text\""])
-        .await
-        .expect("other types are possible");
-    world
-        .change(&key(NAME, RecordType::A), &["192.0.2.1"])
-        .await
-        .expect("other names are possible");
 }
 
 #[dynflare_testkit::test]

@@ -2,6 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
+use crate::fakes::dnspod::MIN_TTL;
 use crate::intercepted::intercepted;
 use crate::running_fake::{NAME, RunningFake, key};
 use crate::signature_check::{hex, mac, part, sha256};
@@ -156,7 +157,7 @@ impl Fake for Tencentcloud {
             "CreateRecord" | "ModifyRecord" if asked.text("/RecordLine").is_empty() => {
                 failed("InvalidParameter.RecordLineInvalid", "The line is missing.")
             }
-            "CreateRecord" if ttl < 600 => wrong_ttl(),
+            "CreateRecord" | "ModifyRecord" if ttl < MIN_TTL => wrong_ttl(),
             "CreateRecord" => {
                 let name = absolute(asked.text("/SubDomain"), &zone);
                 let id = store.add(&name, asked.text("/RecordType"), asked.text("/Value"), ttl);
@@ -171,9 +172,6 @@ impl Fake for Tencentcloud {
                     absolute(asked.text("/SubDomain"), &zone),
                     "the name of the record is unchanged"
                 );
-                if ttl < 600 && ttl != record.ttl {
-                    return wrong_ttl();
-                }
                 asked.text("/Value").clone_into(&mut record.value);
                 asked.text("/RecordLineId").trim_matches('0').clone_into(&mut record.line);
                 record.is_disabled = false;

@@ -1,5 +1,6 @@
 //! UniFi Network, based on the responses that other clients expect.
 
+use crate::commands::{ADDRESS, User};
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
 use crate::store::{FakeRecord, Store};
@@ -83,4 +84,13 @@ impl Fake for UniFi {
             _ => unknown(asked),
         }
     }
+}
+
+#[dynflare_testkit::test]
+async fn a_wildcard_gets_an_address_record() {
+    let user = User::new(&UniFi).await;
+    user.configure(&["unifi:example.org:A:*.lab"], "");
+
+    user.run("update").await.assert_success();
+    assert_eq!(user.world.values("*.lab.example.org", "A"), [ADDRESS]);
 }

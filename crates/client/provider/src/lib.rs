@@ -324,7 +324,8 @@ pub trait RrSetAdapter: Send + Sync {
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault>;
 
     /// Writes an existing RRset without changing it, which shows whether the credentials may write.
-    /// Returns `false` if the provider has no such request, or refuses it as a duplicate.
+    /// Returns `false` if the provider has no such request, or refuses it as a duplicate or because
+    /// of the existing TTL.
     async fn rewrite(&self, zone: &ProviderZone, set: &RrSet) -> Result<bool, Fault> {
         self.replace(zone, &unchanged(set)).await.map(|()| true)
     }

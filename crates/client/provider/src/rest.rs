@@ -34,6 +34,7 @@ mod response;
 mod row;
 mod rrset_writes;
 mod shared_responses;
+mod short_ttl;
 mod sign;
 mod text;
 mod zones;

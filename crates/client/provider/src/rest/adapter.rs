@@ -11,6 +11,7 @@ use crate::rest::records::{ApiRecord, NewRecord, RecordQuery, RecordWritability}
 use crate::rest::response::{ApiResponse, JsonExt};
 use crate::rest::row::ApiWrites;
 use crate::rest::shared_responses::SharedResponses;
+use crate::rest::short_ttl::TtlRaising;
 use crate::rest::zones::RestZoneCache;
 use crate::{
     ListedRecord, NEW_RECORD_TTL, ProviderZone, RestrictionRule, RrSetAdapter, ServedNames,
@@ -318,6 +319,13 @@ impl RrSetAdapter for RestAdapter {
     }
 
     async fn rewrite(&self, zone: &ProviderZone, set: &RrSet) -> Result<bool, Fault> {
+        let raising = self.client.api.ttl_raising;
+        let minimum = self.client.info.min_ttl;
+        // The write would change the TTL.
+        if raising == TtlRaising::Always && set.ttl.is_some_and(|ttl| ttl < minimum) {
+            return Ok(false);
+        }
+
         let ApiWrites::Records(writes) = self.client.row.writes else {
             return self.replace(zone, &unchanged(set)).await.map(|()| true);
         };
@@ -334,7 +342,12 @@ impl RrSetAdapter for RestAdapter {
             previous: Some(record),
         };
         let Some(request) = writes.update(&same_record, record) else { return Ok(false) };
-        self.client.write_unchanged(request).await
+
+        match (self.client.write_unchanged(request).await, current.short_ttl(&unchanged(set))) {
+            (Err(fault), Some(_)) if raising.applies_after(&fault) => Ok(false),
+            (Err(fault), Some(short_ttl)) => Err(short_ttl.explain(fault)),
+            (written, _) => written,
+        }
     }
 
     fn replace_all<'a>(

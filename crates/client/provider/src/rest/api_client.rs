@@ -627,6 +627,12 @@ impl ApiClient {
     }
 }
 
+/// Whether this is the fault of a refusal with this error code, which follows the HTTP status.
+pub(super) fn has_error_code(fault: &Fault, code: &str) -> bool {
+    let parts = fault.status.as_deref().and_then(|status| status.split_once(", "));
+    parts.is_some_and(|(_, found)| found == code)
+}
+
 /// The class and the description of the fault for a refusal of this class by the provider with this
 /// name.
 fn describe(

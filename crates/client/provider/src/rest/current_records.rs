@@ -12,11 +12,13 @@
 //! - Values are only added to and deleted from the default line.
 //! - If all records are disabled, the name was switched off on purpose, so an update fails. It also
 //!   fails if the name has an alias, which allows no other records.
-//! - A record keeps its own TTL, even an inherited one, unless the user enforces another.
+//! - A record keeps its own TTL, even an inherited one, unless the user enforces another, or the
+//!   provider refuses it ([`short_ttl`](crate::rest::short_ttl)).
 
 use crate::info::AttributeKind;
 use crate::rest::records::{ApiRecord, RecordQuery, RecordWritability};
 use crate::rest::row::RestProvider;
+use crate::rest::short_ttl::ShortTtl;
 use crate::{ListedRecord, NEW_RECORD_TTL, alias_hint, concurrent_change_fault};
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::{DEFAULT_TTL, RrSetReplacement};
@@ -201,6 +203,54 @@ impl CurrentRecords {
         Err(Fault::invalid(description).with_hint(hint))
     }
 
+    /// The shortest TTL that this step would send back, if it is below the provider's minimum.
+    pub(super) fn short_ttl(&self, step: &RrSetReplacement) -> Option<ShortTtl> {
+        if step.values.is_empty() {
+            return None;
+        }
+
+        let minimum = self.provider.info.min_ttl;
+        let kept = self.positions_with_kept_ttl(step).into_iter();
+        let seconds = kept.filter_map(|position| self.records[position].record.ttl).min()?;
+        (seconds < minimum).then_some(ShortTtl { seconds, minimum })
+    }
+
+    /// Treats the TTLs that this step keeps as if they were at least the provider's minimum, and
+    /// returns the step for these records. A record that stays as it is still needs no write.
+    pub(super) fn raise_short_ttls(&mut self, step: &RrSetReplacement) -> RrSetReplacement {
+        let minimum = self.provider.info.min_ttl;
+        let keeps_ttl = self.keeps_ttl(step);
+
+        for position in self.positions_with_kept_ttl(step) {
+            let record = &mut self.records[position].record;
+            record.ttl = record.ttl.map(|ttl| ttl.max(minimum));
+        }
+
+        let ttl = match self.visible_ttl() {
+            Some(raised) if keeps_ttl => raised,
+            _ => step.ttl,
+        };
+        RrSetReplacement { ttl, ..step.clone() }
+    }
+
+    /// The active records whose TTL this step does not change. A new TTL only applies to the
+    /// visible ones.
+    fn positions_with_kept_ttl(&self, step: &RrSetReplacement) -> Vec<usize> {
+        let keeps_all = self.keeps_ttl(step);
+        let has_default_line = self.visible().iter().any(|one| one.record.line.is_none());
+
+        let is_kept = |CurrentRecord { record, .. }: &CurrentRecord| {
+            let is_hidden = has_default_line && record.line.is_some();
+            record.state == RecordWritability::Active && (keeps_all || is_hidden)
+        };
+        self.records.iter().positions(is_kept).collect()
+    }
+
+    /// Without an enforced TTL, the step contains the one that the program has read.
+    fn keeps_ttl(&self, step: &RrSetReplacement) -> bool {
+        self.visible_ttl() == Some(step.ttl)
+    }
+
     /// Plans the update. `valid_ttl` converts a TTL to one that the API accepts.
     pub(super) fn edits(
         &self,
@@ -212,9 +262,7 @@ impl CurrentRecords {
         }
         let visible = self.visible();
         let changes = self.value_changes(&visible, &step.values)?;
-        // Without an enforced TTL, the step contains the one that the program has read.
-        let keeps_ttl = self.visible_ttl() == Some(step.ttl);
-        let new_ttl = if keeps_ttl { None } else { Some(valid_ttl(step.ttl)) };
+        let new_ttl = if self.keeps_ttl(step) { None } else { Some(valid_ttl(step.ttl)) };
 
         let mut obstacle = None;
         let mut records: Vec<EditedRecord<'_>> = Vec::new();

@@ -1,7 +1,7 @@
 //! Reads the JSON lists that most APIs return. Each API only specifies where the fields are.
 
 use crate::ProviderZone;
-use crate::rest::records::{ApiRecord, RecordQuery};
+use crate::rest::records::{ApiRecord, RecordQuery, RecordWritability};
 use crate::rest::response::{InvalidResponse, JsonExt};
 use crate::rest::text::parse_name;
 use serde_json::Value;
@@ -96,6 +96,9 @@ pub(super) struct RecordPointers {
     pub(super) ttl: Option<&'static str>,
     /// Adds what else the JSON of a record shows, such as its line or that it is disabled.
     pub(super) details: fn(ApiRecord, &Value) -> ApiRecord,
+    /// The provider's own record types, such as `ALIAS`, that give a name the addresses of another
+    /// one and conflict with address records. The list must not be filtered by type.
+    pub(super) alias_types: &'static [&'static str],
 }
 
 impl RecordPointers {
@@ -108,6 +111,7 @@ impl RecordPointers {
         value: "/content",
         ttl: Some("/ttl"),
         details: |record, _| record,
+        alias_types: &[],
     };
 
     /// The same for an API that writes full names.
@@ -115,31 +119,54 @@ impl RecordPointers {
         Self { name: JsonNamePointer::Absolute("/name"), ..Self::DEFAULT };
 
     /// The records in a list that have the requested name and type, each with its complete JSON.
+    /// If the name has an alias instead of addresses, the result is that alias.
     pub(super) fn read_records<'v>(
         &self,
         list: impl IntoIterator<Item = &'v Value>,
         query: &RecordQuery<'_>,
     ) -> Result<Vec<ApiRecord>, InvalidResponse> {
         let mut found = Vec::new();
-        for item in query.select(list, self.rtype, self.name)? {
-            let id = match self.id {
-                Some(at) => item.id(at)?,
-                None => String::new(),
-            };
-            let ttl = self.ttl.and_then(|at| item.ttl(at));
-            let records = match self.records {
-                Some(at) => item.items(at)?,
-                None => std::slice::from_ref(item),
-            };
+        let mut aliases = Vec::new();
+        for item in list {
+            let rtype = item.text(self.rtype)?;
+            let is_alias = query.key.rtype.is_address() && self.alias_types.contains(&rtype);
 
-            for json in records {
-                let value = json.text(self.value)?;
-                let record =
-                    ApiRecord { id: id.clone(), ttl, json: json.clone(), ..ApiRecord::new(value) };
-                found.push((self.details)(record, json));
+            if query.has_type(rtype) && self.name.matches(item, query)? {
+                found.extend(self.read_item(item)?);
+            } else if is_alias && self.name.matches(item, query)? {
+                aliases.extend(self.read_item(item)?);
             }
         }
-        Ok(found)
+
+        let alias = aliases.iter().find(|alias| alias.state != RecordWritability::Disabled);
+        match alias {
+            Some(alias) if found.is_empty() => {
+                Ok(vec![ApiRecord::exclusive(alias.value.trim_end_matches('.'))])
+            }
+            _ => Ok(found),
+        }
+    }
+
+    /// The records of one item: the item itself, or the members of an RRset.
+    fn read_item(&self, item: &Value) -> Result<Vec<ApiRecord>, InvalidResponse> {
+        let id = match self.id {
+            Some(at) => item.id(at)?,
+            None => String::new(),
+        };
+        let ttl = self.ttl.and_then(|at| item.ttl(at));
+        let members = match self.records {
+            Some(at) => item.items(at)?,
+            None => std::slice::from_ref(item),
+        };
+
+        let mut records = Vec::new();
+        for json in members {
+            let value = json.text(self.value)?;
+            let record =
+                ApiRecord { id: id.clone(), ttl, json: json.clone(), ..ApiRecord::new(value) };
+            records.push((self.details)(record, json));
+        }
+        Ok(records)
     }
 }
 

@@ -23,6 +23,7 @@ pub(super) use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt, qu
 pub(super) use crate::rest::row::{
     ApiExtras, ApiWrites, PreparedWrite, RecordWrites, RestApi, RestProvider,
 };
+pub(super) use crate::rest::short_ttl::TtlRaising;
 pub(super) use crate::rest::text::{
     character_strings, name_segment, nearest, percent_encode, server_base_url, server_url,
 };

@@ -20,6 +20,7 @@ use crate::rest::records::{ApiRecord, NewRecord, NewRrSet, RecordQuery};
 use crate::rest::refusal::ApiRefusal;
 use crate::rest::request::ApiRequest;
 use crate::rest::response::{ApiResponse, InvalidResponse};
+use crate::rest::short_ttl::TtlRaising;
 use crate::{ProviderAccount, ProviderZone, RestrictionRule, ServedNames};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -75,6 +76,8 @@ pub(super) struct RestApi {
     /// The valid TTL that is nearest to this one, if the API only accepts certain TTLs. The minimum
     /// TTL of the provider already applies. Existing TTLs are kept without this conversion.
     pub(super) nearest_ttl: fn(u32) -> u32,
+    /// When an existing TTL below the provider's minimum is raised.
+    pub(super) ttl_raising: TtlRaising,
     /// Why these values are not possible. Nothing is sent in this case.
     pub(super) value_error: fn(&ProviderAccount, &[String]) -> Option<String>,
     /// What can prevent changes of the requested record, if the response with its list shows that.
@@ -109,6 +112,7 @@ impl RestApi {
         rate_limit_delay: |_, _| None,
         has_aliases: true,
         nearest_ttl: |ttl| ttl,
+        ttl_raising: TtlRaising::Never,
         value_error: |_, _| None,
         restriction: |_, _| None,
         prepare: |_| None,

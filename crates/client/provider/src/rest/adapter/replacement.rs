@@ -2,16 +2,19 @@
 
 use crate::rest::adapter::{ReadOutcome, RestAdapter};
 use crate::rest::api_client::RequestSubject;
+use crate::rest::current_records::RecordEdits;
 use crate::rest::record_writes::write_records;
-use crate::rest::records::NewRrSet;
+use crate::rest::records::{NewRrSet, RecordQuery};
 use crate::rest::row::{ApiWrites, BulkRequest};
 use crate::rest::rrset_writes::{new_sets, write_rrsets};
 use crate::rest::shared_responses::SharedResponses;
+use crate::rest::short_ttl::TtlRaising;
 use crate::{AccountPlan, ProviderZone, RrSetAdapter, ServedNames, find_restriction};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RrSetKey;
 use futures_util::future::join_all;
+use serde_json::Value;
 use std::collections::BTreeMap;
 use std::slice::from_ref;
 
@@ -28,7 +31,14 @@ impl RestAdapter {
         let query = self.query(zone, &step.expect.key);
 
         let _guard = client.write_lock.lock().await;
-        let ReadOutcome { current, other_data } = self.read(zone, query.key, None).await?;
+        let ReadOutcome { mut current, other_data } = self.read(zone, query.key, None).await?;
+        let short_ttl = current.short_ttl(step);
+        let raising = client.api.ttl_raising;
+
+        let step = match short_ttl {
+            Some(_) if raising == TtlRaising::Always => &current.raise_short_ttls(step),
+            _ => step,
+        };
         let edits = current.edits(step, |ttl| client.valid_ttl(ttl))?;
 
         if let Some(reason) = (client.api.value_error)(query.account, &step.values) {
@@ -39,22 +49,43 @@ impl RestAdapter {
         }
         self.check_restriction(step).await.map_err(|fault| earlier.cloned().unwrap_or(fault))?;
 
+        match (self.write_edits(&query, &edits, &other_data).await, short_ttl) {
+            (Err(fault), Some(_)) if raising.applies_after(&fault) => {
+                let step = current.raise_short_ttls(step);
+                let edits = current.edits(&step, |ttl| client.valid_ttl(ttl))?;
+                self.write_edits(&query, &edits, &other_data).await
+            }
+            (Err(fault), Some(short_ttl)) if raising == TtlRaising::Never => {
+                Err(short_ttl.explain(fault))
+            }
+            (written, _) => written,
+        }
+    }
+
+    /// Sends the requests for the edits of one RRset.
+    async fn write_edits(
+        &self,
+        query: &RecordQuery<'_>,
+        edits: &RecordEdits<'_>,
+        other_data: &[Value],
+    ) -> Result<(), Fault> {
+        let client = &self.client;
         let mut done = 0;
         let written = match client.row.writes {
             ApiWrites::Records(writes) => {
-                write_records(client, writes, &query, &edits, &mut done).await
+                write_records(client, writes, query, edits, &mut done).await
             }
             ApiWrites::RrSets { replace, delete } => {
                 let request = |set: &NewRrSet<'_>| {
                     if set.records.is_empty() { delete(set) } else { replace(set) }
                 };
-                write_rrsets(client, request, &query, &edits, &mut done).await
+                write_rrsets(client, request, query, edits, &mut done).await
             }
             ApiWrites::Changes(write) => {
-                write_rrsets(client, |set| write(from_ref(set)), &query, &edits, &mut done).await
+                write_rrsets(client, |set| write(from_ref(set)), query, edits, &mut done).await
             }
             ApiWrites::WholeZone(write) => {
-                write_rrsets(client, |set| write(set, &other_data), &query, &edits, &mut done).await
+                write_rrsets(client, |set| write(set, other_data), query, edits, &mut done).await
             }
         };
 

@@ -5,6 +5,10 @@
 //! is 10. The minimum TTL is 600 in the free edition and lower in paid ones. An update without line
 //! or weight would reset them.
 //!
+//! The action `Record.Ddns`, which other clients use, leaves a TTL of 10 even in the free edition
+//! (<https://github.com/kkkgo/dnspod-ddns-with-bashshell/issues/15>). An update cannot keep a TTL
+//! that the edition does not allow (<https://github.com/netcccyun/dnsmgr/issues/271>).
+//!
 //! The codes for a wrong token start at 10001
 //! (<https://github.com/acmesh-official/acme.sh/issues/4651>).
 
@@ -53,6 +57,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         rate_limit_delay: |response, _| {
             (code(response) == Some(TOO_MANY_FAILED_LOGINS)).then_some(LOGIN_BLOCK)
         },
+        ttl_raising: TtlRaising::AfterCode(TTL_BELOW_LIMIT),
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -119,6 +124,8 @@ fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
     request.field("offset", page_offset(page)).field("length", PAGE)
 }
 
+/// The code for a TTL that the account's edition does not allow.
+const TTL_BELOW_LIMIT: &str = "32";
 /// The code of the response to a blocked account.
 const TOO_MANY_FAILED_LOGINS: &str = "-8";
 /// How long an account is blocked after too many failed logins.

@@ -2,6 +2,11 @@
 //!
 //! A zone is read as a whole. With `overwrite`, an update replaces the RRsets that it contains, and
 //! keeps all others. It cannot contain disabled records, so an RRset that has one is not changed.
+//!
+//! A new domain has an A record for a parking page with TTL 50, although writes need 60. This and
+//! the rate are from a trial of November 2026
+//! (<https://github.com/hayone1/external-dns-hostinger-webhook/blob/03237543/docs/hostinger-api.md>).
+//! A name with an ALIAS record cannot get address records.
 
 use crate::rest::prelude::*;
 
@@ -18,6 +23,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ],
     min_ttl: 60,
     min_ttl_kind: MinTtlKind::FromOtherClients,
+    rates: &[RequestRate::requests(90, 60)],
     usual_mistakes: Some(
         "the domain is registered elsewhere, or only shared with the account of the token",
     ),
@@ -43,6 +49,7 @@ pub(super) const ROW: RestProvider = RestProvider {
             request.header("content-type", "application/json");
         }),
         refusal,
+        ttl_raising: TtlRaising::Always,
         extras: &Extras,
         ..RestApi::DEFAULT
     },
@@ -79,6 +86,7 @@ const RRSET: RecordPointers = RecordPointers {
     id: None,
     records: Some("/records"),
     details: |record, json| record.disabled_if(json.is_true("/is_disabled")),
+    alias_types: &["ALIAS"],
     ..RecordPointers::DEFAULT
 };
 

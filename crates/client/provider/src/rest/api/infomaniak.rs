@@ -3,7 +3,8 @@
 //!
 //! The API cannot list all zones. Requests for the zone apex omit the name, and responses contain
 //! an empty name or a dot. An error may have HTTP status 200. The quoting of TXT records and the
-//! minimum TTL are known from other clients.
+//! minimum TTL are known from other clients, and so is the rate
+//! (<https://github.com/Mogacode-ma/infomaniak-mcp-agent/blob/06686c2e/README.md>).
 
 use crate::rest::prelude::*;
 
@@ -12,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Infomaniak",
     min_ttl: 300,
     min_ttl_kind: MinTtlKind::FromOtherClients,
+    rates: &[RequestRate::requests(60, 60)],
     capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://developer.infomaniak.com/docs/api/get/2/zones/%7Bzone%7D/records",
     credential_page: Some("https://manager.infomaniak.com/v3/ng/accounts/token/list"),

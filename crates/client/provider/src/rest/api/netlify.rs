@@ -2,7 +2,8 @@
 //!
 //! Records cannot be updated, so a new one is created before the old one is deleted. Lists cannot
 //! be filtered. If they have several pages, the `Link` header contains the next one. Records for
-//! Netlify sites are managed by Netlify.
+//! Netlify sites are managed by Netlify. Their types are `NETLIFY` and `NETLIFYv6`, and they
+//! conflict with address records (<https://answers.netlify.com/t/17430>).
 //!
 //! The rate is from
 //! <https://docs.netlify.com/api-and-cli-guides/api-guides/get-started-with-api/#rate-limiting>.
@@ -61,5 +62,6 @@ const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/hostname"),
     value: "/value",
     details: |record, json| record.foreign_if(json.is_true("/managed")),
+    alias_types: &["NETLIFY", "NETLIFYv6"],
     ..RecordPointers::DEFAULT
 };

@@ -60,7 +60,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         },
     }),
     list_records: |query| ApiRequest::post(format!("/dns/retrieve/{}", query.zone.id), json!({})),
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::Json { list: "/records", item: RECORD, next: NextPage::None },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| ApiRequest::post(format!("/dns/create/{}", new.zone.id), record(new)),
         update: |new, item| {
@@ -75,24 +75,12 @@ pub(super) const ROW: RestProvider = RestProvider {
 /// The page size for zones.
 const PAGE: usize = 1000;
 
+const RECORD: RecordPointers =
+    RecordPointers { alias_types: &["ALIAS"], ..RecordPointers::WITH_FULL_NAME };
+
 fn record(new: &NewRecord<'_>) -> Value {
     let name = new.relative_name("");
     json!({ "name": name, "type": new.rtype(), "content": new.value, "ttl": new.ttl_text() })
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
-    let all = response.items("/records")?;
-    let mut records = RecordPointers::WITH_FULL_NAME.read_records(all, query)?;
-    let is_alias = |item: &&Value| {
-        item["type"] == "ALIAS"
-            && item.optional_text("/name").is_some_and(|name| query.has_name(name))
-    };
-    if let Some(alias) =
-        all.iter().find(is_alias).filter(|_| records.is_empty() && query.key.rtype.is_address())
-    {
-        records.push(ApiRecord::exclusive(alias.text("/content")?));
-    }
-    Ok(records)
 }
 
 struct Extras;

@@ -2,7 +2,8 @@
 //!
 //! Every response has HTTP status 200. If a request fails, `Response/Error` contains a code. This
 //! also applies to empty lists. The minimum TTL is 600 in the free edition and lower in paid ones.
-//! An update without line, weight or remark would reset them.
+//! An update without line, weight or remark would reset them. As with the old API
+//! ([`dnspod`](super::dnspod)), a record can have a TTL that its edition does not allow.
 
 use crate::rest::prelude::*;
 use crate::rest::sign::tc3;
@@ -29,6 +30,7 @@ pub(super) const ROW: RestProvider = RestProvider {
             sign(account, "dnspod", request, signing);
         }),
         refusal: read_refusal,
+        ttl_raising: TtlRaising::AfterCode("LimitExceeded.RecordTtlLimit"),
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {

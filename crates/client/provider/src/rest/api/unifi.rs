@@ -4,7 +4,8 @@
 //! (<https://help.ui.com/hc/en-us/articles/30076656117655>). They are known from other clients.
 //! There are no zones, so the zone in a record is only a suffix. Without a TTL, or with a TTL of 0,
 //! the console chooses it. Fields that do not belong to the record's type are rejected, and TXT
-//! records have no TTL. Wildcards are rejected for aliases, and nothing is known about addresses
+//! records have no TTL. Public Terraform configurations have wildcard A records, although
+//! wildcards are rejected for aliases
 //! (<https://github.com/home-operations/external-dns-unifi-webhook/issues/58>).
 
 use crate::rest::prelude::*;
@@ -15,8 +16,7 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 1,
     publication: PublicationKind::Resolver,
     forwarding: QueryForwarding::Always,
-    capabilities: ProviderCapabilities { wildcard: false, ..ProviderCapabilities::NAMED_ZONES },
-    unknown_features: &[ProviderFeature::Wildcards],
+    capabilities: ProviderCapabilities::NAMED_ZONES,
     docs: "https://help.ui.com/hc/en-us/articles/30076656117655",
     fields: &[
         AccountField::secret(
