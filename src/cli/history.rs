@@ -11,6 +11,7 @@ use dynflare_command::table::table;
 use dynflare_config::{RecordSelector, Settings};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_messages::shell::ADMINISTRATOR;
 use dynflare_net::suggest::nearest;
 use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
@@ -62,7 +63,9 @@ pub(super) async fn run(arguments: &Args, settings: &Settings, output: &Output) 
     let has_only_hidden_events =
         folders.hide_running_service() && matches!(last_event_time(folder), Ok(None));
     if has_only_hidden_events && shows_remarks {
-        output.error("the service is running, but only root can read its history");
+        output.error(&format!(
+            "the service is running, but only {ADMINISTRATOR} can read its history"
+        ));
         folders.show_service_hint("history", output);
         return Exit::Success;
     }

@@ -3,6 +3,7 @@
 //! Wine has no accounts, enforces no access list, and does not restart a service after a crash.
 //! `.github/windows-service.ps1` tests those on Windows.
 
+mod certificates;
 mod wine;
 
 use crate::support::lab::{Lab, TOKEN};
@@ -19,7 +20,7 @@ use std::net::Ipv4Addr;
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::Path;
 use std::sync::Arc;
-use wine::{DOWNLOAD, WindowsPc};
+use wine::{CONSOLE_WATCHER, DOWNLOAD, WindowsPc};
 
 const FOLDER: &str = r"C:\ProgramData\dynflare";
 const CONFIG: &str = r"C:\ProgramData\dynflare\dynflare.toml";
@@ -48,7 +49,10 @@ async fn use_dynflare(binary: &Path) {
     let pc = WindowsPc::start(binary);
 
     refuse_the_folder_of_another_user(&pc).await;
+    certificates::trust_a_root_that_the_store_lacks(&pc).await;
+    cancel_the_question_for_the_token(&pc).await;
     set_up_in_a_console(&pc, &lab).await;
+    certificates::count_the_store(&pc).await;
     follow_the_address(&pc, &lab).await;
     add_hostnames(&pc, &lab).await;
     refuse_a_second_daemon(&pc).await;
@@ -108,10 +112,23 @@ async fn refuse_the_folder_of_another_user(pc: &WindowsPc) {
     fs::remove_dir_all(pc.path(FOLDER)).expect("the folder exists");
 }
 
+/// Wine has no Ctrl-V, but it has the mode that the classic console needs for that key.
+async fn cancel_the_question_for_the_token(pc: &WindowsPc) {
+    let words = [CONSOLE_WATCHER, DOWNLOAD, "init", HOME, "--provider", "cloudflare"];
+    let shown = pc.in_console(&words, &[("hidden:", "^C")]).await;
+
+    for expected in ["hidden:pasting=1,echo=0;", "cancelled", "ended:pasting=1,echo=1;", "code=1;"]
+    {
+        assert_contains(&shown, expected);
+    }
+    assert!(!pc.path(CONFIG).exists());
+}
+
 async fn set_up_in_a_console(pc: &WindowsPc, lab: &Lab) {
     let api = format!("{}/client/v4", lab.api());
     let source = format!("url:{}/", lab.sources[0].base());
-    let mut arguments = vec!["init", HOME, "--type", "A", "--base-url", &api, "--source", &source];
+    let mut arguments =
+        vec![DOWNLOAD, "init", HOME, "--type", "A", "--base-url", &api, "--source", &source];
     arguments.extend(["--quorum", "1", "--panel", "1", "--allow", "203.0.113.0/24"]);
 
     // The console draws some spaces by moving the cursor, so each question is found by one word.
@@ -303,6 +320,12 @@ async fn install_for_an_earlier_user(pc: &WindowsPc, lab: &Lab) {
     assert!(!update.contains("line breaks"), "{update}");
     let installed = pc.dynflare(&["service", "install"]).await.exits(0).text();
     assert_contains(&installed, "delete the original");
+
+    // Commands still find the user's file first, and say how to change that of the service.
+    let added = pc.dynflare(&["add", "own.example.org", "--type", "A"]).await.exits(0).text();
+    let hint = added.split('`').find(|part| part.contains(" add HOSTNAME ")).expect(&added);
+    pc.cmd(&hint.replace("HOSTNAME", "later.example.org --type A")).await.exits(0);
+    assert!(fs::read_to_string(pc.path(CONFIG)).is_ok_and(|text| text.contains("later.")));
 
     // A command that runs the service's binary does not keep the secrets from being deleted.
     let log = pc.spawn(&[PROGRAM, "service", "logs", "--follow"]);

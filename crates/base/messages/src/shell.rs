@@ -20,7 +20,7 @@ mod reader;
 
 pub use crate::quoting::{quote, quote_for_crontab, quote_for_unix, quote_path};
 pub use code_spans::unbroken_words;
-pub use privileges::CommandPrivileges;
+pub use privileges::{ADMINISTRATOR, CommandPrivileges};
 pub use program::{INSTALLED_PROGRAMS, ProgramNames, SUDO_PATH_MARKER};
 pub use reader::{CommandReader, FileOption};
 use std::path::Path;

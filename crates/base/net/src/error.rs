@@ -349,6 +349,12 @@ impl NetError {
             }
             Self::BindingFailed { hint, .. } => *hint,
             Self::Certificate { name, reason } => match reason {
+                // On Windows, SSL_CERT_FILE would replace all other certificates.
+                ServerCertificateError::UnknownIssuer if cfg!(windows) => Some(
+                    "for your own server or authority, add its certificate with `ca_file`; for a \
+                     public service, upgrade Dynflare, and check that SSL_CERT_FILE and \
+                     SSL_CERT_DIR are not set; otherwise the TLS connection may be intercepted",
+                ),
                 ServerCertificateError::UnknownIssuer if is_own_server(name) => Some(
                     "set `ca_file` or SSL_CERT_FILE to a copy of the server's certificate if it \
                      is self-signed, or else to the certificate of the authority that issued it",

@@ -36,7 +36,7 @@ pub use http_server::{accept, forwarded, proxy_protocol};
 pub use interfaces::own_machine;
 #[cfg(target_os = "linux")]
 pub use system::descriptor;
-#[cfg(windows)]
+#[cfg(any(windows, test))]
 pub use system::windows;
 pub use system::{process_limits, resolv_conf, worker};
 pub use text::{encoding, html, idn, suggest, url_parts, xml};

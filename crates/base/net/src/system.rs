@@ -4,6 +4,6 @@
 pub mod descriptor;
 pub mod process_limits;
 pub mod resolv_conf;
-#[cfg(windows)]
+#[cfg(any(windows, test))]
 pub mod windows;
 pub mod worker;

@@ -15,7 +15,7 @@ use dynflare_daemon::status_server::control::{ControlRequest, ask};
 use dynflare_engine::state_file;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_messages::shell::quote;
+use dynflare_messages::shell::{ADMINISTRATOR, quote};
 use dynflare_net::suggest::nearest;
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
@@ -33,8 +33,6 @@ use std::path::Path;
 /// What to do if the service is installed but does not run.
 pub const STOPPED_SERVICE_HINT: &str = "`sudo dynflare service logs` shows the reason, and `sudo \
                                         dynflare service install` starts it again";
-
-const HIDDEN_DAEMON: &str = "the service is running, but only root can read its status";
 
 const NO_DIRECTORY: &str =
     "no state directory is set: set `state_dir` or the environment variable HOME";
@@ -228,14 +226,16 @@ impl StatusCommand<'_> {
 
     /// Refers the user to root. The user's own last run only appears with `--verbose` and in JSON.
     fn show_hidden_daemon(self) -> Exit {
+        let reason =
+            format!("the service is running, but only {ADMINISTRATOR} can read its status");
         if self.arguments.alive || self.arguments.check {
-            return self.fail_probe("unknown:", HIDDEN_DAEMON);
+            return self.fail_probe("unknown:", &reason);
         }
 
         let saved = SavedStatus::read(self);
         if self.output.format == OutputFormat::Json {
             // This user does not know the daemon's hostnames, so any name is accepted.
-            return saved.print_json(json!({ "running": true, "why": HIDDEN_DAEMON }));
+            return saved.print_json(json!({ "running": true, "why": reason }));
         }
 
         self.describe_service();
@@ -245,7 +245,7 @@ impl StatusCommand<'_> {
         if let Err(exit) = saved.check_names() {
             return exit;
         }
-        saved.print_text(HIDDEN_DAEMON)
+        saved.print_text(&reason)
     }
 
     /// Shows what the last run has saved.

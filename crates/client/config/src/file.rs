@@ -13,6 +13,7 @@ use crate::values::origin::{ConfigInput, ConfigLocation};
 use crate::values::relative_path::expand_home;
 use dynflare_core::encoding::decode_text;
 use dynflare_messages::container;
+use dynflare_messages::shell::ADMINISTRATOR;
 #[cfg(unix)]
 use dynflare_messages::shell::quote_path;
 use dynflare_net::atomic_file::read_at_most;
@@ -142,7 +143,9 @@ fn unreadable_file_hint(path: &Path, environment: &Environment) -> Option<String
         Err(ErrorKind::PermissionDenied) if environment.is_for_service() => {
             return Some(distrusted_file_hint(path));
         }
-        Err(ErrorKind::PermissionDenied) if is_root() => "let root read the file",
+        Err(ErrorKind::PermissionDenied) if is_root() => {
+            return Some(format!("let {ADMINISTRATOR} read the file"));
+        }
         Err(ErrorKind::PermissionDenied) if path == Path::new(default_paths::SERVICE_CONFIG) => {
             "run this command with `sudo`; if the service itself cannot read the file, run `sudo \
              dynflare service install`"

@@ -6,7 +6,7 @@ pub(crate) mod leftover_variables;
 pub(crate) mod variables;
 
 use crate::file;
-use crate::installed::installation::Installation;
+use crate::installed::installation::{Installation, is_root};
 use crate::keys::layers::Layers;
 use crate::keys::paths::{self, NamedFile};
 use crate::keys::proxies;
@@ -131,6 +131,7 @@ pub fn service_notice(
     }
 
     let path = file.path.display();
+    let quoted_service = quote_path(service);
     let service = service.display();
     if installation.container().is_some() {
         let message = format!("the mounted {service} is not used, because {path} exists");
@@ -139,11 +140,18 @@ pub fn service_notice(
     }
 
     let message = format!("this command uses {path}, but the service uses {service}");
-    let hint = format!(
+    let mut hint = format!(
         "to move your hostnames to the service, run `sudo dynflare service install --config {}`, \
          and delete that file",
         quote_path(&file.path)
     );
+    // For other users, `sudo` selects the service's file, because it changes the home directory.
+    if is_root() {
+        hint = format!(
+            "to change the service's hostnames, name its file, as in `dynflare add HOSTNAME \
+             --config {quoted_service}`; {hint}"
+        );
+    }
     Some(ConfigNotice::new_note(message, None).with_hint(hint))
 }
 

@@ -21,6 +21,7 @@ use dynflare_config::{
 };
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::{Problem, ProblemLevel};
+use dynflare_messages::shell::ADMINISTRATOR;
 
 /// The options of `dynflare doctor`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -125,8 +126,7 @@ pub async fn run(
         && config::config_path(environment, &invocation.arguments)
             .is_some_and(|path| Installation::current().is_service_config(&path))
     {
-        let user = if cfg!(windows) { "an administrator" } else { "root" };
-        let problem = Problem::error(format!("only {user} can check the service"))
+        let problem = Problem::error(format!("only {ADMINISTRATOR} can check the service"))
             .with_hint("run `sudo dynflare doctor`");
         return output.fail(&problem, Exit::Usage);
     }

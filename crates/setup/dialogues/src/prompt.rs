@@ -13,7 +13,7 @@ mod editor;
 mod hidden_answer;
 mod keys;
 mod step;
-#[cfg(windows)]
+#[cfg(any(windows, test))]
 mod windows_console;
 
 pub(crate) use editor::ListItem;

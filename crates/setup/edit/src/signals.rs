@@ -63,10 +63,13 @@ pub fn wait_for_interrupt() -> impl Future<Output = ()> {
     }
 }
 
-/// Completes on Ctrl-C.
-#[cfg(not(unix))]
-pub async fn wait_for_interrupt() {
-    if tokio::signal::ctrl_c().await.is_err() {
-        std::future::pending::<()>().await;
+/// Completes on Ctrl-C. The handler is installed by the call, as on Unix. Without it, Ctrl-C at the
+/// question for a secret would end the process, and leave the console without its echo.
+#[cfg(windows)]
+pub fn wait_for_interrupt() -> impl Future<Output = ()> {
+    let stream = tokio::signal::windows::ctrl_c();
+    async {
+        let Ok(mut interrupt) = stream else { return std::future::pending().await };
+        interrupt.recv().await;
     }
 }

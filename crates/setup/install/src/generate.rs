@@ -93,12 +93,7 @@ pub fn run(
     for warning in connection_warnings(environment, &invocation.arguments) {
         output.problem(&warning);
     }
-    if let Some(command) = kind.install_command(&program) {
-        output.error(&format!(
-            "warning: the service cannot run {program}, because systemd hides home and temporary \
-             directories from it\n  hint: install the binary, as root: `{command}`"
-        ));
-    }
+    warn_about_hidden_program(kind, &program, output);
 
     let mut files = kind.files_for(&program);
     let config = if let Some(selected) = selected_config {
@@ -166,6 +161,22 @@ fn check_characters(origin: &str, path: &str) -> Result<(), Problem> {
         }
         None => Ok(()),
     }
+}
+
+fn warn_about_hidden_program(kind: DeploymentKind, program: &str, output: &Output) {
+    let Some(command) = kind.install_command(program) else { return };
+
+    output.error(&if kind == DeploymentKind::Windows {
+        format!(
+            "warning: the task cannot run {program}, because its account cannot read the profiles \
+             of users\n  hint: install the binary, as administrator: `{command}`"
+        )
+    } else {
+        format!(
+            "warning: the service cannot run {program}, because systemd hides home and temporary \
+             directories from it\n  hint: install the binary, as root: `{command}`"
+        )
+    });
 }
 
 fn warn_about_missing_variables(environment: &Environment, output: &Output) {

@@ -57,10 +57,14 @@ impl CertificateAuthority {
     /// Creates an authority with an ECDSA P-256 key.
     pub fn new() -> Self {
         static COUNT: AtomicUsize = AtomicUsize::new(0);
-        let number = COUNT.fetch_add(1, Ordering::Relaxed);
+        Self::named(&format!("Test authority {}", COUNT.fetch_add(1, Ordering::Relaxed)))
+    }
+
+    /// The same with this common name.
+    pub fn named(name: &str) -> Self {
         let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("ring makes keys");
         let mut params = CertificateParams::default();
-        params.distinguished_name.push(DnType::CommonName, format!("Test authority {number}"));
+        params.distinguished_name.push(DnType::CommonName, name);
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::DigitalSignature];
         let pem = params.self_signed(&key).expect("parameters are complete").pem();

@@ -15,6 +15,9 @@ use std::process::Stdio;
 /// Where the user has saved the binary.
 pub(super) const DOWNLOAD: &str = r"C:\My downloads\dynflare.exe";
 
+/// Runs its arguments, and prints the modes of the console.
+pub(super) const CONSOLE_WATCHER: &str = r"C:\console.exe";
+
 /// Starts a command with its own `/etc`. Wine shows the permissions of a file as its access list,
 /// and inherits none from the folder, so new files are made private.
 const ENTER: &str = r#"mount --bind "$0" /etc && umask 077 && exec "$@""#;
@@ -66,14 +69,9 @@ impl WindowsPc {
         pc.run_quietly(&["wine", "reg", "add", key, "/v", "ServicesPipeTimeout", "/d", "300000"]);
         pc.run_quietly(&["wine", "winecfg", "-v", "win10"]);
 
-        TestCommand::new("x86_64-w64-mingw32-gcc")
-            .env("PATH", "/usr/bin")
-            .args(["-shared", "-o"])
-            .arg(pc.path(r"C:\windows\system32\bcryptprimitives.dll"))
-            .arg(root().join("tests/system/install/windows/random.c"))
-            .arg("-ladvapi32")
-            .run_blocking()
-            .exits(0);
+        let library = r"C:\windows\system32\bcryptprimitives.dll";
+        pc.compile("random.c", library, &["-shared", "-ladvapi32"]);
+        pc.compile("console.c", CONSOLE_WATCHER, &[]);
         // Wine adds the rights of the parent to each access list, even to one that inherits none.
         fs::set_permissions(pc.path(r"C:\ProgramData"), fs::Permissions::from_mode(0o700))
             .expect("Wine has created the folder");
@@ -83,6 +81,18 @@ impl WindowsPc {
         pc.turn_off();
         pc.boot();
         pc
+    }
+
+    /// Compiles a file of this folder to a path on drive C.
+    fn compile(&self, source: &str, path: &str, options: &[&str]) {
+        TestCommand::new("x86_64-w64-mingw32-gcc")
+            .env("PATH", "/usr/bin")
+            .arg(root().join("tests/system/install/windows").join(source))
+            .arg("-o")
+            .arg(self.path(path))
+            .args(options)
+            .run_blocking()
+            .exits(0);
     }
 
     /// Starts the system with its services.
@@ -121,14 +131,14 @@ impl WindowsPc {
         self.command("wine").args(["cmd", "/c", r"C:\line.bat"]).run().await
     }
 
-    /// Runs the downloaded binary in a console, where it waits for each text and types its answer.
-    /// Returns what the console has shown, once the binary has succeeded.
-    pub(super) async fn in_console(&self, arguments: &[&str], steps: &[(&str, &str)]) -> String {
+    /// Runs a program in a console, where it waits for each text and types its answer. Returns what
+    /// the console has shown, once the program has succeeded.
+    pub(super) async fn in_console(&self, words: &[&str], steps: &[(&str, &str)]) -> String {
         let script = root().join("tests/support/conversation.py");
         let conversation = self.command("python3").arg(script).arg(json!(steps).to_string());
         let ended = conversation
-            .args(["python3", "-c", IN_RAW_MODE, "wine", DOWNLOAD])
-            .args(arguments)
+            .args(["python3", "-c", IN_RAW_MODE, "wine"])
+            .args(words)
             .run()
             .await
             .exits(0);

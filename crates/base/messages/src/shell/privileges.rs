@@ -2,6 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+/// What messages call the user who has all rights.
+pub const ADMINISTRATOR: &str = if cfg!(windows) { "an administrator" } else { "root" };
+
 /// How the reader of the messages runs commands.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CommandPrivileges {

@@ -1,8 +1,10 @@
 //! The trust store and the TLS handshake.
 //!
 //! The CA certificates of the system are trusted, or the bundled Mozilla set if the system has
-//! none. Configured CA files are trusted in addition. The certificates are loaded in a separate
-//! thread during the first TCP handshake, and again after a server with an unknown issuer.
+//! none. On Windows, both are ([`SystemStore`]). Configured CA files are trusted in addition.
+//!
+//! The certificates are loaded in a separate thread during the first TCP handshake, and again after
+//! a server with an unknown issuer.
 
 use crate::error::{ServerCertificateError, os_error_text};
 use crate::{ByteStream, NetError, RequestPhase};
@@ -16,6 +18,7 @@ use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_rustls::TlsConnector;
 pub use tokio_rustls::client::TlsStream;
+pub use webpki_roots::TLS_SERVER_ROOTS as BUNDLED_ROOTS;
 
 mod server_verifier;
 use server_verifier::ServerVerifier;
@@ -55,6 +58,35 @@ pub enum KeyExchange {
     /// Only elliptic curves, for networks that drop a `ClientHello` of two packets. This is never
     /// an automatic fallback, because an attacker could force it.
     Classical,
+}
+
+/// What the system's store of CA certificates contains.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SystemStore {
+    /// All certificates that the system or the user wants to trust.
+    Complete,
+    /// Only those that have been needed so far. Windows starts with a few, and only downloads the
+    /// others for programs that use its own verifier.
+    OnDemand,
+}
+
+impl SystemStore {
+    /// The kind of this system's store.
+    pub fn current() -> Self {
+        if cfg!(windows) && !has_user_replaced_store() { Self::OnDemand } else { Self::Complete }
+    }
+
+    /// Whether the bundled certificates are trusted, if the store has so many.
+    fn needs_bundled_roots(self, certificates: usize) -> bool {
+        self == Self::OnDemand || certificates == 0
+    }
+}
+
+/// Whether the library reads the user's certificates instead of the store of Windows.
+#[expect(clippy::disallowed_methods, reason = "rustls-native-certs reads these variables itself")]
+fn has_user_replaced_store() -> bool {
+    let is_set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
+    is_set("SSL_CERT_FILE") || is_set("SSL_CERT_DIR")
 }
 
 /// The CA certificates, loaded when they are first used, and the key exchange.
@@ -148,11 +180,13 @@ fn load(ca_files: &[PathBuf], key_exchange: KeyExchange) -> LoadResult {
             configured.push(certificate);
         }
     }
+
     let before = roots.len();
     add_system(&mut roots);
-    if roots.len() == before {
-        roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
+    if SystemStore::current().needs_bundled_roots(roots.len() - before) {
+        roots.extend(BUNDLED_ROOTS.iter().cloned());
     }
+
     let mut provider = dynflare_tls::crypto_provider();
     if key_exchange == KeyExchange::Classical {
         dynflare_tls::remove_post_quantum(&mut provider);

@@ -32,6 +32,8 @@ const TENTATIVE: u32 = 0x40;
 pub(super) struct RawInterface {
     pub(super) index: u32,
     pub(super) name: String,
+    /// The name of the adapter's driver. Only Windows reports it.
+    pub(super) description: Option<String>,
     /// [`UP`] and [`LOOPBACK`].
     pub(super) flags: u32,
     pub(super) addresses: Vec<RawInterfaceAddress>,
@@ -55,10 +57,11 @@ pub(super) fn build_snapshot(
 ) -> NetworkSnapshot {
     let mut snapshot = NetworkSnapshot::default();
     for interface in found {
-        let (name, is_vpn) = (interface.name.clone(), vpn::is_vpn(&interface.name, None));
+        let is_vpn = vpn::is_vpn(&interface.name, None)
+            || interface.description.as_deref().is_some_and(vpn::is_vpn_description);
         snapshot.links.push(NetworkLink {
             index: interface.index,
-            name,
+            name: interface.name.clone(),
             flags: interface.flags,
             is_vpn,
         });
@@ -129,7 +132,14 @@ mod tests {
         gateways: &[&str],
     ) -> RawInterface {
         let gateways = gateways.iter().map(|gateway| ip(gateway)).collect();
-        RawInterface { index, name: name.to_owned(), flags: UP, addresses, gateways }
+        RawInterface {
+            index,
+            name: name.to_owned(),
+            description: None,
+            flags: UP,
+            addresses,
+            gateways,
+        }
     }
 
     fn machine() -> [RawInterface; 4] {
@@ -195,6 +205,25 @@ mod tests {
                 ("utun3", false, false)
             ]
         );
+    }
+
+    #[test]
+    fn a_vpn_on_windows_is_recognized_by_the_description_of_its_adapter() {
+        for (name, description, is_vpn) in [
+            ("office", "WireGuard Tunnel", true),
+            ("Local Area Connection", "TAP-Windows Adapter V9 for OpenVPN Connect", true),
+            ("Ethernet 2", "TAP-Windows Adapter V9", true),
+            ("Ethernet 3", "PANGP Virtual Ethernet Adapter Secure", true),
+            ("Ethernet 4", "Cisco AnyConnect Virtual Miniport Adapter for Windows x64", true),
+            ("Ethernet", "Intel(R) Ethernet Connection I219-V", false),
+            ("Cellular", "ZTE Wireless Ethernet Adapter", false),
+            ("vEthernet (External)", "Hyper-V Virtual Ethernet Adapter", false),
+            ("Broadband Connection", "WAN Miniport (PPPOE)", false),
+        ] {
+            let description = Some(description.to_owned());
+            let adapter = RawInterface { description, ..link(1, name, Vec::new(), &[]) };
+            assert_eq!(build_snapshot(&[adapter], &[]).links[0].is_vpn, is_vpn, "{name}");
+        }
     }
 
     #[test]

@@ -1,5 +1,5 @@
 //! Recognizes the interfaces of VPNs, by their driver where the system reports it, and otherwise by
-//! their name.
+//! their name. On Windows, the adapter's description names the driver.
 //!
 //! Tunnels of Internet providers, such as PPPoE, 6in4 and DS-Lite, are the normal connection. A VPN
 //! that uses PPP cannot be distinguished from them.
@@ -31,6 +31,11 @@ const VPN_WORDS: [&str; 9] = [
     "zerotier",
 ];
 
+/// Parts of the descriptions of further adapters on Windows: those of Cisco, of Palo Alto Networks
+/// and of older versions of OpenVPN.
+#[cfg(any(not(target_os = "linux"), test))]
+const VPN_ADAPTERS: [&str; 3] = ["anyconnect", "pangp", "tap-windows"];
+
 /// `ARPHRD_ETHER` (`linux/if_arp.h`).
 const ETHERNET: u16 = 1;
 
@@ -47,6 +52,14 @@ pub(super) fn is_vpn(name: &str, driver: Option<(&str, u16)>) -> bool {
         Some(("tun", link_type)) if link_type != ETHERNET => !starts_with(&TRANSLATOR_PREFIXES),
         _ => starts_with(&VPN_PREFIXES) || VPN_WORDS.iter().any(|word| name.contains(word)),
     }
+}
+
+/// Whether an adapter's description, such as "WireGuard Tunnel", is that of a VPN. It starts with
+/// the name of a vendor, so [`VPN_PREFIXES`] would mistake a modem of ZTE for one.
+#[cfg(any(not(target_os = "linux"), test))]
+pub(super) fn is_vpn_description(description: &str) -> bool {
+    let description = description.to_ascii_lowercase();
+    VPN_WORDS.iter().chain(&VPN_ADAPTERS).any(|word| description.contains(word))
 }
 
 #[cfg(test)]

@@ -91,10 +91,7 @@ impl Installation {
         let is_service_user =
             self.service_user.is_some_and(|user| user.id == rustix::process::geteuid().as_raw());
         #[cfg(windows)]
-        let is_service_user = {
-            use dynflare_net::windows::{access::current_account, service::ACCOUNT_SID};
-            current_account().as_deref() == Some(ACCOUNT_SID)
-        };
+        let is_service_user = dynflare_net::windows::access::is_service_account();
 
         self.kind == InstallationKind::Service && (is_root() || is_service_user)
     }

@@ -16,7 +16,7 @@ use crate::values::secret_detection::is_secret_instead_of_path;
 use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_core::encoding::{UNREADABLE, decode_text};
 use dynflare_messages::container;
-use dynflare_messages::shell::{chmod_command, quote_path};
+use dynflare_messages::shell::{ADMINISTRATOR, chmod_command, quote_path};
 use dynflare_net::atomic_file::read_at_most;
 use dynflare_net::debug_log::DebugEntry;
 use dynflare_net::error::os_error_text;
@@ -469,6 +469,11 @@ impl SecretReference {
 
     /// The hint if this process may not read the file with a secret.
     fn permission_hint(&self, path: &Path, environment: &Environment) -> String {
+        #[cfg(windows)]
+        if dynflare_net::windows::access::is_service_account() {
+            return windows_service_hint(path);
+        }
+
         let is_service = environment.is_for_service()
             || environment.get("USER") == Some("dynflare")
             || (environment.get("NOTIFY_SOCKET").is_some() && self.is_in_service_config());
@@ -487,7 +492,7 @@ impl SecretReference {
         if let Some(container) = Installation::current().container() {
             container.file_hint(path)
         } else if is_root() {
-            "let root read the file".to_owned()
+            format!("let {ADMINISTRATOR} read the file")
         } else if !is_service {
             "run this command as the owner of the file, or with `sudo`".to_owned()
         } else if self.location.file().is_none() && environment.is_for_service() {
@@ -668,6 +673,19 @@ pub(crate) fn protect_hint(path: &Path) -> String {
     format!("run {}", chmod_command("600", path))
 }
 
+/// The hint if the service on Windows may not read a secret. A moved file keeps its access list
+/// until `service install` resets it.
+#[cfg(any(windows, test))]
+fn windows_service_hint(path: &Path) -> String {
+    let reset = "run `sudo dynflare service install`, which lets the service read it";
+    if path.starts_with(SERVICE_CONFIG_DIR) {
+        return reset.to_owned();
+    }
+    format!(
+        "move the file to {SERVICE_CONFIG_DIR}, correct its path in the configuration, and {reset}"
+    )
+}
+
 fn share_command(path: &Path) -> String {
     // With the page, the service owns its secrets.
     #[cfg(unix)]
@@ -768,4 +786,18 @@ pub fn is_readable_by_all(file: &File) -> bool {
     use dynflare_net::windows::access::{FileAccess, FileAudience};
     file.metadata().is_ok_and(|metadata| metadata.is_file())
         && FileAccess::of(file).is_ok_and(|access| access.readers == FileAudience::Everyone)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_service_asks_to_move_a_secret_only_from_outside_of_its_folder() {
+        let in_profile = windows_service_hint(Path::new(r"C:\Users\ada\token"));
+        assert!(in_profile.starts_with(&format!("move the file to {SERVICE_CONFIG_DIR}, ")));
+
+        let in_folder = windows_service_hint(&Path::new(SERVICE_CONFIG_DIR).join("token"));
+        assert!(in_folder.starts_with("run `sudo dynflare service install`"), "{in_folder}");
+    }
 }

@@ -4,11 +4,18 @@ use crate::findings::Finding;
 use crate::findings::FindingSubject::Trust;
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
+use dynflare_net::tls::SystemStore;
 use dynflare_report::words::pluralize;
 
 /// The finding about the certificate authorities: the number of those of the system and of the
 /// files in `ca_file`, and the reason why they cannot be used.
-pub fn judge(system: usize, files: usize, fault: Option<&Fault>, cleaner: &Cleaner) -> Finding {
+pub fn judge(
+    store: SystemStore,
+    system: usize,
+    files: usize,
+    fault: Option<&Fault>,
+    cleaner: &Cleaner,
+) -> Finding {
     if let Some(fault) = fault {
         return Finding::error(Trust, "TLS connections are not possible").caused_by(fault, cleaner);
     }
@@ -18,15 +25,20 @@ pub fn judge(system: usize, files: usize, fault: Option<&Fault>, cleaner: &Clean
     } else {
         format!(" and {}", pluralize(files, "extra CA file"))
     };
-    match system {
-        0 => Finding::note(Trust, format!("using the built-in CA certificates{files_note}")).hint(
+    let certificates = pluralize(system, "system CA certificate");
+    match store {
+        SystemStore::OnDemand => {
+            Finding::ok(Trust, format!("using the built-in and {certificates}{files_note}"))
+        }
+        SystemStore::Complete if system == 0 => Finding::note(
+            Trust,
+            format!("using the built-in CA certificates{files_note}"),
+        )
+        .hint(
             "install the CA certificates of the system (package `ca-certificates`); the built-in \
              ones are only updated together with Dynflare",
         ),
-        count => {
-            let certificates = pluralize(count, "system CA certificate");
-            Finding::ok(Trust, format!("using {certificates}{files_note}"))
-        }
+        SystemStore::Complete => Finding::ok(Trust, format!("using {certificates}{files_note}")),
     }
 }
 
@@ -65,8 +77,15 @@ mod tests {
                 "TLS connections are not possible: cannot use the CA file",
             ),
         ] {
-            let finding = judge(system, files, fault, &Cleaner::default());
+            let finding = judge(SystemStore::Complete, system, files, fault, &Cleaner::default());
             assert_eq!(level_and_message([finding]), [(level, message.to_owned())]);
         }
+    }
+
+    #[test]
+    fn windows_needs_no_package_with_certificates() {
+        let finding = judge(SystemStore::OnDemand, 20, 0, None, &Cleaner::default());
+        let message = "using the built-in and 20 system CA certificates".to_owned();
+        assert_eq!(level_and_message([finding]), [(ProblemLevel::Ok, message)]);
     }
 }

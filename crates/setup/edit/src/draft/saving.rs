@@ -9,7 +9,7 @@ use dynflare_engine::config_lock::ConfigLock;
 use dynflare_messages::problem::Problem;
 #[cfg(unix)]
 use dynflare_messages::shell::chmod_command;
-use dynflare_messages::shell::quote_path;
+use dynflare_messages::shell::{ADMINISTRATOR, quote_path};
 use dynflare_net::error::os_error_text;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -66,8 +66,10 @@ impl ConfigDraft {
             return Err(EditError::failed(&self.cannot_change(), cause, Some(&hint)));
         }
 
-        let cause = "it is the configuration of the service, which only root can change";
-        Err(EditError::failed(&self.cannot_change(), cause, Some("run the command with `sudo`")))
+        let cause = format!(
+            "it is the configuration of the service, which only {ADMINISTRATOR} can change"
+        );
+        Err(EditError::failed(&self.cannot_change(), &cause, Some("run the command with `sudo`")))
     }
 
     /// Fails if the file was changed since it was read.

@@ -24,6 +24,10 @@ const HIDDEN_DIRECTORIES: [&str; 5] = ["/home", "/root", "/run/user", "/tmp", "/
 /// Where a program from one of these directories must be installed.
 const INSTALLED_PROGRAM: &str = "/usr/local/bin/dynflare";
 
+/// Where a program in the profile of a Windows user must be installed. Only administrators can
+/// replace it there.
+const WINDOWS_PROGRAM_DIR: &str = r"C:\Program Files\Dynflare";
+
 /// A kind of deployment. They are sorted by name.
 #[derive(Clone, Copy, Debug, Display, PartialEq, Eq, EnumString, VariantArray, VariantNames)]
 #[strum(serialize_all = "lowercase")]
@@ -111,13 +115,17 @@ impl DeploymentKind {
         let program = match self {
             Self::Compose | Self::Kubernetes => DEFAULT_PROGRAM.to_owned(),
             Self::Cron => shell::quote_for_crontab(program),
-            Self::Launchd | Self::Windows => xml::escaped(program),
+            Self::Launchd => xml::escaped(program),
             Self::Openrc => shell::quote_for_unix(&quote_for_eval(program)),
             Self::Procd => shell::quote_for_unix(program),
             Self::Systemd if self.install_command(program).is_some() => {
                 INSTALLED_PROGRAM.to_owned()
             }
             Self::Systemd => exec_start_program(program),
+            Self::Windows => match split_in_user_profile(program) {
+                Some((_, name)) => xml::escaped(&format!(r"{WINDOWS_PROGRAM_DIR}\{name}")),
+                None => xml::escaped(program),
+            },
         };
         self.templates()
             .iter()
@@ -155,10 +163,29 @@ impl DeploymentKind {
     /// The command that installs the program where the service can run it, if it cannot run it at
     /// this path.
     pub(super) fn install_command(self, program: &str) -> Option<String> {
-        (self == Self::Systemd && is_hidden_from_service(Path::new(program))).then(|| {
-            format!("install -m 755 {} {INSTALLED_PROGRAM}", shell::quote_for_unix(program))
-        })
+        match self {
+            Self::Systemd if is_hidden_from_service(Path::new(program)) => Some(format!(
+                "install -m 755 {} {INSTALLED_PROGRAM}",
+                shell::quote_for_unix(program)
+            )),
+            // Unlike `copy`, this creates the folder, and is the same in cmd and PowerShell.
+            Self::Windows => split_in_user_profile(program).map(|(folder, name)| {
+                format!(r#"robocopy "{folder}" "{WINDOWS_PROGRAM_DIR}" "{name}""#)
+            }),
+            _ => None,
+        }
     }
+}
+
+/// The folder and the name of a file in the profile of a Windows user, which the account of the
+/// scheduled task cannot read. `None` for other files.
+fn split_in_user_profile(path: &str) -> Option<(&str, &str)> {
+    let path = path.strip_prefix(r"\\?\").unwrap_or(path);
+    let (folder, name) = path.rsplit_once(['\\', '/'])?;
+
+    let (_drive, on_drive) = folder.split_once(':')?;
+    let is_in_profile = on_drive.replace('/', r"\").to_ascii_lowercase().starts_with(r"\users\");
+    is_in_profile.then_some((folder, name))
 }
 
 /// Whether systemd hides this path from the service.
@@ -259,6 +286,26 @@ mod tests {
                 .with_config(crontab, path)
                 .ends_with(" --config '/a b/100\\%/it'\\''s'\n")
         );
+    }
+
+    #[test]
+    fn the_scheduled_task_runs_a_copy_of_a_binary_in_a_users_profile() {
+        let kind = DeploymentKind::Windows;
+        let runs = |given, expected| {
+            kind.files_for(given)[0].1.contains(&format!("<Command>{expected}</Command>"))
+        };
+
+        let download = r"C:\Users\Ada L\Downloads\ddns.exe";
+        let copy = r#"robocopy "C:\Users\Ada L\Downloads" "C:\Program Files\Dynflare" "ddns.exe""#;
+        assert_eq!(kind.install_command(download).as_deref(), Some(copy));
+        for in_profile in [download, r"\\?\d:\users\ada\ddns.exe", "C:/Users/ada/ddns.exe"] {
+            assert!(runs(in_profile, r"C:\Program Files\Dynflare\ddns.exe"), "{in_profile}");
+        }
+
+        for elsewhere in [r"C:\Tools\Users\ddns.exe", r"C:\Users old\ddns.exe", "/Users/a/ddns"] {
+            assert_eq!(kind.install_command(elsewhere), None);
+            assert!(runs(elsewhere, elsewhere), "{elsewhere}");
+        }
     }
 
     #[test]

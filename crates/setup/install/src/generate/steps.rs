@@ -72,23 +72,36 @@ pub fn next_steps(
                 secrets,
             )
         }
-        (DeploymentKind::Windows, Examples { .. }) => format!(
-            "To run it at system start, as administrator:\n  schtasks /Create /TN Dynflare /XML \
-             \"{}\"",
-            folder.join("dynflare.xml").display()
-        ),
-        (DeploymentKind::Windows, Complete(_)) => {
+        (DeploymentKind::Windows, _) => windows_steps(folder, config, content),
+    }
+}
+
+fn windows_steps(folder: &Path, config: &Path, content: DeploymentContent<'_>) -> String {
+    let mut commands = Vec::new();
+    let mut task = folder.join("dynflare.xml");
+    let mut explanation = "";
+
+    match content {
+        DeploymentContent::Examples { program } => {
+            commands.extend(DeploymentKind::Windows.install_command(program));
+        }
+        DeploymentContent::Complete(_) => {
+            commands.extend(DeploymentKind::Windows.install_command(&current_program()));
+
             let config = absolute_path(config);
-            format!(
-                "To run it at system start, as administrator:\n  icacls \"{}\" /grant \
-                 \"*S-1-5-19:(OI)(CI)RX\"\n  schtasks /Create /TN Dynflare /XML \"{}\"\nThe task \
-                 runs as Local Service. The first command lets it read the configuration. It \
-                 must also be able to read the binary.",
-                config.parent().unwrap_or(&config).display(),
-                absolute_path(&folder.join("dynflare.xml")).display()
-            )
+            let config_dir = config.parent().unwrap_or(&config).display();
+            commands.push(format!(r#"icacls "{config_dir}" /grant "*S-1-5-19:(OI)(CI)RX""#));
+            explanation = "\nThe task runs as Local Service. `icacls` lets that account read the \
+                           configuration.";
+            task = absolute_path(&task);
         }
     }
+
+    commands.push(format!(r#"schtasks /Create /TN Dynflare /XML "{}""#, task.display()));
+    format!(
+        "To run it at system start, as administrator:\n  {}{explanation}",
+        commands.join("\n  ")
+    )
 }
 
 fn compose_steps(folder: &Path, content: DeploymentContent<'_>) -> String {

@@ -13,6 +13,16 @@ fn clients_prefer_post_quantum_key_exchange() {
     assert_eq!(groups[..2], [NamedGroup::X25519MLKEM768, NamedGroup::X25519]);
 }
 
+#[test]
+fn only_the_store_of_windows_needs_the_bundled_roots_although_it_is_not_empty() {
+    assert!(SystemStore::OnDemand.needs_bundled_roots(20));
+    assert!(!SystemStore::Complete.needs_bundled_roots(20));
+    assert!(SystemStore::Complete.needs_bundled_roots(0));
+
+    #[cfg(unix)]
+    assert_eq!(SystemStore::current(), SystemStore::Complete);
+}
+
 #[cfg(all(unix, not(target_os = "macos")))]
 mod bundles {
     use super::*;

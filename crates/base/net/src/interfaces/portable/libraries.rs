@@ -58,6 +58,7 @@ fn raw_interface(interface: &Interface) -> RawInterface {
     RawInterface {
         index: interface.index,
         name: display_name.unwrap_or_else(|| interface.name.clone()),
+        description: interface.description.clone(),
         flags,
         addresses: v4.chain(v6).collect(),
         gateways: gateways.collect(),

@@ -3,7 +3,9 @@
 //! Entries that deny access are ignored, so a file can seem more public than it is, but never more
 //! private.
 
-use crate::system::windows::service::ACCOUNT_SID;
+pub use crate::system::windows::rights::{FileAccess, FileAudience, LOCAL_SERVICE, PUBLIC_GROUPS};
+
+use crate::system::windows::rights::ACCOUNT_SID;
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::windows::fs::OpenOptionsExt as _;
@@ -13,50 +15,12 @@ use windows_permissions::utilities::current_process_sid;
 use windows_permissions::wrappers::{GetSecurityInfo, SetNamedSecurityInfo};
 use windows_permissions::{LocalBox, SecurityDescriptor, Sid};
 
-/// The groups that contain every user: Everyone, Interactive, Authenticated Users and Users.
-pub const PUBLIC_GROUPS: [&str; 4] = ["S-1-1-0", "S-1-5-4", "S-1-5-11", "S-1-5-32-545"];
-
-/// Local Service, which runs the task of `dynflare generate windows`.
-pub const LOCAL_SERVICE: &str = "S-1-5-19";
-
-/// Local System, Administrators, Owner Rights, which stands for the owner, and the service.
-const TRUSTED_ACCOUNTS: [&str; 4] = ["S-1-5-18", "S-1-5-32-544", "S-1-3-4", ACCOUNT_SID];
-
-/// `GENERIC_ALL`, `WRITE_OWNER` and `WRITE_DAC`. Each of them leads to all other rights.
-const CONTROL_RIGHTS: u32 = 0x1000_0000 | 0x8_0000 | 0x4_0000;
-
-/// With `GENERIC_READ` and `FILE_READ_DATA`.
-const READ_RIGHTS: u32 = CONTROL_RIGHTS | 0x8000_0000 | 0x1;
-
-/// With `GENERIC_WRITE`, `DELETE`, `FILE_APPEND_DATA` and `FILE_WRITE_DATA`.
-const WRITE_RIGHTS: u32 = CONTROL_RIGHTS | 0x4000_0000 | 0x1_0000 | 0x4 | 0x2;
-
 const READ_CONTROL: u32 = 0x2_0000;
 const FILE_READ_ATTRIBUTES: u32 = 0x80;
 
 /// `FILE_FLAG_BACKUP_SEMANTICS` and `FILE_FLAG_OPEN_REPARSE_POINT`: opens directories, too, and
 /// does not follow a link.
 const OPEN_ITSELF: u32 = 0x200_0000 | 0x20_0000;
-
-/// Who has a right.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum FileAudience {
-    /// Only this user, administrators and the service.
-    Trusted,
-    /// Another account or group, too.
-    Others,
-    /// Every user.
-    Everyone,
-}
-
-/// Who can use a file.
-#[derive(Clone, Copy, Debug)]
-pub struct FileAccess {
-    /// Who can read it.
-    pub readers: FileAudience,
-    /// Who can change or delete it.
-    pub writers: FileAudience,
-}
 
 impl FileAccess {
     /// Reads the access list of a file.
@@ -79,13 +43,7 @@ impl FileAccess {
                 continue;
             }
 
-            let rights = entry.mask().bits();
-            if rights & READ_RIGHTS != 0 {
-                access.readers = access.readers.max(audience(entry.sid()));
-            }
-            if rights & WRITE_RIGHTS != 0 {
-                access.writers = access.writers.max(audience(entry.sid()));
-            }
+            access.allow(entry.mask().bits(), audience(entry.sid()));
         }
         Ok(access)
     }
@@ -101,6 +59,11 @@ impl FileAccess {
 /// The security identifier of the account that runs this process.
 pub fn current_account() -> Option<String> {
     current_process_sid().ok().map(|sid| sid.to_string())
+}
+
+/// Whether this process runs under the account of the service.
+pub fn is_service_account() -> bool {
+    current_account().as_deref() == Some(ACCOUNT_SID)
 }
 
 /// Whether a file or directory belongs to this user, to administrators, or to an account that runs
@@ -154,12 +117,6 @@ fn read_descriptor(file: &File) -> io::Result<LocalBox<SecurityDescriptor>> {
 }
 
 fn audience(account: Option<&Sid>) -> FileAudience {
-    let Some(account) = account.map(Sid::to_string) else { return FileAudience::Others };
-    if PUBLIC_GROUPS.contains(&account.as_str()) {
-        FileAudience::Everyone
-    } else if TRUSTED_ACCOUNTS.contains(&account.as_str()) || current_account() == Some(account) {
-        FileAudience::Trusted
-    } else {
-        FileAudience::Others
-    }
+    let Some(account) = account else { return FileAudience::Others };
+    FileAudience::of(&account.to_string(), current_account().as_deref())
 }

@@ -1,16 +1,11 @@
 //! Asks the service control manager about Dynflare's service, and about the rights of this process.
 
+pub use crate::system::windows::rights::NAME;
+
 use std::io;
 use std::sync::LazyLock;
 use windows_service::service::{Service, ServiceAccess, ServiceState};
 use windows_service::service_manager::{ServiceManager, ServiceManagerAccess};
-
-/// The name of the service.
-pub const NAME: &str = "dynflare";
-
-/// The security identifier of the account `NT SERVICE\dynflare`. Windows derives it from [`NAME`],
-/// so it is the same on every machine, and can be used before the service exists.
-pub const ACCOUNT_SID: &str = "S-1-5-80-3389506710-1247534037-627313848-1349348299-983606020";
 
 /// The binary that the service runs.
 pub const PROGRAM: &str = r"C:\Program Files\Dynflare\dynflare.exe";

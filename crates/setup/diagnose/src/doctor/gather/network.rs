@@ -192,7 +192,14 @@ async fn check_trust(settings: &Settings, network: &Network, cleaner: &Cleaner) 
     let (config, system) = tokio::join!(network.trust_store().config(tls::HTTP), authorities);
     let fault = config.err().map(|error| error.into_fault(RequestEffect::Read));
     // If reading the system's store panics, it counts as empty.
-    trust::judge(system.unwrap_or_default(), settings.ca_files.len(), fault.as_ref(), cleaner)
+    let system = system.unwrap_or_default();
+    trust::judge(
+        tls::SystemStore::current(),
+        system,
+        settings.ca_files.len(),
+        fault.as_ref(),
+        cleaner,
+    )
 }
 
 /// Checks which of this machine's IPv6 addresses the sources see, if a record contains the whole

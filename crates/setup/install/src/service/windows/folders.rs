@@ -14,7 +14,8 @@ use dynflare_command::output_file::paths_in;
 use dynflare_config::windows_owner::check_owner;
 use dynflare_config::{SERVICE_CONFIG_DIR, SERVICE_STATE_DIR};
 use dynflare_net::windows::access::{AccessInheritance, set_access};
-use dynflare_net::windows::service::{ACCOUNT_SID, HANDOVER_MARK, PROGRAM};
+use dynflare_net::windows::rights::{READ_AND_EXECUTE, ServiceRights};
+use dynflare_net::windows::service::{HANDOVER_MARK, PROGRAM};
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
@@ -23,16 +24,6 @@ use std::path::Path;
 /// below.
 const FULL_ACCESS: &str = "(A;OICI;FA;;;SY)(A;OICI;FA;;;BA)";
 
-/// "Read & execute".
-const READ: &str = "0x1200a9";
-
-/// The same with `FILE_ADD_FILE` and `FILE_ADD_SUBDIRECTORY`. It does not allow deleting or
-/// renaming the folder.
-const READ_AND_ADD: &str = "0x1200af";
-
-/// "Modify".
-const MODIFY: &str = "0x1301bf";
-
 /// The content of the [`HANDOVER_MARK`].
 const HANDOVER_TEXT: &str = "\
     With the web UI, the service can change dynflare.toml. While this file exists, the commands\r\n\
@@ -40,30 +31,6 @@ const HANDOVER_TEXT: &str = "\
     \r\n\
     To allow that again, run \"dynflare page --off\", check dynflare.toml for changes that are\r\n\
     not yours, and delete this file.\r\n";
-
-/// What the service may do with the files in a folder.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum ServiceRights {
-    Read,
-    Change,
-}
-
-impl ServiceRights {
-    /// The rights for the folder of a configuration.
-    pub(super) fn for_config(has_page: bool) -> Self {
-        if has_page { Self::Change } else { Self::Read }
-    }
-
-    /// The entries of the access list.
-    fn entries(self) -> String {
-        match self {
-            Self::Read => format!("(A;OICI;{READ};;;{ACCOUNT_SID})"),
-            Self::Change => {
-                format!("(A;;{READ_AND_ADD};;;{ACCOUNT_SID})(A;OICIIO;{MODIFY};;;{ACCOUNT_SID})")
-            }
-        }
-    }
-}
 
 /// The folder of the service's binary.
 pub(super) fn program_dir() -> &'static Path {
@@ -80,14 +47,16 @@ pub(super) fn check_owners() -> io::Result<()> {
 
 /// Creates the folder of the binary if it is missing, and sets its rights.
 pub(super) fn protect_program_dir() -> io::Result<()> {
-    protect(program_dir(), &format!("(A;OICI;{READ};;;BU){}", ServiceRights::Read.entries()))
+    let entries = format!("(A;OICI;{READ_AND_EXECUTE:#x};;;BU){}", ServiceRights::Read.entries());
+    protect(program_dir(), &entries)
 }
 
 /// The same for the folder of the configuration, and the state directory in it.
 pub(super) fn protect_config_dir(rights: ServiceRights) -> io::Result<()> {
     // With the list of files, the commands of other users can see that there is a service.
     let grant = |rights: ServiceRights| {
-        protect(Path::new(SERVICE_CONFIG_DIR), &format!("(A;;{READ};;;BU){}", rights.entries()))
+        let entries = format!("(A;;{READ_AND_EXECUTE:#x};;;BU){}", rights.entries());
+        protect(Path::new(SERVICE_CONFIG_DIR), &entries)
     };
 
     // The mark must be out of the service's reach before the service can change anything.

@@ -3,7 +3,7 @@
 
 use crate::service::daemon::{self, daemon_status, service_arguments};
 use crate::service::report::InstallReport;
-use crate::service::windows::folders::{self, ServiceRights};
+use crate::service::windows::folders;
 use crate::service::windows::log::LogReader;
 use crate::service::windows::tasks::{firewall_note, has_page};
 use crate::service::windows::{at_path, created_files, manager};
@@ -22,6 +22,7 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_net::atomic_file;
 use dynflare_net::error::os_error_text;
 use dynflare_net::process_limits::without_programs;
+use dynflare_net::windows::rights::ServiceRights;
 use dynflare_net::windows::service::{self, PROGRAM};
 use itertools::Itertools as _;
 use std::fs;

@@ -1,7 +1,7 @@
 //! Adapts the service to the changes that the setup or a task makes to its configuration.
 
 use crate::service::windows::created_files::adopt;
-use crate::service::windows::folders::{self, ServiceRights};
+use crate::service::windows::folders;
 use crate::service::windows::has_scheduled_task;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
@@ -10,6 +10,7 @@ use dynflare_config::{ConfigEditor, Environment, Settings, is_root};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_net::error::os_error_text;
+use dynflare_net::windows::rights::ServiceRights;
 use dynflare_net::windows::service::{self, PROGRAM};
 use itertools::Itertools as _;
 use std::net::SocketAddr;
