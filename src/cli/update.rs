@@ -1,7 +1,6 @@
 //! `dynflare`, `dynflare update`, `dynflare plan`: one round.
 
 mod app_notes;
-mod left_behind;
 mod notes;
 mod notifying;
 mod printing;
@@ -24,8 +23,10 @@ use dynflare_provider::RequestBudgets;
 use dynflare_report::address_notes::{self, AddressNote};
 use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::human::DetailLevel;
 use dynflare_report::status::DaemonProblem;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
+use dynflare_watch::{WatchContext, WatchOutcome};
 use std::borrow::Cow;
 use std::fmt::Display;
 
@@ -77,6 +78,8 @@ struct CommandOutcome {
     round: RoundOutcome,
     /// The incidents that this round has ended.
     recovered: Vec<HistoryEvent>,
+    /// The changes of records that are not configured, and have followed the address.
+    followed: Vec<HistoryEvent>,
     /// The notices and warnings that follow the records.
     notes: Vec<String>,
     address_notes: Vec<AddressNote>,
@@ -163,7 +166,14 @@ fn summarize(run: &SingleRun, round: RoundOutcome, mut notes: Vec<String>) -> Co
         run.output,
     );
     notes.extend(notes::about_round(run, &round));
-    CommandOutcome { round, recovered: Vec::new(), notes, address_notes, exit }
+    CommandOutcome {
+        round,
+        recovered: Vec::new(),
+        followed: Vec::new(),
+        notes,
+        address_notes,
+        exit,
+    }
 }
 
 /// Saves the outcome of an update, and passes it to the notification targets and to a daemon.
@@ -178,21 +188,38 @@ async fn save_and_notify(
     let has_news = saving::has_news_for_daemon(run, &outcome.round.records);
     outcome.notes.extend(replicas::note_about_change(settings, &outcome.round.records));
 
-    let mut warnings = Vec::new();
-    if let Some(news) = left_behind::watch(run, &outcome.round).await {
-        outcome.notes.push(news.note.problem().to_string());
-        warnings = news.warnings;
-    }
-
-    let evaluation = saving::save(outcome, warnings, settings, setup, state, output);
+    let warnings = run_watch(run, outcome).await;
+    let mut evaluation = saving::save(outcome, warnings, settings, setup, state, output);
     let events = evaluation.events.iter().chain(&evaluation.remembered_events);
     outcome.recovered = events.filter(|event| event.details.is_recovered()).cloned().collect();
+    evaluation.events.extend_from_slice(&outcome.followed);
     notifying::notify(notifications, evaluation, run.app_problems.failures.clone(), state);
 
     if has_news && let Some(folder) = &settings.state_dir.value {
         // Usually, no daemon is running.
         send_kick(folder).await.ok();
     }
+}
+
+/// Looks after the hostnames that the configuration does not list. Returns the warnings about those
+/// that were left behind.
+async fn run_watch(run: &SingleRun<'_>, outcome: &mut CommandOutcome) -> Vec<HistoryEvent> {
+    let SingleRun { settings, setup, state, output, .. } = run;
+    let watch =
+        dynflare_watch::after_single_run(WatchContext { settings, setup, state }, &outcome.round);
+    let message = "looking for hostnames with your old IP address";
+    let WatchOutcome { changes, failures, announcement } =
+        progress::show_while(message, output, Box::pin(watch)).await;
+
+    outcome.followed = changes;
+    // Cron would mail each attempt. It gets one note if the hostnames are still outdated later.
+    if output.detail >= DetailLevel::All {
+        outcome.notes.extend(failures.into_iter().map(note));
+    }
+
+    let Some(news) = announcement else { return Vec::new() };
+    outcome.notes.push(news.note.problem().to_string());
+    news.warnings
 }
 
 fn note(text: impl Display) -> String {

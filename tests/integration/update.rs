@@ -22,4 +22,6 @@ mod refusals;
 mod resilience;
 mod revealed_address;
 mod sessions;
+#[cfg(unix)]
+mod unlisted;
 mod zones;

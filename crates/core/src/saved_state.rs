@@ -30,6 +30,7 @@ mod all_fields;
 mod apps;
 mod details;
 mod dns;
+mod following;
 mod large_zones;
 mod other_addresses;
 mod outdated;
@@ -45,6 +46,8 @@ mod wide_votes;
 use apps::Adoption;
 use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
+#[doc(hidden)]
+pub use following::{AddressStay, FollowState, FoundZones, ZoneProgress};
 use large_zones::LargeZone;
 #[doc(hidden)]
 pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};

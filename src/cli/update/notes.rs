@@ -10,6 +10,8 @@ use dynflare_engine::round::RoundOutcome;
 use dynflare_report::address_notes::{self, AddressNote, LookedUpRecords};
 use dynflare_report::forwarded_https;
 use dynflare_report::human::DetailLevel;
+use dynflare_report::status::UNLISTED_FOLLOW;
+use dynflare_watch::follow;
 use itertools::Itertools;
 use std::io::{self, IsTerminal};
 
@@ -42,7 +44,7 @@ pub(super) fn announce_notices(
     notes
 }
 
-/// The notes about apps and about forwarded HTTPS records.
+/// The notes about apps, about forwarded HTTPS records, and about what a plan does not show.
 pub(super) fn about_round(run: &SingleRun, round: &RoundOutcome) -> Vec<String> {
     let mut state = run.state.lock();
     let is_interactive = is_interactive(run.command, run.output);
@@ -50,6 +52,10 @@ pub(super) fn about_round(run: &SingleRun, round: &RoundOutcome) -> Vec<String> 
     let mut notes =
         app_notes::select(&run.app_problems, round, &run.settings, &mut state, is_interactive);
     notes.extend(find_https_notes(run.command, round, &run.settings, &state));
+
+    if run.command != RoundCommand::Update && follow::is_effective(&run.settings) {
+        notes.push(note(UNLISTED_FOLLOW));
+    }
     notes
 }
 

@@ -4,8 +4,12 @@ use crate::cli::update::{CommandOutcome, RoundCommand, note};
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_config::{RecordSettings, Settings};
+use dynflare_messages::record::RecordIdentity;
+use dynflare_report::block::Block;
+use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::round_text::{self, RoundResults};
+use dynflare_report::style::Style;
 use dynflare_report::{breakers, json};
 use itertools::Itertools;
 use serde_json::{Value, json};
@@ -49,15 +53,34 @@ fn print_text(
     let plan_blocks =
         |next_step| round_text::plan_blocks(&results, next_step, output.detail, &output.cleaner);
     let blocks = match command {
-        RoundCommand::Update => round_text::update_blocks(&results, output.detail, &output.cleaner),
+        RoundCommand::Update => {
+            let mut blocks = round_text::update_blocks(&results, output.detail, &output.cleaner);
+            add_followed(&mut blocks, &outcome.followed, output.detail);
+            blocks
+        }
         RoundCommand::DryRun => plan_blocks("leave out `--dry-run`"),
         RoundCommand::Plan => plan_blocks("run the same command with `update` instead of `plan`"),
     };
     output.blocks(&blocks);
 }
 
+/// Adds a line for each unlisted record that has followed. The summary at a terminal stays last.
+fn add_followed(blocks: &mut Vec<Block>, changes: &[HistoryEvent], detail: DetailLevel) {
+    if detail == DetailLevel::Quiet {
+        return;
+    }
+
+    let summary = if detail >= DetailLevel::All { blocks.pop() } else { None };
+    for HistoryEvent { at, record, details, .. } in changes {
+        let name = record.as_ref().map(RecordIdentity::name_and_type).unwrap_or_default();
+        let change = Style::Good.paint(details.sentence(*at));
+        blocks.push(Block::Text(format!("{name}: {change} (unlisted)")));
+    }
+    blocks.extend(summary);
+}
+
 fn print_json(outcome: &CommandOutcome, paused: &[RecordSettings], output: &Output) {
-    let CommandOutcome { round, notes, address_notes, exit, .. } = outcome;
+    let CommandOutcome { round, followed, notes, address_notes, exit, .. } = outcome;
     let records = round.records.iter().map(|event| json::record(event, &output.cleaner));
     let paused = paused.iter().map(|record| {
         let mut value = json::paused_record(&record.identity());
@@ -75,6 +98,9 @@ fn print_json(outcome: &CommandOutcome, paused: &[RecordSettings], output: &Outp
     });
     if !address_notes.is_empty() {
         value["other_addresses"] = json!(address_notes);
+    }
+    if !followed.is_empty() {
+        value["unlisted"] = json!(followed);
     }
     output.json(&value);
 

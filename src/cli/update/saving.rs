@@ -12,13 +12,15 @@ use dynflare_report::address_notes;
 use dynflare_report::event::{OutcomeSeverity, RecordEvent};
 use dynflare_report::history::History;
 use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::left_behind;
 use dynflare_round_setup::RoundSetup;
+use std::sync::Arc;
 
 /// Evaluates an update, and writes the history and the state. Adds a note for each file that cannot
-/// be written. `left_behind` are the warnings about hostnames that the run does not update.
+/// be written. `unlisted` are the warnings about hostnames that the run does not update.
 pub(super) fn save(
     outcome: &mut CommandOutcome,
-    left_behind: Vec<HistoryEvent>,
+    unlisted: Vec<HistoryEvent>,
     settings: &Settings,
     setup: &RoundSetup,
     state: &StateHandle,
@@ -43,7 +45,9 @@ pub(super) fn save(
         address_notes::stranded::take_warnings(settings, &mut saved_state, detections, now);
     outcome.notes.extend(app_notes::warning_texts(&stranded));
     evaluation.remembered_events.extend(stranded);
-    evaluation.remembered_events.extend(left_behind);
+    evaluation.remembered_events.extend(unlisted);
+    Arc::make_mut(&mut evaluation.status).left_behind =
+        left_behind::find(&saved_state, Some(settings));
 
     // The state contains which changes are in the history, so the history is written first.
     let state_dir = settings.state_dir.value.as_deref();

@@ -84,7 +84,10 @@ async fn the_hint_for_a_variable_repairs_the_hostname_and_keeps_its_proxy() {
     announce(&lab, || with_variable(&lab, HOME)).await.says("").warns(
         "note: 1 hostname still has your old IP address\n  \
          cause: cloud.example.org still points to 203.0.113.7, and Dynflare does not update it\n  \
-         hint: if no other device updates it, add `cloudflare:example.org:A:cloud` to RECORDS\n",
+         hint: if no other device updates it, add `cloudflare:example.org:A:cloud` to RECORDS; to \
+         end this note, write `dynflare:other` into the comment of its record; to let all your \
+         hostnames follow future changes, set `DYNFLARE_UPDATE_UNLISTED=true`; this message is not \
+         repeated\n",
     );
     assert_eq!(lab.cloudflare.contents("example.org", "cloud.example.org", "A"), [OLD]);
 
@@ -145,7 +148,8 @@ async fn a_look_costs_one_listing_for_each_zone_and_other_runs_cost_nothing() {
     assert_eq!(count_requests(&lab, update()).await, 2, "each hostname is read");
     pass_time(&state(&lab), 300);
     assert_eq!(count_requests(&lab, update().arg("--dry-run")).await, 2);
-    assert_eq!(count_requests(&lab, update()).await, 4);
+    // The further zone needs the list of zones, the token's permissions, and its own listing.
+    assert_eq!(count_requests(&lab, update()).await, 7);
     assert_eq!(count_requests(&lab, update()).await, 2);
 
     // Only the zone with the forgotten hostname is listed again, until that is deleted.
@@ -159,6 +163,24 @@ async fn a_look_costs_one_listing_for_each_zone_and_other_runs_cost_nothing() {
         assert_eq!(count_requests(&lab, update()).await, expected);
     }
     assert!(!status(&lab, &[]).await.contains("old IP address"));
+}
+
+#[dynflare_testkit::test]
+async fn a_marked_hostname_in_a_further_zone_is_reported_unless_the_mark_names_another_owner() {
+    let lab = lab_with(&[]).await;
+    lab.cloudflare.add_zone(FakeZone::new("example.net"));
+    lab.cloudflare.add_record("example.net", old("ours.example.net").comment("dynflare"));
+    lab.cloudflare.add_record("example.net", old("theirs.example.net").comment("dynflare:vps"));
+    let config = lab.config(&format!("records = ['{HOME}']"));
+
+    let announced = announce(&lab, || lab.command(&config, &["update"])).await.stderr;
+    let shown = lab.command(&config, &["status"]).run().await.stdout;
+    let diagnosis = lab.command(&config, &["doctor", "-v"]).run().await.text();
+    for text in [announced, shown, diagnosis] {
+        assert!(text.contains("ours.example.net still points to 203.0.113.7"), "{text}");
+        assert!(text.contains("this note ends when that one runs"), "{text}");
+        assert!(!text.contains("theirs.") && !text.contains("dynflare:other"), "{text}");
+    }
 }
 
 #[dynflare_testkit::test]
@@ -186,7 +208,7 @@ async fn a_refused_listing_causes_no_message_and_is_tried_again() {
 }
 
 #[dynflare_testkit::test]
-async fn jobs_with_one_state_each_list_their_zone_and_keep_their_own_address() {
+async fn jobs_with_one_state_report_a_hostname_once_and_keep_their_own_address() {
     const VPS: &str = "198.51.100.80";
     let lab = lab_with(&["mc"]).await;
     lab.cloudflare.add_zone(FakeZone::new("example.net"));
@@ -198,9 +220,9 @@ async fn jobs_with_one_state_each_list_their_zone_and_keep_their_own_address() {
     with_variable(&lab, "cloudflare:example.net:A:vps").args(for_vps).run().await.exits(0);
 
     let first = announce(&lab, || with_variable(&lab, HOME)).await;
-    assert!(first.stderr.contains("cause: mc.example.org still points"), "{first:?}");
-    let second = second_job().run().await.exits(0);
-    assert!(second.stderr.contains("cause: shop.example.net still points"), "{second:?}");
+    let cause = "cause: shop.example.net and mc.example.org still point to 203.0.113.7,";
+    assert!(first.stderr.contains(cause), "{first:?}");
+    second_job().run().await.exits(0).warns("");
 }
 
 #[dynflare_testkit::test]
@@ -216,13 +238,15 @@ async fn programs_get_a_warning_for_each_of_the_first_fifty_records() {
     let ran = announce(&lab, || lab.command(&lab.config(&settings), &["update"])).await;
     assert!(ran.stderr.contains("note: 60 hostnames still have your old IP"), "{ran:?}");
     assert!(ran.stderr.contains("site14.example.org and 55 more still point"), "{ran:?}");
-    assert!(ran.stderr.ends_with("; this adds the first 50 hostnames\n"), "{ran:?}");
+    assert!(ran.stderr.contains("; this adds the first 50 hostnames; "), "{ran:?}");
 
     let request = wait_for_request(&mut messages, "old IP address").await;
     let message: Value = serde_json::from_str(request.trim_start_matches("/ ")).expect("JSON");
     assert_eq!(message["title"], "site10.example.org A still has your old IP address");
     assert_eq!((&message["what"], &message["left_behind"]), (&json!("warning"), &json!(60)));
-    assert!(message["hint"].as_str().is_some_and(|hint| hint.ends_with("` shows how")));
+    let hint = message["hint"].as_str().expect("a hint");
+    assert!(hint.contains("` shows how; to end this note, write `dynflare:other`"), "{hint}");
+    assert!(hint.ends_with("; this message is not repeated"), "{hint}");
     assert_eq!(messages.len(), 49);
 }
 
@@ -279,15 +303,14 @@ async fn the_button_in_the_web_ui_adds_the_hostname_and_clears_the_note() {
     let (daemon, mut visitor) = start_web_ui(words.into(), &variables).await;
     daemon.warns("1 hostname still has your old IP address: cloud.example.org still points").await;
 
-    let link = "add?names=cloudflare%3Aexample.org%3AA%3Acloud";
     let page = log_in(&mut visitor).await;
     page.shows(&[
         "href=\"#left-behind\"",
         "cloud.example.org points to",
         "Add this hostname",
-        link,
+        "name=\"names\" value=\"cloudflare:example.org:A:cloud\"",
     ]);
-    let form = visitor.get(&format!("/{link}")).await;
+    let form = visitor.get("/add?names=cloudflare:example.org:A:cloud").await;
     form.shows(&["A hostname that already uses the proxy keeps it."]);
     let question = visitor.submit(&form, "/add", "names=cloudflare:example.org:A:cloud").await;
     question.shows(&["Replace the address"]);

@@ -4,6 +4,7 @@
 
 use crate::daemon::networks::{DaemonNetwork, PROVIDER, SOURCES, TOKEN, v4, v6};
 use crate::support::program::dynflare;
+use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::harness::{TestProcess, wait_for_blocking};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{LabHost, echo};
@@ -81,6 +82,7 @@ impl Ipv6Home {
         let text = format!(
             "version = 1\n\
              records = [\"cloudflare:example.com:AAAA:home\"]\n\
+             update_unlisted = true\n\
              pool = [\"interface\"]\n\
              quorum = 1\n\
              allow = [\"2001:db8::/32\"]\n\
@@ -180,7 +182,13 @@ async fn publishes_the_stable_address_although_services_see_the_temporary_one() 
     assert!(output.contains(&format!("IPv6: {stable} (3 services agree)")), "{output}");
     let output = world.command(&["doctor", "-v"], &config, 0);
     assert!(output.contains(&format!("the permanent address {stable} is published")), "{output}");
+
+    // Another address of the same network could be that of another machine, so nothing follows.
+    world.fake.add_record("example.com", FakeRecord::new("AAAA", "nas.example.com", &stable));
+    let config = format!("update_unlisted = true\n{config}");
+    world.command(&["update"], &config, 0);
     world.command(&["update"], &format!("temporary_ipv6 = true\n{config}"), 0);
+    assert_eq!(world.fake.contents("example.com", "nas.example.com", "AAAA"), [stable]);
     let temporary = format!("{}/64 scope global temporary", home.published().concat());
     assert!(home.addresses().contains(&temporary), "{temporary}: {}", home.addresses());
 }
@@ -190,11 +198,16 @@ async fn publishes_the_new_address_when_the_router_deprecates_the_old_prefix() {
     let Some(home) = Ipv6Home::new() else { return };
     let router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let daemon = home.run();
-    home.wait_until_published(&format!("{OLD}:{STABLE}"));
+    let old = home.wait_until_published(&format!("{OLD}:{STABLE}"));
+    let fake = &home.world.fake;
+    fake.add_record("example.com", FakeRecord::new("AAAA", "unlisted.example.com", &old));
     drop(router);
+
     let _router = home.advertise(LabHost::ROUTER, &[(OLD, 0), (NEW, 3600)]);
-    home.wait_until_published(&format!("{NEW}:{STABLE}"));
-    assert_eq!(home.world.fake.writes().len(), 2, "{}", daemon.log());
+    let new = [home.wait_until_published(&format!("{NEW}:{STABLE}"))];
+    let unlisted = || fake.contents("example.com", "unlisted.example.com", "AAAA");
+    wait_for_blocking(unlisted, |values| *values == new);
+    assert_eq!(fake.writes().len(), 3, "{}", daemon.log());
 }
 
 #[dynflare_testkit::test(multi_thread)]

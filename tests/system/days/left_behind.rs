@@ -7,13 +7,17 @@ mod week;
 
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::LabHost;
+use dynflare_testkit::lab::{Lab, LabHost};
 use std::fs;
 use std::net::IpAddr;
 use week::{DAYS, SOURCES, for_each_operation, host};
 
 const RECORDS: &str = "records = ['cloudflare:example.org:A:home']";
 const VPS: IpAddr = ip(192, 0, 2, 80);
+
+/// The address of a VPN, and the route through it to the IP lookup services.
+const EXIT: IpAddr = ip(203, 0, 113, 200);
+const ROUTE: &str = "198.51.100.0/25 via 192.0.2.1 dev wg0";
 
 const fn ip(first: u8, second: u8, third: u8, last: u8) -> IpAddr {
     IpAddr::V4(std::net::Ipv4Addr::new(first, second, third, last))
@@ -163,14 +167,9 @@ fn two_balanced_lines_cause_no_message() {
 
 #[test]
 fn a_vpn_causes_no_message() {
-    const EXIT: IpAddr = ip(203, 0, 113, 200);
-    const ROUTE: &str = "198.51.100.0/25 via 192.0.2.1 dev wg0";
-
     for_each_operation(|mut week| {
         let lab = week.lab;
-        lab.cable((LabHost::HOME, "wg0"), (LabHost::INTERNET, "vpn0"));
-        lab.link(LabHost::INTERNET, "vpn0", "up");
-        lab.ip(LabHost::HOME, "addr add 192.0.2.66/24 dev wg0\nlink set wg0 up");
+        add_vpn(lab);
         week.add(host("exit", EXIT));
         week.start(RECORDS, home(0));
 
@@ -188,4 +187,41 @@ fn a_vpn_causes_no_message() {
 
         assert_eq!(week.announcements().len(), 0, "{:?}", week.announcements());
     });
+}
+
+#[test]
+fn with_the_setting_new_sites_follow_but_not_to_a_vpn_whose_address_is_held_back() {
+    for_each_operation(|mut week| {
+        let lab = week.lab;
+        add_vpn(lab);
+        week.add(host("exit", EXIT));
+        week.start(&format!("{RECORDS}\nupdate_unlisted = true"), home(0));
+
+        for day in 1..=DAYS {
+            week.add(host(&format!("site{day}"), home(day - 1)));
+            week.set_address(home(day));
+            week.check_at(day, &[0, 70]);
+
+            lab.ip(LabHost::HOME, &format!("route add {ROUTE}"));
+            week.set_address(EXIT);
+            week.check_at(day, &[140, 210]);
+            lab.ip(LabHost::HOME, &format!("route del {ROUTE}"));
+            week.set_address(home(day));
+
+            for site in 1..=day {
+                assert_eq!(week.addresses(&format!("site{site}")), [home(day)], "day {day}");
+            }
+            assert_eq!(week.addresses("exit"), [EXIT]);
+            week.restart();
+        }
+
+        assert_eq!(week.announcements().len(), 0, "{:?}", week.announcements());
+    });
+}
+
+/// Adds the interface of a VPN. [`ROUTE`] turns it on.
+fn add_vpn(lab: &Lab) {
+    lab.cable((LabHost::HOME, "wg0"), (LabHost::INTERNET, "vpn0"));
+    lab.link(LabHost::INTERNET, "vpn0", "up");
+    lab.ip(LabHost::HOME, "addr add 192.0.2.66/24 dev wg0\nlink set wg0 up");
 }

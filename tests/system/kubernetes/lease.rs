@@ -160,7 +160,7 @@ async fn a_suspended_writer_does_not_publish_its_old_address() {
 }
 
 /// Completes when a process has opened the file after this call.
-fn opened(path: &Path) -> impl Future<Output = ()> + use<> {
+pub(super) fn opened(path: &Path) -> impl Future<Output = ()> + use<> {
     let events = inotify::init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).expect("inotify");
     inotify::add_watch(&events, path, WatchFlags::OPEN).expect("the file exists");
 

@@ -13,6 +13,7 @@ use dynflare_config::{
 use dynflare_daemon::trigger::sentinel;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::words::{join_and, pluralize};
+use dynflare_watch::follow;
 use itertools::Itertools;
 use serde_json::json;
 
@@ -22,6 +23,7 @@ const MAX_LISTED_SOURCES: usize = 5;
 /// Runs `dynflare check`. With `-v`, it also shows the access that the configuration needs.
 pub fn run(settings: &Settings, environment: &Environment, output: &Output) -> Exit {
     print_notices(sentinel::ineffective_setting_note(settings).as_slice(), output);
+    print_notices(follow::ineffective_setting_note(settings).as_slice(), output);
 
     let access = (output.detail >= DetailLevel::Verbose)
         .then(|| AccessReport::new(settings, environment, output));

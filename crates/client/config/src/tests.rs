@@ -568,6 +568,7 @@ fn effective_settings_include_their_origins() {
             "sentinel = 30s (default)",
             "state_dir = none (default)",
             "temporary_ipv6 = false (default)",
+            "update_unlisted = false (default)",
             "providers.cloudflare.token = *** (dynflare.toml:4)",
             "providers.cloudflare.email = a@example.org (dynflare.toml:5)",
             "providers.rfc2136.key = *** ($RFC2136_KEY)",

@@ -6,7 +6,6 @@
 mod credentials;
 mod first_screen;
 mod forwarded_https;
-mod left_behind;
 mod other_addresses;
 mod problems;
 mod regular_check;
@@ -20,6 +19,7 @@ mod shutdown;
 #[cfg(test)]
 mod tests;
 mod triggers;
+mod unlisted;
 
 use crate::actions::ConfigLoadResult;
 use crate::clock::DaemonClock;
@@ -40,7 +40,6 @@ use dynflare_engine::confirm::Confirmer;
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::round::{Interrupt, ManagedRecord, RoundOutcome};
 use dynflare_engine::state::StateHandle;
-use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_provider::{CredentialPermissions, RequestBudgets};
@@ -49,6 +48,7 @@ use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
 use dynflare_report::words::pluralize;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
+use dynflare_watch::DaemonWatch;
 use futures_util::future::OptionFuture;
 use services::ServiceReports;
 use std::collections::{BTreeMap, BTreeSet};
@@ -79,11 +79,6 @@ enum BackgroundOutcome {
     Withdrawn(Vec<RecordEvent>),
     /// The answer about the credential of this account.
     PermissionsRead(String, Box<CredentialPermissions>),
-    /// The zones in which hostnames may have been left behind, and when their listing began.
-    ZonesListed {
-        listings: Vec<ZoneListing>,
-        started: u64,
-    },
     /// A platform may still not answer.
     OutageHasLasted {
         since: u64,
@@ -175,6 +170,7 @@ pub(super) struct Daemon {
     /// The records that were being written when their round was cancelled.
     unconfirmed: Vec<ManagedRecord>,
     background: JoinSet<BackgroundOutcome>,
+    watch: DaemonWatch,
     confirmations: Confirmations,
     /// For the rounds. It remembers the servers of each zone.
     name_servers: Confirmer,
@@ -235,13 +231,14 @@ impl Daemon {
             withdrawing: Vec::new(),
             unconfirmed: Vec::new(),
             background: JoinSet::new(),
+            watch: DaemonWatch::default(),
             confirmations,
             name_servers,
             snapshot,
         };
         daemon.note_config_status();
         daemon.compare_state_with_config();
-        daemon.find_left_behind();
+        daemon.show_unlisted_hostnames();
         daemon.snapshot.send_replace(daemon.recorder.status(daemon.clock.now()));
         (daemon, receiver)
     }
@@ -285,7 +282,7 @@ impl Daemon {
         self.save_and_report(kind, &actions, now);
         if is_check || kind == EventKind::NewConfig {
             self.report_other_addresses();
-            self.find_left_behind();
+            self.show_unlisted_hostnames();
         }
         actions
     }
@@ -348,6 +345,10 @@ impl Daemon {
                     Some(DaemonEvent::RoundEnded(self.round_ended(result)))
                 }
                 Some(events) = self.late_results.recv() => Some(self.store_late_results(events)),
+                event = self.watch.next() => {
+                    self.handle_watch_event(event);
+                    None
+                }
                 Ok(()) = self.dependencies.watcher_states.changed() => {
                     self.note_watcher_states();
                     self.round_report_due.then_some(DaemonEvent::Tick)
@@ -387,10 +388,6 @@ impl Daemon {
             BackgroundOutcome::PermissionsRead(account, permissions) => {
                 self.report_permissions(&account, &permissions);
                 self.publish_status();
-                None
-            }
-            BackgroundOutcome::ZonesListed { listings, started } => {
-                self.report_left_behind(&listings, started);
                 None
             }
             BackgroundOutcome::OutageHasLasted { since } => {

@@ -40,6 +40,21 @@ pub struct StateHandle {
     pub(crate) guard: ConfigGuard,
     pub(crate) is_single_run: bool,
     pub(crate) is_for_task: bool,
+    /// Whether a round may only replace the values that this state knows.
+    pub(crate) only_replaces: bool,
+}
+
+/// Refuses writes like another store, and saves nothing.
+struct WritePermission(Arc<dyn StateStore>);
+
+impl StateStore for WritePermission {
+    fn save(&self, _: SavedState) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
+
+    fn write_refusal(&self) -> Option<Fault> {
+        self.0.write_refusal()
+    }
 }
 
 #[derive(Default)]
@@ -93,6 +108,26 @@ impl StateHandle {
     /// without a file. A file that cannot be written only shows once there was something to save.
     pub fn is_usable(&self) -> bool {
         !self.is_single_run || self.shared.has_working_file.load(Ordering::SeqCst)
+    }
+
+    /// Whether the next process will know it, too.
+    pub fn is_durable(&self) -> bool {
+        self.store.is_some() || self.shared.has_working_file.load(Ordering::SeqCst)
+    }
+
+    /// A state that is never saved, for a round that only replaces the values in `known`, and
+    /// creates nothing. That round may write as long as a round with this state may.
+    #[must_use]
+    pub fn for_replacing(&self, known: SavedState) -> Self {
+        let permission = |store: &Arc<dyn StateStore>| -> Arc<dyn StateStore> {
+            Arc::new(WritePermission(Arc::clone(store)))
+        };
+        Self {
+            store: self.store.as_ref().map(permission),
+            guard: self.guard.clone(),
+            only_replaces: true,
+            ..Self::new(known, None)
+        }
     }
 
     /// Notes no refusals of providers. A task tries names and credentials that the configuration

@@ -80,6 +80,13 @@ impl RequestBudgets {
         Self::default()
     }
 
+    /// Budgets for optional requests, whose failures must not pause the others. The requests are
+    /// still counted together.
+    #[must_use]
+    pub fn separate(&self) -> Self {
+        Self { by_credential: Arc::default(), counters: Arc::clone(&self.counters) }
+    }
+
     /// Counts the requests of an account. The counter outlives the account's adapters.
     pub fn request_counter(&self, account: &str) -> RequestCounter {
         self.counters.lock().entry(account.to_owned()).or_default().clone()

@@ -18,6 +18,8 @@ pub mod text;
 
 use crate::address_notes::advice::{DeletionMethod, RemovedRecords};
 use crate::event::ExistingValues;
+use crate::left_behind::will_follow;
+use crate::unlisted_names::ClaimedNames;
 use crate::words;
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::dns_finding::DnsFinding;
@@ -31,6 +33,7 @@ use itertools::Itertools as _;
 pub(crate) use jobs::is_from_configuration_tab;
 pub use jobs::may_have_other_job;
 use serde::{Deserialize, Serialize};
+use std::cell::LazyCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -268,9 +271,11 @@ impl<'a> ConfiguredKeys<'a> {
 
     /// The notes about these records. Both families of a name share one hint.
     fn removed_notes(&self, looked_up: &LookedUpRecords) -> Vec<(AccountRrSetKey, AddressNote)> {
-        let existing = self
-            .removed_records()
-            .filter(|(key, entry)| !remaining_values(key, entry, looked_up).is_empty());
+        let claimed = LazyCell::new(|| ClaimedNames::decided(Some(self.settings), self.state));
+        let existing = self.removed_records().filter(|(key, entry)| {
+            !remaining_values(key, entry, looked_up).is_empty()
+                && !will_follow(key, entry, &claimed, self.state, self.settings)
+        });
         let groups = words::group(existing.map(|(key, entry)| {
             ((&key.account, &key.key.name, key.key.rtype.is_address()), (key, entry))
         }));

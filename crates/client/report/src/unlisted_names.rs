@@ -2,7 +2,7 @@
 //! A record of its own, it keeps the old address.
 //!
 //! This module finds the names of a zone that have this machine's address, or a previous one, but
-//! that Dynflare does not update. The setup, `doctor` and [`crate::left_behind`] all use it.
+//! that Dynflare does not update. The setup, `doctor` and the watch all use it.
 
 use crate::address_notes::is_from_configuration_tab;
 use crate::words::{join_and, pluralize};
@@ -42,6 +42,8 @@ pub struct UnlistedHostname {
     pub current: Vec<IpAddr>,
     /// The previous addresses that it has.
     pub previous: Vec<IpAddr>,
+    /// Whether a record with a previous address has the mark of a Dynflare instance.
+    pub is_marked: bool,
 }
 
 impl UnlistedHostname {
@@ -71,6 +73,9 @@ pub struct SearchedAddresses<'a> {
     pub current: &'a BTreeSet<IpAddr>,
     /// Those that it had before.
     pub previous: &'a BTreeSet<IpAddr>,
+    /// Whether a record with a previous address counts although it has the plain mark or our own.
+    /// A running Dynflare would have updated it, so it is probably from before a reinstallation.
+    pub includes_marked: bool,
 }
 
 impl SearchedAddresses<'_> {
@@ -80,27 +85,46 @@ impl SearchedAddresses<'_> {
     }
 }
 
-/// The names that the user has decided about: Dynflare updates, pauses or excludes them. Those that
-/// are only in the state belong to another job, or have their own note.
+/// The names that the user has decided about: Dynflare updates, pauses, keeps or excludes them.
 pub struct ClaimedNames<'a> {
-    of_records: BTreeSet<&'a DomainName>,
-    of_apps: BTreeSet<DomainName>,
+    configured: BTreeSet<&'a DomainName>,
+    saved: BTreeSet<DomainName>,
     discovery: Option<&'a DiscoverySettings>,
 }
 
 impl<'a> ClaimedNames<'a> {
-    /// Without settings, only the state is used.
-    pub fn new(settings: Option<&'a Settings>, state: &'a SavedState) -> Self {
+    /// These names, and those that are only in the state: they belong to another job, or have their
+    /// own note. Without settings, only the state is used.
+    pub fn new(settings: Option<&'a Settings>, state: &SavedState) -> Self {
+        let watch = state.watch();
+        // With `update_unlisted`, such a name should have followed.
+        let has_not_followed = |value: &String| {
+            watch.following().is_on()
+                && value.parse().is_ok_and(|address| watch.replaced_at(address).is_some())
+        };
+
+        let mut claimed = Self::decided(settings, state);
+        for (key, entry) in state.entries().filter(|(key, _)| key.key.rtype.is_address()) {
+            let is_configured = claimed.configured.contains(&key.key.name);
+            if !is_configured && !entry.published.iter().all(has_not_followed) {
+                claimed.saved.insert(key.key.name.clone());
+            }
+        }
+        claimed
+    }
+
+    /// The same without the names that are only in the state.
+    pub fn decided(settings: Option<&'a Settings>, state: &SavedState) -> Self {
         let configured = settings.into_iter().flat_map(Settings::known_records);
-        let mut keys = configured.map(RecordSettings::key).collect_vec();
-        keys.extend(state.kept_records().map(|(key, _)| &key.key));
-        let written = state.entries().filter(|(_, entry)| !entry.published.is_empty());
-        keys.extend(written.map(|(key, _)| &key.key));
-        keys.retain(|key| key.rtype.is_address());
+        let configured = configured.map(RecordSettings::key).filter(|key| key.rtype.is_address());
+
+        let kept = state.kept_records().filter(|(key, _)| key.key.rtype.is_address());
+        let mut saved: BTreeSet<_> = kept.map(|(key, _)| key.key.name.clone()).collect();
+        saved.extend(state.services.requests(u64::MAX).into_keys());
 
         Self {
-            of_records: keys.into_iter().map(|key| &key.name).collect(),
-            of_apps: state.services.requests(u64::MAX).into_keys().collect(),
+            configured: configured.map(|key| &key.name).collect(),
+            saved,
             discovery: settings.and_then(|settings| settings.discovery.as_ref()),
         }
     }
@@ -110,7 +134,7 @@ impl<'a> ClaimedNames<'a> {
         let is_excluded = self.discovery.is_some_and(|discovery| {
             discovery.is_excluded(name) || discovery.is_excluded_at(account, name)
         });
-        is_excluded || self.of_records.contains(name) || self.of_apps.contains(name)
+        is_excluded || self.configured.contains(name) || self.saved.contains(name)
     }
 }
 
@@ -144,7 +168,7 @@ fn unclaimed_names<'a>(
     names.filter(|(listing, name)| !claimed.contains(&listing.account, name)).unique_by(|one| one.1)
 }
 
-/// The hostname, if it has one of the addresses in a record without an owner.
+/// The hostname, if it has one of the addresses in a record that no other Dynflare updates.
 fn examine(
     name: &DomainName,
     listing: &ZoneListing,
@@ -152,29 +176,23 @@ fn examine(
     settings: &Settings,
 ) -> Option<UnlistedHostname> {
     let records = &listing.names[name];
-    let mut current = Vec::new();
-    let mut previous = Vec::new();
+    let owner = &settings.owner.value;
+    let has_mark = |record: &Record| owner.ownership_of(comment_of(record)) != Ownership::None;
 
-    for family in Family::BOTH {
-        let set = records.iter().filter(|record| record.key.rtype == family.into()).collect_vec();
-        let values =
-            set.iter().filter_map(|record| unowned_address(record, settings)).collect_vec();
-
-        if let Some(address) = values.iter().find(|value| addresses.current.contains(value)) {
-            current.push(*address);
-        } else if let [address] = values[..]
-            // Among several records, an update could not tell which one to replace.
-            && set.len() == 1
-            && addresses.previous.contains(&address)
-            && addresses.has_family(family)
-        {
-            previous.push(address);
-        }
+    let mut found =
+        find_addresses(records, addresses, |record| owner.is_other_owner_named(comment_of(record)));
+    if !addresses.includes_marked || found.previous.is_empty() {
+        found = find_addresses(records, addresses, has_mark);
     }
 
+    let FoundAddresses { current, previous } = found;
     if current.is_empty() && previous.is_empty() {
         return None;
     }
+
+    let is_outdated =
+        |record: &Record| record.content.parse().is_ok_and(|value| previous.contains(&value));
+    let is_marked = records.iter().any(|record| is_outdated(record) && has_mark(record));
     Some(UnlistedHostname {
         account: listing.account.clone(),
         zone: listing.zone.clone(),
@@ -184,16 +202,73 @@ fn examine(
         ttl: records.iter().filter_map(|record| record.attributes.ttl).max(),
         current,
         previous,
+        is_marked,
     })
 }
 
-/// The address of a record, unless its comment has the mark of a Dynflare instance.
-fn unowned_address(record: &Record, settings: &Settings) -> Option<IpAddr> {
-    let comment = record.attributes.comment.as_deref().unwrap_or_default();
-    if settings.owner.value.ownership_of(comment) != Ownership::None {
-        return None;
+#[derive(Default)]
+struct FoundAddresses {
+    current: Vec<IpAddr>,
+    previous: Vec<IpAddr>,
+}
+
+/// The searched addresses in the records of one hostname, at most one of each family.
+fn find_addresses(
+    records: &[Record],
+    addresses: SearchedAddresses<'_>,
+    is_skipped: impl Fn(&Record) -> bool,
+) -> FoundAddresses {
+    let mut found = FoundAddresses::default();
+    for family in Family::BOTH {
+        let set = records.iter().filter(|record| record.key.rtype == family.into()).collect_vec();
+        let usable = set.iter().filter(|record| !is_skipped(record));
+        let values: Vec<IpAddr> = usable.filter_map(|record| record.content.parse().ok()).collect();
+
+        if let Some(address) = values.iter().find(|value| addresses.current.contains(value)) {
+            found.current.push(*address);
+        } else if let [address] = values[..]
+            // Among several records, an update could not tell which one to replace.
+            && set.len() == 1
+            && addresses.previous.contains(&address)
+            && addresses.has_family(family)
+        {
+            found.previous.push(address);
+        }
     }
-    record.content.parse().ok()
+    found
+}
+
+/// The comment of a record, or an empty text.
+pub fn comment_of(record: &Record) -> &str {
+    record.attributes.comment.as_deref().unwrap_or_default()
+}
+
+/// The mark that keeps Dynflare away from a record. This instance may be called `other` itself.
+pub fn foreign_mark(settings: Option<&Settings>) -> &'static str {
+    const USUAL: &str = "dynflare:other";
+    let is_own = settings.is_some_and(|own| !own.owner.value.is_other_owner_named(USUAL));
+    if is_own { "dynflare:manual" } else { USUAL }
+}
+
+/// How to end the note about `count` hostnames without adding them, if `marked` of them have a
+/// mark. With another comment, a second Dynflare would not recognize its record, and would
+/// create a new one.
+pub fn dismissal_hint(count: usize, marked: usize, settings: Option<&Settings>) -> String {
+    let mark = foreign_mark(settings);
+    let write = format!("to end this note, write `{mark}` into the comment of");
+
+    match (count, marked) {
+        (1, 0) => format!("{write} its record"),
+        (_, 0) => format!("{write} each record"),
+        (1, _) => "if another Dynflare updates it, this note ends when that one runs".to_owned(),
+        _ if marked == count => {
+            "if another Dynflare updates them, this note ends when that one runs".to_owned()
+        }
+        _ => format!(
+            "{write} each record that lacks the mark `dynflare`; if another Dynflare updates the \
+             others, their note ends when that one runs"
+        ),
+    }
 }
 
 /// Where the user adds a hostname to these settings.

@@ -2,7 +2,6 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
-pub mod due_zones;
 pub mod open_adapters;
 pub mod zone_listing;
 
@@ -181,12 +180,14 @@ fn template_with_supported_ttl(settings: &Settings, record: &RecordSettings) -> 
 }
 
 /// The parts that all rounds of a configuration share.
+#[derive(Clone)]
 pub struct RoundSetup {
     /// The records, in the order of the settings.
     pub records: Vec<ManagedRecord>,
     listed_records: Arc<BTreeSet<AccountRrSetKey>>,
     accounts: Arc<BTreeMap<String, Adapter>>,
     credential_sources: Arc<BTreeMap<String, CredentialSource>>,
+    further_adapters: OpenAdapters,
     network: Network,
 }
 
@@ -216,7 +217,14 @@ impl RoundSetup {
         let credential_sources = Arc::new(settings.credential_sources.clone());
         let listed_records =
             Arc::new(records.iter().map(ManagedRecord::account_rrset_key).collect());
-        Self { records, listed_records, accounts: Arc::new(accounts), credential_sources, network }
+        Self {
+            records,
+            listed_records,
+            accounts: Arc::new(accounts),
+            credential_sources,
+            further_adapters: adapters.for_further_zones(),
+            network,
+        }
     }
 
     /// Whether a single request to the provider sets both addresses of a record's name.
@@ -237,6 +245,17 @@ impl RoundSetup {
     /// The adapter that updates a record.
     pub fn adapter(&self, record: &ManagedRecord) -> Option<&Adapter> {
         self.accounts.get(&record.adapter_key())
+    }
+
+    /// The adapter for the [further zones](OpenAdapters::for_further_zones) of a record's account.
+    pub fn further_adapter(&self, settings: &Settings, record: &ManagedRecord) -> Option<Adapter> {
+        let uplink = record.provider_uplink.as_deref();
+        self.further_adapters.get(settings, &record.account, uplink, &self.network)
+    }
+
+    /// Whether any of the accounts can list its zones.
+    pub fn can_list_zones(&self) -> bool {
+        self.accounts.values().any(|adapter| zone_listing::listing_adapter(adapter).is_some())
     }
 
     /// The network of the rounds.

@@ -29,6 +29,13 @@ impl OpenAdapters {
         Self { budgets: budgets.clone(), adapters: Arc::default() }
     }
 
+    /// Adapters for zones without a configured record. If the provider asks for a pause there, the
+    /// requests for the configured records continue.
+    #[must_use]
+    pub fn for_further_zones(&self) -> Self {
+        Self::new(&self.budgets.separate())
+    }
+
     /// The adapter of an account, for requests over an uplink or the default route. `None` if the
     /// account was not read.
     pub fn get(

@@ -2,6 +2,7 @@
 
 use dynflare_config::RecordSettings;
 use dynflare_core::fault::Fault;
+use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 pub use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RecordFilter};
@@ -13,18 +14,8 @@ pub fn listing_adapter(adapter: &Adapter) -> Option<&dyn RecordAdapter> {
     provider.info().capabilities.zone_listing.then_some(&**provider)
 }
 
-/// Lists a zone that the provider of this account has reported.
-pub async fn list_zone(
-    account: &str,
-    provider: &dyn RecordAdapter,
-    zone: &ProviderZone,
-) -> Result<ZoneListing, Fault> {
-    let records = provider.list_records(zone, RecordFilter::All).await?;
-    Ok(ZoneListing::new(account, &zone.name, records))
-}
-
-/// The zone of a configured record, with all that is needed to list it.
-pub struct UsedZone {
+/// A zone with all that is needed to list it.
+pub struct ListableZone {
     account: String,
     name: DomainName,
     /// `None` if the provider must be asked for it.
@@ -34,7 +25,7 @@ pub struct UsedZone {
     adapter: Adapter,
 }
 
-impl UsedZone {
+impl ListableZone {
     /// The zone with this name, in which a round has found the record. `None` if its provider
     /// cannot list zones.
     pub fn new(name: &DomainName, record: &RecordSettings, adapter: &Adapter) -> Option<Self> {
@@ -48,20 +39,49 @@ impl UsedZone {
         })
     }
 
+    /// A zone that the provider has reported for this account.
+    pub fn reported(account: &str, zone: ProviderZone, adapter: &Adapter) -> Option<Self> {
+        listing_adapter(adapter)?;
+        Some(Self {
+            account: account.to_owned(),
+            name: zone.name,
+            id: Some(zone.id),
+            has_id_option: false,
+            adapter: adapter.clone(),
+        })
+    }
+
     /// Uses an identifier from an earlier lookup, unless the configuration has one.
-    pub(crate) fn with_saved_id(self, id: Option<String>) -> Self {
+    #[must_use]
+    pub fn with_saved_id(self, id: Option<String>) -> Self {
         Self { id: self.id.or(id), ..self }
+    }
+
+    /// Its account and its name.
+    pub fn query(&self) -> ZoneQuery {
+        ZoneQuery::new(&self.account, &self.name)
+    }
+
+    /// The provider's identifier, if it is known.
+    pub fn id(&self) -> Option<&str> {
+        self.id.as_deref()
+    }
+
+    /// The adapter for requests about the zone.
+    pub fn adapter(&self) -> &Adapter {
+        &self.adapter
     }
 
     /// Lists the zone.
     pub async fn list(&self) -> Result<ZoneListing, Fault> {
-        let provider = listing_adapter(&self.adapter).expect("invariant: `new` has checked that");
+        let provider = listing_adapter(&self.adapter).expect("invariant: it was checked before");
         let zone = match &self.id {
             Some(id) => ProviderZone { name: self.name.clone(), id: id.clone() },
             None => provider.find_zone(Some(&self.name), &self.name).await?,
         };
 
-        let mut listing = list_zone(&self.account, provider, &zone).await?;
+        let records = provider.list_records(&zone, RecordFilter::All).await?;
+        let mut listing = ZoneListing::new(&self.account, &zone.name, records);
         if self.has_id_option {
             listing.zone_id = Some(zone.id);
         }

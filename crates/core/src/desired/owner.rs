@@ -64,27 +64,37 @@ impl OwnerMark {
     /// record.
     pub fn ownership_of(&self, comment: &str) -> Ownership {
         let mut found = Ownership::None;
-        for (at, _) in comment.match_indices(MARKER) {
-            let (before, rest) = (&comment[..at], &comment[at + MARKER.len()..]);
-            if !before.chars().next_back().is_none_or(ends_word) {
-                continue;
-            }
-            let owner = rest
-                .strip_prefix(':')
-                .map(|rest| rest.split(|c| !is_owner(c)).next().unwrap_or_default());
-            let owner = owner.filter(|owner| !owner.is_empty());
-            let after = owner.map_or(rest, |owner| &rest[1 + owner.len()..]);
-            if !starts_anew(after) {
-                continue;
-            }
-            if owner == self.0.as_deref() {
-                found = Ownership::Ours;
-            } else {
+        for owner in owners_in(comment) {
+            if owner != self.0.as_deref() {
                 return Ownership::Others;
             }
+            found = Ownership::Ours;
         }
         found
     }
+
+    /// Whether a comment has a mark with the name of another owner. Unlike the plain mark, that
+    /// cannot come from an earlier installation of this instance.
+    #[doc(hidden)]
+    pub fn is_other_owner_named(&self, comment: &str) -> bool {
+        owners_in(comment).flatten().any(|owner| Some(owner) != self.0.as_deref())
+    }
+}
+
+/// The owner of each mark in a comment. `None` stands for the plain mark.
+fn owners_in(comment: &str) -> impl Iterator<Item = Option<&str>> {
+    comment.match_indices(MARKER).filter_map(|(at, _)| {
+        let (before, rest) = (&comment[..at], &comment[at + MARKER.len()..]);
+        if !before.chars().next_back().is_none_or(ends_word) {
+            return None;
+        }
+
+        let owner =
+            rest.strip_prefix(':').map(|rest| rest.split(|c| !is_owner(c)).next().unwrap_or(""));
+        let owner = owner.filter(|owner| !owner.is_empty());
+        let after = owner.map_or(rest, |owner| &rest[1 + owner.len()..]);
+        starts_anew(after).then_some(owner)
+    })
 }
 
 impl fmt::Display for OwnerMark {

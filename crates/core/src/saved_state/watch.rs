@@ -10,7 +10,7 @@ use crate::known_zones::ZoneQuery;
 use crate::map_changes::apply_changes;
 use crate::name::DomainName;
 use crate::record::RecordType;
-use crate::saved_state::SavedState;
+use crate::saved_state::{FollowState, SavedState};
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, rows};
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -51,6 +51,24 @@ pub struct HostnameWatch {
     /// When a listing has last shown each hostname that the user was told about.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     announced: BTreeMap<DomainName, u64>,
+    /// The searches for zones without a configured record. Jobs can have different credentials, so
+    /// each one has its own, under the first of its hostnames in that account.
+    #[cfg_attr(feature = "serde", serde(with = "rows", skip_serializing_if = "is_default"))]
+    searches: BTreeMap<ZoneQuery, ZoneSearch>,
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    following: FollowState,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+struct ZoneSearch {
+    /// When the last search began, even if it failed.
+    tried: u64,
+    /// When the last successful one began.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    searched: Option<u64>,
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    zones: BTreeSet<DomainName>,
 }
 
 /// An address that this machine has detected, and that a record has had.
@@ -86,6 +104,9 @@ pub struct ZoneFindings {
     pub unsaved: usize,
     /// The previous addresses of all of them.
     addresses: BTreeSet<IpAddr>,
+    /// The saved hostnames whose record has a mark.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    marked: BTreeSet<DomainName>,
     /// The option `zone_id`, if the user's entries need it.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub zone_id: Option<String>,
@@ -134,7 +155,18 @@ impl ZoneFindings {
         list: RecordListKind,
     ) -> Self {
         let addresses = hostnames.iter().flat_map(|name| &name.addresses).copied().collect();
-        Self { hostnames, unsaved: 0, addresses, zone_id, list }
+        Self { hostnames, unsaved: 0, addresses, marked: BTreeSet::new(), zone_id, list }
+    }
+
+    /// Adds which of the hostnames have a mark in the comment of their record.
+    #[must_use]
+    pub fn with_marked(self, marked: BTreeSet<DomainName>) -> Self {
+        Self { marked, ..self }
+    }
+
+    /// Whether a saved hostname is one of them.
+    pub fn is_marked(&self, name: &DomainName) -> bool {
+        self.marked.contains(name)
     }
 
     /// The number of hostnames, including the unsaved ones.
@@ -153,6 +185,19 @@ impl HostnameWatch {
     /// How many hostnames are saved for all zones together. The others are only counted.
     pub const MAX_HOSTNAMES: usize = 50;
 
+    /// How many seconds after a change the hostnames with the old address are reported.
+    pub const WAIT: u64 = WAIT;
+
+    /// What is stored for the setting `update_unlisted`.
+    pub fn following(&self) -> &FollowState {
+        &self.following
+    }
+
+    /// The same, for changing it.
+    pub fn following_mut(&mut self) -> &mut FollowState {
+        &mut self.following
+    }
+
     /// The addresses that records have now.
     pub fn current_addresses(&self) -> BTreeSet<IpAddr> {
         let current = self.addresses.iter().filter(|(_, own)| own.replaced.is_none());
@@ -162,6 +207,11 @@ impl HostnameWatch {
     /// The addresses that others have replaced, even if that has only just happened.
     pub fn previous_addresses(&self) -> BTreeSet<IpAddr> {
         self.replacements().map(|(address, _)| address).collect()
+    }
+
+    /// When another address has replaced this one. `None` if it is current or unknown.
+    pub fn replaced_at(&self, address: IpAddr) -> Option<u64> {
+        self.addresses.get(&address)?.replaced
     }
 
     /// Notes that a record has an address which this machine has detected.
@@ -211,11 +261,38 @@ impl HostnameWatch {
 
     /// Whether a zone should be listed now.
     pub fn is_due(&self, zone: &ZoneQuery, now: u64) -> bool {
-        let was_just_tried = self.last_attempt(zone).is_some_and(|tried| {
-            // The clock may have been ahead.
-            tried.abs_diff(now) < LISTING_INTERVAL
-        });
-        !was_just_tried && !self.sought_addresses(zone, now).is_empty()
+        !was_just_tried(self.last_attempt(zone), now)
+            && !self.sought_addresses(zone, now).is_empty()
+    }
+
+    /// Whether a job should search its account for further zones now, to list those that are due.
+    pub fn is_search_due(&self, job: &ZoneQuery, now: u64) -> bool {
+        let search = self.searches.get(job);
+        if was_just_tried(search.map(|search| search.tried), now) {
+            return false;
+        }
+
+        let searched = search.and_then(|search| search.searched);
+        let mut zones = search.iter().flat_map(|search| &search.zones);
+        self.replacements().any(|(_, replaced)| is_uncovered(replaced, searched, now))
+            || zones.any(|zone| self.is_due(&ZoneQuery::new(&job.account, zone), now))
+    }
+
+    /// Notes that such a search begins.
+    pub fn note_search_attempt(&mut self, job: &ZoneQuery, now: u64) {
+        self.searches.entry(job.clone()).or_default().tried = now;
+    }
+
+    /// Notes the zones that a search has found, which began at `started`.
+    pub fn note_search(&mut self, job: &ZoneQuery, zones: BTreeSet<DomainName>, started: u64) {
+        let search = ZoneSearch { tried: started, searched: Some(started), zones };
+        self.searches.insert(job.clone(), search);
+    }
+
+    /// Whether a search has found this zone.
+    pub fn is_further_zone(&self, zone: &ZoneQuery) -> bool {
+        let mut searches = self.searches.iter();
+        searches.any(|(job, found)| job.account == zone.account && found.zones.contains(&zone.name))
     }
 
     /// When the last listing of a zone began.
@@ -227,14 +304,13 @@ impl HostnameWatch {
     /// last listed, and those that it had then.
     pub fn sought_addresses(&self, zone: &ZoneQuery, now: u64) -> BTreeSet<IpAddr> {
         let watched = self.zones.get(zone);
-        let last_listing = watched.and_then(|watched| watched.listed).filter(|at| *at <= now);
+        let last_listing = watched.and_then(|watched| watched.listed);
 
         let mut sought = BTreeSet::new();
         for (address, replaced) in self.replacements() {
-            let due = replaced.saturating_add(WAIT);
-            let is_new = last_listing.is_none_or(|at| at < due) && replaced.abs_diff(now) < MAX_AGE;
             let was_found = watched.is_some_and(|zone| zone.found.addresses.contains(&address));
-            if due <= now && (is_new || was_found) {
+            let has_waited = replaced.saturating_add(WAIT) <= now;
+            if is_uncovered(replaced, last_listing, now) || (has_waited && was_found) {
                 sought.insert(address);
             }
         }
@@ -260,6 +336,7 @@ impl HostnameWatch {
         let room = Self::MAX_HOSTNAMES.saturating_sub(saved_elsewhere).min(found.hostnames.len());
         for hostname in found.hostnames.split_off(room) {
             found.unsaved += 1;
+            found.marked.remove(&hostname.name);
             match self.announced.get_mut(&hostname.name) {
                 Some(last_seen) => *last_seen = started,
                 None => has_new_unsaved = true,
@@ -291,6 +368,7 @@ impl HostnameWatch {
         let is_recent = |at: u64| at.abs_diff(now) < MAX_AGE;
 
         self.announced.retain(|_, last_seen| last_seen.abs_diff(now) < QUIET_TIME);
+        self.searches.retain(|_, search| is_recent(search.tried));
         self.zones.retain(|_, watched| is_recent(watched.tried));
         for watched in self.zones.values_mut() {
             if !watched.listed.is_some_and(is_recent) {
@@ -309,10 +387,12 @@ impl HostnameWatch {
 
     /// Applies the changes between `before` and `after`.
     pub(super) fn merge(&mut self, before: &Self, after: &Self) {
-        let Self { addresses, zones, announced } = self;
+        let Self { addresses, zones, announced, searches, following } = self;
         apply_changes(addresses, &before.addresses, &after.addresses);
         apply_changes(zones, &before.zones, &after.zones);
         apply_changes(announced, &before.announced, &after.announced);
+        apply_changes(searches, &before.searches, &after.searches);
+        following.merge(&before.following, &after.following);
     }
 
     /// The previous addresses, each with the time at which it was replaced.
@@ -325,6 +405,18 @@ impl HostnameWatch {
         let found: BTreeSet<_> = self.findings().flat_map(|(_, found)| &found.addresses).collect();
         self.replacements().filter(|(address, _)| !found.contains(address)).collect()
     }
+}
+
+fn was_just_tried(tried: Option<u64>, now: u64) -> bool {
+    // The clock may have been ahead.
+    tried.is_some_and(|tried| tried.abs_diff(now) < LISTING_INTERVAL)
+}
+
+/// Whether the wait for an address has ended, and no request has succeeded since then.
+fn is_uncovered(replaced: u64, last_success: Option<u64>, now: u64) -> bool {
+    let due = replaced.saturating_add(WAIT);
+    let is_covered = last_success.is_some_and(|at| (due..=now).contains(&at));
+    due <= now && !is_covered && replaced.abs_diff(now) < MAX_AGE
 }
 
 #[doc(hidden)]

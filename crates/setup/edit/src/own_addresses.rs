@@ -8,9 +8,15 @@ use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_round_setup as round_setup;
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::slice;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// How long a lookup may take if only the hostnames of further zones depend on it.
+const SHORT_LOOKUP: Duration = Duration::from_secs(2);
 
 /// The addresses of the default route.
 #[derive(Default)]
@@ -18,6 +24,8 @@ pub(crate) struct OwnAddresses {
     pub(crate) current: BTreeSet<IpAddr>,
     /// What the user's hostnames had before. That can also be a server which they have left.
     pub(crate) previous: BTreeSet<IpAddr>,
+    /// One planned record for each type and existing content.
+    pub(crate) planned: Vec<RecordEvent>,
     /// The families that have been looked up, with or without success.
     looked_up: BTreeSet<Family>,
 }
@@ -34,6 +42,11 @@ impl OwnAddresses {
                 addresses.note_previous(&effect.removed);
             }
         }
+
+        let public = events.iter().filter(|event| has_public_address(event));
+        let distinct = public
+            .unique_by(|&event| (event.key.rtype, event.existing.as_ref().map(|set| &set.values)));
+        addresses.planned = distinct.cloned().collect();
         addresses
     }
 
@@ -59,7 +72,7 @@ impl OwnAddresses {
         settings: &Settings,
         state: &SavedState,
     ) {
-        if self.looked_up.is_empty() || !self.looked_up.insert(family) {
+        if !self.lacks(family) {
             return;
         }
 
@@ -67,6 +80,23 @@ impl OwnAddresses {
         if let Some(report) = Box::pin(setup.detect_family(family)).await {
             self.note_detection(&report);
         }
+        self.looked_up.insert(family);
+    }
+
+    /// The same, but gives up after [`SHORT_LOOKUP`]. With broken IPv6, a complete one takes 12 s.
+    pub(crate) async fn look_up_briefly(
+        &mut self,
+        family: Family,
+        settings: &Settings,
+        state: &SavedState,
+    ) {
+        if self.lacks(family) {
+            timeout(SHORT_LOOKUP, self.look_up(family, settings, state)).await.ok();
+        }
+    }
+
+    fn lacks(&self, family: Family) -> bool {
+        !self.looked_up.is_empty() && !self.looked_up.contains(&family)
     }
 
     fn note_detection(&mut self, report: &DetectionReport) {

@@ -14,8 +14,11 @@ use dynflare_report::history_event::HistoryEvent;
 pub(crate) use dynflare_report::unlisted_names::MAX_OFFERED;
 use dynflare_report::unlisted_names::{self, ClaimedNames, SearchedAddresses, UnlistedHostname};
 use dynflare_round_setup::open_adapters::OpenAdapters;
+use dynflare_watch::follow::{self, FollowingHostnames};
 use itertools::Itertools as _;
 pub use notes::UnlistedNote;
+use std::collections::BTreeSet;
+use std::slice;
 
 /// One such hostname, which can be added to the file.
 #[derive(Clone, derive_more::Deref)]
@@ -56,22 +59,67 @@ pub async fn diagnose(
         further_zones::search(events, settings, adapters, TIME_FOR_NOTES),
     );
     let listings = results.into_iter().flatten().chain(further.listings).collect_vec();
-    let names = find(&listings, &mut addresses, settings, state).await;
-    notes::describe(&names, settings)
+    let following = follow::following_hostnames(&listings, events, settings, state);
+    let names = search(&listings, &mut addresses, true, settings, state).await;
+
+    let mut notes = notes::describe_for_doctor(&without_following(names, &following), settings);
+    notes.extend(notes::describe_following(&following, settings));
+    if further.has_too_many_zones && follow::is_effective(settings) {
+        notes.push(notes::describe_large_account());
+    }
+    notes
 }
 
-/// The unlisted hostnames of these zones. `addresses` get a family that only those hostnames have.
+/// The unlisted hostnames of these zones that would not follow the address by themselves.
+/// `addresses` get a family that only those hostnames have.
 pub(crate) async fn find(
     listings: &[ZoneListing],
     addresses: &mut OwnAddresses,
     settings: &Settings,
     state: &SavedState,
 ) -> Vec<UnlistedName> {
+    // The setup's previous address can be that of a server on which another Dynflare runs.
+    let names = search(listings, addresses, false, settings, state).await;
+    let following = follow::following_hostnames(listings, &addresses.planned, settings, state);
+    without_following(names, &following)
+}
+
+async fn search(
+    listings: &[ZoneListing],
+    addresses: &mut OwnAddresses,
+    includes_marked: bool,
+    settings: &Settings,
+    state: &SavedState,
+) -> Vec<UnlistedName> {
     let claimed = ClaimedNames::new(Some(settings), state);
-    for family in unlisted_names::needed_families(listings, &claimed) {
-        addresses.look_up(family, settings, state).await;
+    let mut further_families = BTreeSet::new();
+    for listing in listings {
+        let is_used = settings.all_records().any(|record| record.name().is_within(&listing.zone));
+        for family in unlisted_names::needed_families(slice::from_ref(listing), &claimed) {
+            if is_used {
+                addresses.look_up(family, settings, state).await;
+            } else {
+                further_families.insert(family);
+            }
+        }
+    }
+    for family in further_families {
+        addresses.look_up_briefly(family, settings, state).await;
     }
 
-    let searched = SearchedAddresses { current: &addresses.current, previous: &addresses.previous };
+    let OwnAddresses { current, previous, .. } = addresses;
+    let searched = SearchedAddresses { current, previous, includes_marked };
     unlisted_names::find(listings, searched, &claimed, settings).map(UnlistedName).collect()
+}
+
+/// The hostnames that have an address from which they would not follow.
+fn without_following(
+    mut names: Vec<UnlistedName>,
+    following: &FollowingHostnames,
+) -> Vec<UnlistedName> {
+    names.retain(|one| {
+        let mut addresses = one.current.iter().chain(&one.previous);
+        !following.get(&one.name).is_some_and(|from| addresses.all(|own| from.contains(own)))
+    });
+    names
 }

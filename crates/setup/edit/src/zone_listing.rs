@@ -5,10 +5,9 @@ use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_engine::event::RecordEvent;
-use dynflare_provider::RecordAdapter;
 use dynflare_round_setup::open_adapters::OpenAdapters;
+use dynflare_round_setup::zone_listing::ListableZone;
 pub(crate) use dynflare_round_setup::zone_listing::ZoneListing;
-use dynflare_round_setup::zone_listing::{self, UsedZone};
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -54,16 +53,6 @@ pub(crate) fn too_slow() -> Fault {
     Fault::new(FaultClass::Unavailable, "the provider did not answer in time")
 }
 
-/// Lists a zone that has no configured record.
-pub(crate) async fn list_named(
-    account: &str,
-    provider: &dyn RecordAdapter,
-    zone: &DomainName,
-) -> Result<ZoneListing, Fault> {
-    let found = provider.find_zone(Some(zone), zone).await?;
-    zone_listing::list_zone(account, provider, &found).await
-}
-
 fn one_record_per_zone<'a>(
     events: &'a [RecordEvent],
     settings: &'a Settings,
@@ -87,7 +76,7 @@ async fn list_zone(
     adapters: &OpenAdapters,
 ) -> Result<Option<ZoneListing>, Fault> {
     let place = lookup::places([record], settings, adapters).remove(0);
-    match place.adapter.and_then(|adapter| UsedZone::new(zone, record, &adapter)) {
+    match place.adapter.and_then(|adapter| ListableZone::new(zone, record, &adapter)) {
         Some(used) => used.list().await.map(Some),
         None => Ok(None),
     }

@@ -64,14 +64,14 @@ async fn no_zone_is_searched_if_the_user_names_one_or_there_are_more_than_ten() 
 
 #[dynflare_testkit::test]
 async fn a_zone_that_does_not_answer_is_reported_and_one_that_refuses_is_not() {
-    for (status, is_reported) in [(500, true), (403, false)] {
+    for (status, is_reported) in [(500, true), (429, true), (403, false)] {
         let Some(owner) = at_terminal("@=4").await else { return };
         let _api =
             break_zone(&owner, add_zone(&owner, "other.example", "active"), true, status).await;
 
         let shown = owner.talk("add example.org", &[], 0).await;
-        let warning = "warning: cannot list the hostnames of other.example";
-        assert_eq!(shown.contains(warning), is_reported, "{shown}");
+        let note = "cannot list the hostnames of other.example";
+        assert_eq!(shown.contains(note), is_reported, "{shown}");
         assert!(shown.contains("added example.org"), "{shown}");
     }
 }

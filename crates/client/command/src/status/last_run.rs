@@ -2,14 +2,19 @@
 
 use crate::status::records_of;
 use dynflare_config::Settings;
+use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
+use dynflare_messages::record::RecordIdentity;
 use dynflare_notify::losses::MessageLosses;
 use dynflare_report::address_notes::{self, AddressNote, LookedUpRecords};
 use dynflare_report::history;
+use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::left_behind::{self, LeftBehindNote};
 use dynflare_report::status::last_run::LastRunRecords;
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
+use dynflare_report::unlisted_names::ClaimedNames;
 use itertools::Itertools;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// The state that the last run saved.
@@ -21,6 +26,7 @@ pub(super) struct LastRun {
     pub(super) problems: Vec<DaemonProblem>,
     pub(super) other_addresses: Vec<AddressNote>,
     pub(super) left_behind: Option<LeftBehindNote>,
+    pub(super) updates_unlisted: bool,
     /// The configuration file, if the saved records are all from one.
     pub(super) job_file: Option<PathBuf>,
     /// Whether its process has ended properly, and neither hangs nor has crashed.
@@ -33,10 +39,11 @@ impl LastRun {
     pub(super) fn read(folder: &Path, settings: Option<&Settings>) -> Self {
         let LoadedState { mut saved_state, warning, .. } = state_file::load_read_only(folder);
         // `dynflare history` reports why a history cannot be read.
-        let history = history::read(folder).unwrap_or_default();
+        let mut history = history::read(folder).unwrap_or_default();
         let now = dynflare_engine::now();
         let at = state_file::last_run(folder, &saved_state, now);
         let problems = MessageLosses::read(Some(folder)).warnings(now);
+        let updates_unlisted = left_behind::updates_unlisted(&saved_state, settings);
         let settings = settings.filter(|_| at.is_some());
         let configured = settings.map(records_of);
 
@@ -50,6 +57,10 @@ impl LastRun {
             address_notes::saving::note_earlier_removals(&mut saved_state, settings, Some(folder));
         }
 
+        if saved_state.watch().following().was_on {
+            hide_following_hostnames(&mut saved_state, &mut history.events, settings);
+        }
+
         let jobs = saved_state.entries().filter_map(|(key, _)| saved_state.job(key));
         let job_file = jobs.map(|job| job.file.as_deref()).all_equal_value().ok().flatten();
         Self {
@@ -60,6 +71,7 @@ impl LastRun {
             problems,
             other_addresses: address_notes::find(&saved_state, settings, &LookedUpRecords::new()),
             left_behind: left_behind::find(&saved_state, settings),
+            updates_unlisted,
             warning,
         }
     }
@@ -69,9 +81,33 @@ impl LastRun {
             problems: self.problems.clone(),
             other_addresses: self.other_addresses.clone(),
             left_behind: self.left_behind.clone(),
+            updates_unlisted: self.updates_unlisted,
             ..self.records.status(self.at)
         }
     }
+}
+
+/// The hostnames that follow because of `update_unlisted` get no rows. Most of them are only in the
+/// history, but the state knows those that have left the configuration.
+fn hide_following_hostnames(
+    state: &mut SavedState,
+    history: &mut Vec<HistoryEvent>,
+    settings: Option<&Settings>,
+) {
+    if let Some(settings) = settings {
+        let claimed = ClaimedNames::decided(Some(settings), state);
+        let following = state
+            .entries()
+            .filter(|(key, entry)| left_behind::will_follow(key, entry, &claimed, state, settings));
+
+        for key in following.map(|(key, _)| key.clone()).collect_vec() {
+            state.reset_record(&key, &SavedState::default());
+        }
+    }
+
+    let saved = state.entries().map(|(key, _)| key).chain(state.troubles.all().map(|(key, _)| key));
+    let saved: BTreeSet<RecordIdentity> = saved.map(RecordIdentity::from).collect();
+    history.retain(|event| event.record.as_ref().is_none_or(|record| saved.contains(record)));
 }
 
 /// A daemon removes its socket when it is stopped.

@@ -142,6 +142,9 @@ impl<'a> SavedStatus<'a> {
         {
             value["left_behind"] = json!(note);
         }
+        if self.last_run.updates_unlisted {
+            value["updates_unlisted"] = json!(true);
+        }
 
         output.json(&value);
         self.print_notes();

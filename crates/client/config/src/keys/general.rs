@@ -169,6 +169,14 @@ declare_settings! {
             "whether to publish the temporary IPv6 address that IP lookup services see, instead of \
              the permanent one of the same interface and prefix",
     }
+    update_unlisted: bool {
+        parse: LocatedValue::boolean,
+        default: "false",
+        description:
+            "whether hostnames at Cloudflare that are not in `records` also get your new IP \
+             address if they have the old one; only for a machine that stays at one Internet \
+             connection",
+    }
 
     "Daemon":
 

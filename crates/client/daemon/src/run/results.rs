@@ -111,6 +111,8 @@ impl Daemon {
     /// Stores the outcomes of slow providers.
     pub(super) fn store_late_results(&mut self, events: Vec<RecordEvent>) -> DaemonEvent {
         self.round_report_due = true;
+        let now = self.clock.now().wall;
+        self.with_watch(|watch, context| watch.note_late_results(context, &events, now));
 
         // If a round has skipped a record while its provider was busy, another round follows now.
         let endings = self.store_results(events, Scheduler::has_been_skipped);
@@ -121,6 +123,8 @@ impl Daemon {
                 self.recorder.note_round_failure();
             }
         }
+
+        self.start_watch(now);
         DaemonEvent::Answered(endings.into_iter().collect())
     }
 

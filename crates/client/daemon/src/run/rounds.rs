@@ -104,15 +104,13 @@ impl Daemon {
         let Ok(round) = result else { return RoundReport::default() };
 
         let mut report = self.store_detections(&round, now);
-        let has_own_address = self.note_own_addresses(&round, now);
+        self.with_watch(|watch, context| watch.note_round(context, &round, now));
         let was_interrupted = running.interrupt.is_set();
         let mut endings = self.store_results(round.records, |_, _| was_interrupted);
         self.add_unanswered(&mut endings, &running.records, now);
         self.forget_deleted_services(&endings);
         self.report_stranded_records(&round.detections);
-        if has_own_address {
-            self.list_due_zones(now);
-        }
+        self.start_watch(now);
 
         let lacks_address = endings.values().any(|outcome| *outcome == AttemptOutcome::NotAgreed);
         if was_interrupted && lacks_address {

@@ -2,14 +2,14 @@
 
 use crate::block::Block;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::unlisted_names::{adding_hint, with_zone_id};
+use crate::unlisted_names::{adding_hint, dismissal_hint, with_zone_id};
 use crate::words::{join_and, join_some, pluralize};
 use dynflare_config::Settings;
 use dynflare_config::record::complete_notation;
 use dynflare_core::address::Family;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
-use dynflare_core::saved_state::ZoneFindings;
+use dynflare_core::saved_state::{RecordListKind, ZoneFindings};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
@@ -24,6 +24,9 @@ const MAX_NAMED: usize = 5;
 /// How many hostnames the hint of a notification adds. Services cut off a longer text.
 const MAX_IN_NOTIFICATION: usize = 10;
 
+/// The end of each announcement. The status shows the hostnames for as long as they are outdated.
+const ONLY_ONCE: &str = "this message is not repeated";
+
 /// The hostnames that still have a previous address, and that Dynflare does not update.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeftBehindNote {
@@ -31,11 +34,14 @@ pub struct LeftBehindNote {
     pub count: usize,
     /// Their records with a previous address.
     pub records: Vec<LeftBehindRecord>,
-    /// How to add them.
+    /// How to add them, how to end the note otherwise, and how to prevent the next one.
     pub hint: String,
     /// The same with its action, for the page.
     #[serde(skip)]
     pub page_hint: Hint,
+    /// The part of the hint that follows the hostnames to add.
+    #[serde(skip)]
+    further_advice: String,
 }
 
 /// A record of such a hostname.
@@ -59,19 +65,22 @@ pub fn headline(count: usize, first_name: &str) -> String {
 
 impl LeftBehindNote {
     /// `None` if the zones have no such hostnames.
-    pub(super) fn new(
+    pub fn new(
         zones: &[(ZoneQuery, ZoneFindings)],
         settings: Option<&Settings>,
+        updates_unlisted: bool,
     ) -> Option<Self> {
         let (_, first) = zones.iter().find(|(_, found)| found.count() > 0)?;
         let count = zones.iter().map(|(_, found)| found.count()).sum();
 
         let mut entries = Vec::new();
         let mut records = Vec::new();
+        let mut marked = 0;
         for (ZoneQuery { account, name: zone }, found) in zones {
             for hostname in &found.hostnames {
                 let entry = complete_notation(account, Some(zone), &hostname.types, &hostname.name);
                 entries.push(with_zone_id(&entry, found.zone_id.as_deref()));
+                marked += usize::from(found.is_marked(&hostname.name));
 
                 for &address in &hostname.addresses {
                     let rtype = Family::of(address).into();
@@ -82,12 +91,19 @@ impl LeftBehindNote {
             }
         }
 
-        let page_hint = if entries.is_empty() {
+        let mut further_advice = Hint::from(dismissal_hint(count, marked, settings));
+        if !updates_unlisted && let Some(prevention) = prevention_hint(&first.list) {
+            further_advice = further_advice.and(prevention);
+        }
+        let further_advice = further_advice.to_string();
+
+        let remedy = if entries.is_empty() {
             Hint::command("run `dynflare doctor` to list them", HintAction::Diagnose)
         } else {
             adding_hint(&condition(count), &entries, count, &first.list, settings)
         };
-        Some(Self { count, records, hint: page_hint.to_string(), page_hint })
+        let page_hint = remedy.and(further_advice.as_str());
+        Some(Self { count, records, hint: page_hint.to_string(), page_hint, further_advice })
     }
 
     /// The number of hostnames in a few words, to follow that of the user's own ones.
@@ -117,12 +133,13 @@ impl LeftBehindNote {
 
     /// The note for the output of a single run.
     pub fn problem(&self) -> Problem {
-        Problem::note(self.headline()).with_cause(self.message()).with_hint(self.hint.as_str())
+        let hint = format!("{}; {ONLY_ONCE}", self.hint);
+        Problem::note(self.headline()).with_cause(self.message()).with_hint(hint)
     }
 
     /// The same in one line, for the log.
     pub fn sentence(&self) -> String {
-        format!("{}: {}; {}", self.headline(), self.message(), self.hint)
+        format!("{}: {}; {}; {ONLY_ONCE}", self.headline(), self.message(), self.hint)
     }
 
     /// The list and the hint for `dynflare status`. The note may come from a daemon of another
@@ -142,13 +159,15 @@ impl LeftBehindNote {
     /// One warning for each record. They have the same cause and hint, so people get one message.
     pub fn warnings(&self, now: u64) -> Vec<HistoryEvent> {
         let hint = if self.count > MAX_IN_NOTIFICATION {
-            format!("{}, add them; `dynflare status` shows how", condition(self.count))
+            let condition = condition(self.count);
+            Hint::from(format!("{condition}, add them; `dynflare status` shows how"))
+                .and(self.further_advice.as_str())
         } else {
-            self.hint.clone()
+            Hint::from(self.hint.as_str())
         };
         let details = HistoryEventDetails::Warning {
             cause: self.message(),
-            hint: Some(hint),
+            hint: Some(hint.and(ONLY_ONCE).into()),
             left_behind: Some(self.count),
         };
 
@@ -168,4 +187,14 @@ impl LeftBehindNote {
 
 fn condition(count: usize) -> String {
     format!("if no other device updates {}", if count == 1 { "it" } else { "them" })
+}
+
+/// Names the setting, which repairs nothing. The Configuration tab has no field for it.
+fn prevention_hint(list: &RecordListKind) -> Option<String> {
+    let setting = match list {
+        RecordListKind::File => "update_unlisted = true",
+        RecordListKind::Variable(_) | RecordListKind::Arguments => "DYNFLARE_UPDATE_UNLISTED=true",
+        RecordListKind::ConfigurationTab => return None,
+    };
+    Some(format!("to let all your hostnames follow future changes, set `{setting}`"))
 }

@@ -131,10 +131,7 @@ async fn check_with_accounts(
     adapters.close().await;
     findings.extend(other_addresses);
     for note in unlisted {
-        let hint = note.hint.with_detail(
-            "to hide this note, write `dynflare:other` into the comment of each record",
-        );
-        findings.push(Finding::prominent_note(Record, note.message).hint(hint));
+        findings.push(Finding::prominent_note(Record, note.message).hint(note.hint));
     }
     findings.extend(resolution);
     findings.extend(forwarded);

@@ -6,6 +6,8 @@ use dynflare_config::Settings;
 use dynflare_messages::hint::Hint;
 use dynflare_report::unlisted_names;
 use dynflare_report::words::join_and;
+use dynflare_watch::follow::FollowingHostnames;
+use dynflare_watch::further_zones::MAX_ZONES;
 use itertools::Itertools as _;
 
 const MAX_SHOWN: usize = 5;
@@ -20,15 +22,64 @@ pub struct UnlistedNote {
 
 /// The hostnames with a previous address get their own note, because they may be on another server.
 pub(crate) fn describe(names: &[UnlistedName], settings: &Settings) -> Vec<UnlistedNote> {
+    notes_with_names(names, settings).into_iter().map(|(note, _)| note).collect()
+}
+
+/// The same notes with the way to end them, because `doctor` repeats them.
+pub(super) fn describe_for_doctor(
+    names: &[UnlistedName],
+    settings: &Settings,
+) -> Vec<UnlistedNote> {
+    let mut notes = Vec::new();
+    for (note, names) in notes_with_names(names, settings) {
+        let marked = names.iter().filter(|name| name.is_marked).count();
+        let dismissal = unlisted_names::dismissal_hint(names.len(), marked, Some(settings));
+        notes.push(UnlistedNote { hint: note.hint.with_detail(dismissal), ..note });
+    }
+    notes
+}
+
+/// The note of `doctor` about the hostnames that `update_unlisted` would change.
+pub(super) fn describe_following(
+    following: &FollowingHostnames,
+    settings: &Settings,
+) -> Option<UnlistedNote> {
+    if following.is_empty() {
+        return None;
+    }
+
+    let names = following.keys().take(MAX_OFFERED).map(ToString::to_string).collect();
+    let message = format!(
+        "{} will follow your IP address, because `update_unlisted` is on",
+        join_with_rest(names, following.len())
+    );
+    let mark = unlisted_names::foreign_mark(Some(settings));
+    let hint = format!("to keep a hostname out, write `{mark}` into the comment of its record");
+    Some(UnlistedNote { message, hint: hint.into() })
+}
+
+/// The note of `doctor` if `update_unlisted` leaves out the further zones of an account.
+pub(super) fn describe_large_account() -> UnlistedNote {
+    let message = format!(
+        "your account has more than {MAX_ZONES} domains, so unlisted hostnames only follow in \
+         those with a listed hostname"
+    );
+    UnlistedNote { message, hint: "add one hostname of each domain that should follow".into() }
+}
+
+fn notes_with_names<'n>(
+    names: &'n [UnlistedName],
+    settings: &Settings,
+) -> Vec<(UnlistedNote, Vec<&'n UnlistedName>)> {
     let (current, outdated): (Vec<_>, Vec<_>) =
         names.iter().partition(|name| name.previous.is_empty());
 
     let mut notes = Vec::new();
     if !current.is_empty() {
-        notes.push(current_address_note(&current, settings));
+        notes.push((current_address_note(&current, settings), current));
     }
     if !outdated.is_empty() {
-        notes.push(previous_address_note(&outdated, settings));
+        notes.push((previous_address_note(&outdated, settings), outdated));
     }
     notes
 }
@@ -57,9 +108,14 @@ fn previous_address_note(names: &[&UnlistedName], settings: &Settings) -> Unlist
 }
 
 fn subject(names: &[&UnlistedName]) -> String {
-    let mut shown = names.iter().take(MAX_SHOWN).map(|one| one.name.to_string()).collect_vec();
-    if names.len() > MAX_SHOWN {
-        shown.push(format!("{} more", names.len() - MAX_SHOWN));
+    let shown = names.iter().take(MAX_SHOWN).map(|one| one.name.to_string()).collect();
+    join_with_rest(shown, names.len())
+}
+
+/// The first of `count` hostnames, and the number of the others.
+fn join_with_rest(mut shown: Vec<String>, count: usize) -> String {
+    if count > shown.len() {
+        shown.push(format!("{} more", count - shown.len()));
     }
     join_and(&shown)
 }

@@ -76,6 +76,10 @@ impl<'a> DecisionBasis<'a> {
             matches!(&record.uplink_selection, UplinkSelection::InTurn(names) if names.len() > 1);
         facts.value_count = record.value_count();
         facts.new_rrset_ttl = Some(NEW_RECORD_TTL);
+        if record.round().state.only_replaces {
+            // The rule for an app that is not known to run only replaces the known values, too.
+            facts.service_zone = Some(record.settings().zone.as_ref().unwrap_or(record.name()));
+        }
         facts
     }
 }

@@ -1,0 +1,91 @@
+//! Connects the loop with the [watch](dynflare_watch), which looks after the hostnames that the
+//! configuration does not list. Only the writer runs it, and other replicas get its results with
+//! the writer's state.
+
+use crate::run::Daemon;
+use dynflare_core::lease::LeaseRole;
+use dynflare_report::event::LogEvent;
+use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::left_behind;
+use dynflare_report::status::RecordCondition;
+use dynflare_watch::follow::FollowNews;
+use dynflare_watch::{DaemonWatch, DueListings, WatchContext, WatchEvent};
+use itertools::Itertools as _;
+
+impl Daemon {
+    /// Calls the watch, unless another replica may write.
+    pub(super) fn with_watch(&mut self, call: impl FnOnce(&mut DaemonWatch, WatchContext<'_>)) {
+        if self.role() == LeaseRole::Writer {
+            let state = &self.guarded_state();
+            call(
+                &mut self.watch,
+                WatchContext { settings: &self.settings, setup: &self.setup, state },
+            );
+        }
+    }
+
+    /// Starts the requests of the watch that are due after new results.
+    pub(super) fn start_watch(&mut self, now: u64) {
+        if self.role() == LeaseRole::Writer {
+            let zones = self.recorder.records.iter().map(|record| {
+                let is_failing = record.status.condition() == RecordCondition::Failing;
+                if is_failing { None } else { record.status.zone.as_deref() }
+            });
+
+            let state = &self.guarded_state();
+            let context = WatchContext { settings: &self.settings, setup: &self.setup, state };
+            self.watch.start_due_work(context, &zones.collect_vec(), now);
+        }
+        self.recorder.daemon.awaits_unlisted = self.watch.is_updating();
+    }
+
+    pub(super) fn handle_watch_event(&mut self, event: WatchEvent) {
+        match event {
+            WatchEvent::Following(FollowNews::Changed(changes)) => self.report_followers(changes),
+            WatchEvent::Following(FollowNews::Failed(text)) => self.log_notice(text),
+            WatchEvent::FollowingEnded => {
+                self.start_watch(self.clock.now().wall);
+                self.save_state_if_changed();
+                self.report_other_addresses();
+                self.share_results();
+                self.publish_status();
+            }
+            WatchEvent::Listed(listings) => self.report_left_behind(listings),
+        }
+    }
+
+    fn report_followers(&self, changes: Vec<HistoryEvent>) {
+        self.publish_events(&changes);
+
+        let lines = changes.into_iter().map(|change| LogEvent::Incident(Box::new(change)));
+        self.log_events(&lines.collect_vec());
+    }
+
+    /// Saves what the listings show, and announces new hostnames.
+    fn report_left_behind(&mut self, listings: DueListings) {
+        // Another replica may have taken over in the meantime.
+        if self.role() != LeaseRole::Writer {
+            return;
+        }
+
+        let now = self.clock.now().wall;
+        let news = listings.take_announcement(&self.settings, &mut self.state.lock(), now);
+        self.save_state_if_changed();
+        self.show_unlisted_hostnames();
+        self.share_results();
+
+        if let Some(news) = news {
+            self.log_notice(news.note.sentence());
+            self.publish_events(&news.warnings);
+        }
+        self.publish_status();
+    }
+
+    /// Updates what the status says about these hostnames.
+    pub(super) fn show_unlisted_hostnames(&mut self) {
+        let Self { settings, setup, state, recorder, .. } = self;
+        recorder.daemon.updates_unlisted =
+            WatchContext { settings, setup, state }.updates_unlisted();
+        recorder.daemon.left_behind = left_behind::find(&state.lock(), Some(settings));
+    }
+}

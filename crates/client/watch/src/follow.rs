@@ -1,0 +1,15 @@
+//! The setting `update_unlisted`: when this machine's address changes, the records at Cloudflare
+//! that have the old address get the new one.
+//!
+//! `rules` decides, and `update` sends the requests. A failure changes no exit code, health check
+//! or ping, because the watch later reports each hostname that has not followed.
+
+mod forecast;
+pub(crate) mod rules;
+mod update;
+
+pub use forecast::{
+    FollowingHostnames, following_hostnames, ineffective_setting_note, is_effective,
+};
+pub use update::FollowNews;
+pub(crate) use update::FollowUp;

@@ -1,0 +1,432 @@
+//! Plays random weeks against the rules. No hostname of another machine may ever change, and each
+//! hostname of the home follows or is reported.
+//!
+//! The weeks avoid the documented limits: another machine's hostname does not get an address while
+//! Dynflare counts that as its own, and a replica only takes over within one IPv6 network.
+
+use super::{
+    AddressFacts, Replacement, is_due, note_addresses, note_finished, note_setting, plan_zone,
+};
+use crate::follow::rules::tests::{ACCOUNT, name, record};
+use dynflare_core::address::{DetectedAddress, Family};
+use dynflare_core::decision::{
+    DecisionInput, ExistingAddress, RecordDecision, RecordFacts, UpdateDecision, decide_record,
+};
+use dynflare_core::desired::{AgreedAddresses, DesiredRrSetOutcome, OwnerMark};
+use dynflare_core::known_zones::ZoneQuery;
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::ObservedRecords;
+use dynflare_core::random::Random;
+use dynflare_core::record::{AccountRrSetKey, Record};
+use dynflare_core::record_policy::RecordPolicy;
+use dynflare_core::safety::SafetyLimits;
+use dynflare_core::saved_state::{
+    HostnameWatch, LeftBehindName, RecordListKind, SavedState, ZoneFindings,
+};
+use dynflare_round_setup::zone_listing::ZoneListing;
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::ops::Range;
+
+const SEEDS: Range<u64> = 0..90;
+const START: u64 = 1_800_000_000;
+const MINUTE: u64 = 60;
+const WEEK: u64 = 7 * 24 * 60 * MINUTE;
+
+/// How long the manual says that a zone is tried again.
+const RETRY_TIME: u64 = 65 * MINUTE;
+
+const ZONES: [&str; 2] = ["example.org", "example.net"];
+
+/// The network of the VPS. The homes get the others.
+const VPS_NETWORK: u8 = 250;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Machine {
+    /// One of the two replicas at home. With IPv4, there is only the first one.
+    Home(u8),
+    Vps,
+    SecondHome,
+}
+
+#[derive(Clone, Debug)]
+struct Site {
+    zone: usize,
+    machine: Machine,
+    address: IpAddr,
+    /// Whether Dynflare has created it before a reinstallation.
+    has_mark: bool,
+}
+
+/// The process has ended without saving its state.
+struct Killed;
+
+struct Week {
+    seed: u64,
+    random: Random,
+    now: u64,
+    is_ipv6: bool,
+    /// Whether all requests succeed, and no process is killed.
+    is_calm: bool,
+
+    network: u8,
+    networks_so_far: u8,
+    second_home: Option<u8>,
+    replica: u8,
+    is_on_detour: bool,
+
+    sites: BTreeMap<DomainName, Site>,
+    /// The address of the configured record, and when it has replaced another one.
+    listed: IpAddr,
+    listed_since: Option<u64>,
+    /// Until when the limits allow Dynflare to take an address for its own in a zone.
+    claims: BTreeMap<(IpAddr, usize), u64>,
+
+    watch: HostnameWatch,
+    saved: HostnameWatch,
+    writes: usize,
+}
+
+impl Week {
+    fn start(seed: u64) -> Self {
+        let mut week = Self {
+            seed,
+            random: Random::new(seed),
+            now: START,
+            is_ipv6: seed % 3 == 2,
+            is_calm: true,
+            network: 0,
+            networks_so_far: 1,
+            second_home: None,
+            replica: 0,
+            is_on_detour: false,
+            sites: BTreeMap::new(),
+            listed: IpAddr::from([0; 4]),
+            listed_since: None,
+            claims: BTreeMap::new(),
+            watch: HostnameWatch::default(),
+            saved: HostnameWatch::default(),
+            writes: 0,
+        };
+        week.listed = week.own_address();
+
+        // After a first start through the VPS, the home's sites would be outdated from the start.
+        week.is_on_detour = week.random.chance(1, 4);
+        for _ in 0..2 {
+            week.add_site(Machine::Vps);
+            if !week.is_on_detour {
+                week.add_site(Machine::Home(0));
+            }
+        }
+        week.check();
+        week.is_calm = seed % 3 == 0;
+        week
+    }
+
+    fn address(&self, network: u8, host: u8) -> IpAddr {
+        if self.is_ipv6 {
+            [0x2001, 0xdb8, network.into(), 0, 0, 0, 0, u16::from(host) + 1].into()
+        } else {
+            [203, 0, 113, network].into()
+        }
+    }
+
+    fn own_address(&self) -> IpAddr {
+        if self.is_on_detour {
+            self.address(VPS_NETWORK, 0)
+        } else {
+            self.address(self.network, self.replica)
+        }
+    }
+
+    fn pick<T: Clone>(&mut self, items: &[T]) -> Option<T> {
+        let count = u64::try_from(items.len()).ok().filter(|count| *count > 0)?;
+        items.get(usize::try_from(self.random.below(count)).ok()?).cloned()
+    }
+
+    fn goes_wrong(&mut self, once_in: u64) -> bool {
+        !self.is_calm && self.random.chance(1, once_in)
+    }
+
+    fn step(&mut self) {
+        self.now += self.pick(&[1, 5, 5, 20, 70, 600]).expect("a choice") * MINUTE;
+        match self.random.below(12) {
+            0 | 1 => self.change_address(),
+            2 => self.return_to_earlier_address(),
+            3 => self.is_on_detour = !self.is_on_detour,
+            4 => self.add_site(Machine::Home(self.replica)),
+            5 => self.add_site(Machine::Vps),
+            6 | 7 => self.give_old_address_to_second_home(),
+            8 => {
+                if let Some(name) = self.pick(&self.sites.keys().cloned().collect_vec()) {
+                    self.move_or_delete(&name);
+                }
+            }
+            9 if self.is_ipv6 => self.take_over(),
+            10 if !self.is_calm => self.update_with_static_source(),
+            _ => {}
+        }
+
+        if self.random.chance(4, 5) {
+            self.check();
+        }
+    }
+
+    fn change_address(&mut self) {
+        self.network = self.networks_so_far;
+        self.networks_so_far += 1;
+    }
+
+    fn return_to_earlier_address(&mut self) {
+        let free = (0..self.networks_so_far).filter(|network| Some(*network) != self.second_home);
+        self.network = self.pick(&free.tail(3).collect_vec()).expect("the home has one");
+    }
+
+    /// The address for a site of this machine, unless that would be one of the limits.
+    fn usable_address(&self, machine: Machine, zone: usize) -> Option<IpAddr> {
+        let address = match machine {
+            // The user copies it from the configured record.
+            Machine::Home(_) => return Some(self.listed).filter(|at| *at == self.own_address()),
+            Machine::Vps => self.address(VPS_NETWORK, 0),
+            Machine::SecondHome => self.address(self.second_home?, 0),
+        };
+        self.claims.get(&(address, zone)).is_none_or(|end| *end <= self.now).then_some(address)
+    }
+
+    fn add_site(&mut self, machine: Machine) {
+        let zone = usize::from(self.random.chance(1, 2));
+        let Some(address) = self.usable_address(machine, zone) else { return };
+
+        let name = name(&format!("site{}.{}", self.random.next_u64(), ZONES[zone]));
+        let has_mark = self.random.chance(1, 3);
+        self.sites.insert(name, Site { zone, machine, address, has_mark });
+    }
+
+    /// Its earlier sites stay outdated, so they keep addresses that the home may get again.
+    fn give_old_address_to_second_home(&mut self) {
+        let earlier = (0..self.networks_so_far).filter(|network| *network != self.network);
+        self.second_home = self.pick(&earlier.tail(2).collect_vec());
+        self.add_site(Machine::SecondHome);
+    }
+
+    fn move_or_delete(&mut self, name: &DomainName) {
+        let site = self.sites.remove(name).expect("an existing site");
+        let machine = match site.machine {
+            Machine::Home(_) => Machine::Vps,
+            Machine::Vps | Machine::SecondHome => Machine::Home(self.replica),
+        };
+
+        if self.random.chance(2, 3)
+            && let Some(address) = self.usable_address(machine, site.zone)
+            && address != site.address
+        {
+            self.sites.insert(name.clone(), Site { machine, address, ..site });
+        }
+    }
+
+    fn take_over(&mut self) {
+        let is_noticed = self.saved.current_addresses() == [self.own_address()].into();
+        if is_noticed && !self.is_on_detour {
+            self.replica = 1 - self.replica;
+            self.publish(self.own_address(), false);
+            self.saved = self.watch.clone();
+        }
+    }
+
+    fn update_with_static_source(&mut self) {
+        let targets = self.publish(self.address(VPS_NETWORK + 1, 0), true);
+        assert_eq!(targets.len(), 0, "seed {}", self.seed);
+        self.saved = self.watch.clone();
+    }
+
+    /// Updates the configured record, and passes the result to the rules.
+    fn publish(&mut self, address: IpAddr, is_static: bool) -> Vec<IpAddr> {
+        if std::mem::replace(&mut self.listed, address) != address {
+            self.listed_since = Some(self.now);
+        }
+
+        let mut facts = AddressFacts::publishing(address);
+        facts.replacing.extend(self.listed_since.map(|at| (address, at)));
+        if is_static {
+            facts.doubtful = facts.published.iter().copied().map(Family::of).collect();
+        }
+        note_setting(self.watch.following_mut(), true, [name(ZONES[0])].iter(), self.now);
+        note_addresses(&mut self.watch, &facts, self.now)
+    }
+
+    fn check(&mut self) {
+        let address = self.own_address();
+        let targets = self.publish(address, false);
+        self.claims.extend((0..ZONES.len()).map(|zone| ((address, zone), u64::MAX)));
+
+        let mut finished = Vec::new();
+        for zone in 0..ZONES.len() {
+            match self.update_zone(zone, &targets) {
+                Ok(true) => finished.push(zone),
+                Ok(false) => {}
+                Err(Killed) => {
+                    self.watch = self.saved.clone();
+                    return;
+                }
+            }
+            self.look_for_left_behind(zone);
+        }
+        self.saved = self.watch.clone();
+
+        for ((other, zone), end) in &mut self.claims {
+            if *other != address {
+                let remaining = if finished.contains(zone) { 0 } else { RETRY_TIME };
+                *end = (*end).min(self.now + remaining);
+            }
+        }
+    }
+
+    fn records(&self, name: &DomainName) -> Vec<Record> {
+        let as_record = |site: &Site| {
+            record(name.as_str(), site.address, if site.has_mark { "dynflare" } else { "" })
+        };
+        self.sites.get(name).map(as_record).into_iter().collect()
+    }
+
+    /// Returns whether all requests have succeeded.
+    fn update_zone(&mut self, zone: usize, targets: &[IpAddr]) -> Result<bool, Killed> {
+        let query = ZoneQuery::new(ACCOUNT, &name(ZONES[zone]));
+        if !targets.iter().any(|target| is_due(&self.watch, &query, *target, self.now)) {
+            return Ok(true);
+        }
+        if self.goes_wrong(4) {
+            return Ok(false);
+        }
+
+        let sites = self.sites.iter().filter(|(_, site)| site.zone == zone);
+        let records = sites.flat_map(|(name, _)| self.records(name)).collect();
+        let listing = ZoneListing::new(ACCOUNT, &query.name, records);
+        let owner = OwnerMark::unnamed();
+        let plan = plan_zone(&mut self.watch, &listing, targets, |_| false, &owner, self.now);
+        self.saved = self.watch.clone();
+
+        let mut has_succeeded = true;
+        for replacement in &plan.replacements {
+            if self.goes_wrong(25) {
+                return Err(Killed);
+            }
+            if self.goes_wrong(10) {
+                has_succeeded = false;
+                continue;
+            }
+            if self.random.chance(1, 12) {
+                self.move_or_delete(&replacement.key.name);
+            }
+            self.write(replacement);
+        }
+
+        if has_succeeded {
+            note_finished(self.watch.following_mut(), &query, &plan.sources);
+        }
+        Ok(has_succeeded)
+    }
+
+    fn write(&mut self, replacement: &Replacement) {
+        if !is_written(replacement, &self.records(&replacement.key.name), self.now) {
+            return;
+        }
+
+        let seed = self.seed;
+        let site = self.sites.get_mut(&replacement.key.name);
+        let site = site.unwrap_or_else(|| panic!("seed {seed} restores {replacement:?}"));
+        assert_eq!(site.machine, Machine::Home(self.replica), "seed {seed}: {replacement:?}");
+        site.address = replacement.to;
+        self.writes += 1;
+    }
+
+    fn look_for_left_behind(&mut self, zone: usize) {
+        let query = ZoneQuery::new(ACCOUNT, &name(ZONES[zone]));
+        if !self.watch.is_due(&query, self.now) {
+            return;
+        }
+
+        let sought = self.watch.sought_addresses(&query, self.now);
+        let mut hostnames = Vec::new();
+        for (name, site) in self.sites.iter().filter(|(_, site)| site.zone == zone) {
+            if sought.contains(&site.address) {
+                let addresses = vec![site.address];
+                hostnames.push(LeftBehindName { name: name.clone(), types: Vec::new(), addresses });
+            }
+        }
+
+        let found = ZoneFindings::new(hostnames, None, RecordListKind::File);
+        self.watch.note_attempt(&query, self.now);
+        self.watch.note_listing(&query, found, self.now);
+    }
+
+    /// Lets two quiet hours pass, and checks each of the home's sites.
+    fn finish(&mut self) {
+        let must_all_follow = self.is_calm;
+        self.is_calm = true;
+        for _ in 0..3 {
+            self.now += RETRY_TIME;
+            self.check();
+        }
+
+        let reported = self.watch.findings().flat_map(|(_, found)| &found.hostnames);
+        let reported = reported.map(|hostname| &hostname.name).collect_vec();
+        for (name, site) in &self.sites {
+            if matches!(site.machine, Machine::Home(_)) && site.address != self.own_address() {
+                assert!(reported.contains(&name), "seed {}: {name} is forgotten", self.seed);
+                assert!(!must_all_follow, "seed {}: {name} has not followed", self.seed);
+            }
+        }
+    }
+}
+
+/// Whether a round with these existing records would write.
+fn is_written(replacement: &Replacement, existing: &[Record], now: u64) -> bool {
+    let address = DetectedAddress::Address(replacement.to);
+    let agreed = AgreedAddresses::new(address.clone(), address);
+    let DesiredRrSetOutcome::Desired(desired) = replacement.template().derive(&agreed) else {
+        panic!("the address is known")
+    };
+
+    let key = AccountRrSetKey { account: ACCOUNT.to_owned(), key: replacement.key.clone() };
+    let mut state = SavedState::default();
+    state.note_published(&key, &[replacement.from.to_string()], now);
+    let allow = ["203.0.113.0/24", "2001:db8::/32"].map(|block| block.parse().expect("a block"));
+    let limits = SafetyLimits { allow: allow.into(), ..SafetyLimits::default() };
+    let addresses = existing.iter().map(|record| ExistingAddress {
+        key: &record.key,
+        content: &record.content,
+        comment: record.attributes.comment.as_deref(),
+    });
+    let addresses = addresses.collect_vec();
+
+    let mut facts = RecordFacts::new(DecisionInput {
+        key: &key,
+        observed: ObservedRecords::Records(existing),
+        desired: &desired,
+        removal: None,
+        state: &state,
+        policy: RecordPolicy::default(),
+        limits: &limits,
+        last_attempt: None,
+        now,
+    });
+    facts.addresses_of_name = &addresses;
+    facts.is_requested = true;
+    facts.service_zone = Some(&key.key.name);
+    matches!(decide_record(&facts), RecordDecision::Update(UpdateDecision::Change(_)))
+}
+
+#[test]
+fn only_the_hostnames_of_the_home_change_and_none_of_them_is_forgotten() {
+    let mut writes = 0;
+    for seed in SEEDS {
+        let mut week = Week::start(seed);
+        while week.now < START + WEEK {
+            week.step();
+        }
+        week.finish();
+        writes += week.writes;
+    }
+    assert!(writes > 1_000, "only {writes} records have followed");
+}

@@ -1,0 +1,218 @@
+//! Finds the hostnames that a change of address has left behind.
+//!
+//! The saved state decides when a zone is due. A failed listing is not reported, because no update
+//! depends on it. [`dynflare_report::left_behind`] shows the saved hostnames until they are
+//! corrected or added.
+
+use crate::zones::{
+    AccountSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, WatchContext,
+};
+use dynflare_config::Settings;
+use dynflare_core::known_zones::ZoneQuery;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::Record;
+use dynflare_core::saved_state::{HostnameWatch, LeftBehindName, SavedState, ZoneFindings};
+use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::left_behind::{LeftBehindNote, updates_unlisted};
+use dynflare_report::unlisted_names::{self, ClaimedNames, SearchedAddresses, UnlistedHostname};
+use dynflare_round_setup::time_limit;
+use dynflare_round_setup::zone_listing::{ListableZone, ZoneListing};
+use futures_util::future::join_all;
+use futures_util::{StreamExt as _, stream};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+/// The news about hostnames that were left behind.
+pub struct LeftBehindAnnouncement {
+    /// For the log, or the output of a single run.
+    pub note: LeftBehindNote,
+    /// For the notifications and the history: one warning for each record.
+    pub warnings: Vec<HistoryEvent>,
+}
+
+/// The zones that should be listed now.
+pub(crate) struct DueZones {
+    used: Vec<ListableZone>,
+    searches: Vec<AccountSearch>,
+    /// The state when they were found to be due.
+    watch: HostnameWatch,
+    started: u64,
+    time_limit: Duration,
+}
+
+/// The listings that have succeeded in time. They only have the hostnames with a previous address.
+pub struct DueListings {
+    listings: Vec<ZoneListing>,
+    /// The further zones that each search has found.
+    searches: Vec<(ZoneQuery, BTreeSet<DomainName>)>,
+    started: u64,
+}
+
+impl DueZones {
+    /// `None` if no zone is due.
+    pub(crate) fn find(
+        context: WatchContext<'_>,
+        zones: &RecordZones<'_>,
+        now: u64,
+    ) -> Option<Self> {
+        let state = context.state.lock();
+        let watch = state.watch();
+        if !watch.has_previous_addresses() {
+            return None;
+        }
+
+        let mut used = context.used_zones(zones, &state, |zone| watch.is_due(zone, now), now);
+        let searches = context.searches(zones, |job| watch.is_search_due(job, now));
+        if used.is_empty() && searches.is_empty() {
+            return None;
+        }
+
+        used.sort_by_cached_key(|zone| watch.last_attempt(&zone.query()));
+        used.truncate(MAX_USED_ZONES);
+        let time_limit = time_limit(context.settings, TIME_LIMIT);
+        Some(Self { used, searches, watch: watch.clone(), started: now, time_limit })
+    }
+
+    /// Notes that the zones are listed now, so that they are not due again for an hour.
+    pub(crate) fn note_attempt(&self, state: &mut SavedState) {
+        for zone in &self.used {
+            state.watch_mut().note_attempt(&zone.query(), self.started);
+        }
+        for search in &self.searches {
+            state.watch_mut().note_search_attempt(&search.job, self.started);
+        }
+    }
+
+    pub(crate) async fn list(self) -> DueListings {
+        let deadline = Instant::now() + self.time_limit;
+        let searches = self.searches.iter().map(|search| self.list_further(search, deadline));
+        let (mut listings, found) =
+            tokio::join!(self.list_all(&self.used, deadline), join_all(searches));
+
+        let mut searches = Vec::new();
+        for (search, (zones, further)) in self.searches.iter().zip(found) {
+            searches.extend(zones.map(|zones| (search.job.clone(), zones)));
+            listings.extend(further);
+        }
+
+        listings
+            .sort_by(|one, other| (&one.zone, &one.account).cmp(&(&other.zone, &other.account)));
+        DueListings { listings, searches, started: self.started }
+    }
+
+    /// The further zones of an account, if its search succeeds, and the listings of the due ones.
+    async fn list_further(
+        &self,
+        search: &AccountSearch,
+        deadline: Instant,
+    ) -> (Option<BTreeSet<DomainName>>, Vec<ZoneListing>) {
+        let Ok(Ok(mut zones)) = timeout_at(deadline, search.find_zones()).await else {
+            return (None, Vec::new());
+        };
+
+        let names = zones.iter().map(|zone| zone.query().name).collect();
+        zones.retain(|zone| self.watch.is_due(&zone.query(), self.started));
+        (Some(names), self.list_all(&zones, deadline).await)
+    }
+
+    async fn list_all(&self, zones: &[ListableZone], deadline: Instant) -> Vec<ZoneListing> {
+        let mut requests = Vec::new();
+        for zone in zones {
+            requests.push(self.list_one(zone));
+        }
+
+        let results = stream::iter(requests).buffer_unordered(PARALLEL_LISTINGS);
+        let results: Vec<_> = results.take_until(sleep_until(deadline)).collect().await;
+        results.into_iter().flatten().collect()
+    }
+
+    async fn list_one(&self, zone: &ListableZone) -> Option<ZoneListing> {
+        let has_previous_address = |record: &Record| {
+            record.content.parse().is_ok_and(|address| self.watch.replaced_at(address).is_some())
+        };
+
+        let mut listing = zone.list().await.ok()?;
+        listing.names.retain(|_, records| records.iter().any(has_previous_address));
+        Some(listing)
+    }
+}
+
+impl DueListings {
+    /// Saves what the listings show. Returns the hostnames that have not been announced yet, and
+    /// notes that this has happened now.
+    pub fn take_announcement(
+        self,
+        settings: &Settings,
+        state: &mut SavedState,
+        now: u64,
+    ) -> Option<LeftBehindAnnouncement> {
+        let mut hostnames = self.examine(settings, state);
+        for (job, zones) in self.searches {
+            state.watch_mut().note_search(&job, zones, self.started);
+        }
+
+        let mut news = Vec::new();
+        for listing in self.listings {
+            let zone = ZoneQuery::new(&listing.account, &listing.zone);
+            let found = findings(hostnames.remove(&zone).unwrap_or_default(), listing, settings);
+
+            // A further zone was not known when the listings began.
+            state.watch_mut().note_attempt(&zone, self.started);
+            let new = state.watch_mut().note_listing(&zone, found, self.started);
+            news.push((zone, new));
+        }
+
+        // Hostnames that are only counted are announced once there is room to save them.
+        let note =
+            LeftBehindNote::new(&news, Some(settings), updates_unlisted(state, Some(settings)))
+                .filter(|note| !note.records.is_empty())?;
+        Some(LeftBehindAnnouncement { warnings: note.warnings(now), note })
+    }
+
+    /// The hostnames of each zone that have an address whose wait has ended.
+    fn examine(
+        &self,
+        settings: &Settings,
+        state: &SavedState,
+    ) -> BTreeMap<ZoneQuery, Vec<UnlistedHostname>> {
+        let watch = state.watch();
+        let claimed = ClaimedNames::new(Some(settings), state);
+
+        // IPv4 and IPv6 can change at different times. The entry that the user adds must have both
+        // types, so all known addresses count for that.
+        let current = watch.current_addresses();
+        let previous = watch.previous_addresses();
+        let addresses =
+            SearchedAddresses { current: &current, previous: &previous, includes_marked: true };
+
+        let mut sought = BTreeMap::new();
+        let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for hostname in unlisted_names::find(&self.listings, addresses, &claimed, settings) {
+            let zone = ZoneQuery::new(&hostname.account, &hostname.zone);
+            let sought = sought
+                .entry(zone.clone())
+                .or_insert_with(|| watch.sought_addresses(&zone, self.started));
+
+            if hostname.previous.iter().any(|address| sought.contains(address)) {
+                found.entry(zone).or_default().push(hostname);
+            }
+        }
+        found
+    }
+}
+
+fn findings(
+    hostnames: Vec<UnlistedHostname>,
+    listing: ZoneListing,
+    settings: &Settings,
+) -> ZoneFindings {
+    let marked = hostnames.iter().filter(|one| one.is_marked).map(|one| one.name.clone()).collect();
+    let saved = hostnames.into_iter().map(|hostname| {
+        let types = hostname.types();
+        LeftBehindName { name: hostname.name, types, addresses: hostname.previous }
+    });
+
+    let list = unlisted_names::record_list(settings);
+    ZoneFindings::new(saved.collect(), listing.zone_id, list).with_marked(marked)
+}

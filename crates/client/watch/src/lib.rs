@@ -1,0 +1,28 @@
+//! A user lists `example.org`, and months later adds `cloud.example.org` in Cloudflare's dashboard.
+//! When the address changes, that hostname stops working, although every update succeeds.
+//!
+//! The *watch* runs after a round, and changes nothing about that round:
+//!
+//! 1. `own_addresses` saves which addresses this machine has published, and when others have
+//!    replaced them.
+//! 2. With `update_unlisted`, [`follow`] gives the new address to the records with the old one.
+//! 3. After 65 minutes, `left_behind` reports the hostnames that still have the old address.
+//!
+//! The last two steps list the zones of the configured records (`zones`), and the
+//! [further ones](further_zones) of their accounts. The daemon uses [`DaemonWatch`], and an update
+//! from cron calls [`after_single_run`].
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
+
+mod daemon;
+pub mod follow;
+pub mod further_zones;
+mod left_behind;
+mod own_addresses;
+mod single_run;
+mod zones;
+
+pub use daemon::{DaemonWatch, WatchEvent};
+pub use left_behind::{DueListings, LeftBehindAnnouncement};
+pub use single_run::{WatchOutcome, after_single_run};
+pub use zones::WatchContext;

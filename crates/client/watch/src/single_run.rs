@@ -1,0 +1,90 @@
+//! The watch after a single run, for example from cron.
+
+use crate::follow::{FollowNews, FollowUp};
+use crate::left_behind::{DueZones, LeftBehindAnnouncement};
+use crate::own_addresses;
+use crate::zones::{RecordZones, WatchContext};
+use dynflare_engine::now;
+use dynflare_engine::round::RoundOutcome;
+use dynflare_report::history::History;
+use dynflare_report::history_event::HistoryEvent;
+use itertools::Itertools as _;
+use std::sync::mpsc;
+
+/// What the watch has done after a single run.
+#[derive(Default)]
+pub struct WatchOutcome {
+    /// The records that have followed the address. They are in the history already.
+    pub changes: Vec<HistoryEvent>,
+    /// Why others have not, as sentences.
+    pub failures: Vec<String>,
+    /// The hostnames that were left behind, if they are new.
+    pub announcement: Option<LeftBehindAnnouncement>,
+}
+
+/// Runs the watch after a round that has updated all records. The state file must still be open,
+/// and the caller saves it afterwards.
+pub async fn after_single_run(context: WatchContext<'_>, round: &RoundOutcome) -> WatchOutcome {
+    let WatchContext { settings, setup, state } = context;
+    let mut outcome = WatchOutcome::default();
+    if !state.is_usable() || !setup.can_list_zones() {
+        return outcome;
+    }
+
+    let RoundOutcome { detections, records, .. } = round;
+    let targets =
+        own_addresses::note_results(detections, records, settings, &mut state.lock(), now());
+    let Some(targets) = targets else { return outcome };
+
+    let zones = records.iter().map(|event| match event.outcome.fault() {
+        Some(_) => None,
+        None => Some(event.zone.as_ref()?.as_str()),
+    });
+    let zones = zones.collect_vec();
+
+    if let Some(follow_up) = FollowUp::find(context, &zones, targets, now()) {
+        follow(follow_up, context, &mut outcome).await;
+    }
+    if let Some(due) = claim_due_zones(context, &zones).await {
+        let listings = due.list().await;
+        outcome.announcement = listings.take_announcement(settings, &mut state.lock(), now());
+    }
+    outcome
+}
+
+async fn follow(follow_up: FollowUp, context: WatchContext<'_>, outcome: &mut WatchOutcome) {
+    let (sender, receiver) = mpsc::channel();
+    let report = |news: FollowNews| {
+        // Only the history has the old values, and the process may be killed before it ends. If it
+        // cannot be written, the run reports that with its own events.
+        if let (FollowNews::Changed(events), Some(folder)) =
+            (&news, &context.settings.state_dir.value)
+        {
+            History::open(folder).extend(events);
+        }
+        sender.send(news).expect("invariant: the receiver outlives the update");
+    };
+    Box::pin(follow_up.run(context, report)).await;
+
+    for news in receiver.try_iter() {
+        match news {
+            FollowNews::Changed(events) => outcome.changes.extend(events),
+            FollowNews::Failed(text) => outcome.failures.push(text),
+        }
+    }
+}
+
+/// Returns the zones that are due, once the state file says that this run lists them. Otherwise,
+/// each run would list them if that file is read-only, and so would another job in the same minute.
+async fn claim_due_zones(context: WatchContext<'_>, zones: &RecordZones<'_>) -> Option<DueZones> {
+    let state = context.state;
+
+    // Most runs end here, and do not read the file again.
+    DueZones::find(context, zones, now())?;
+    state.refresh();
+    let due = DueZones::find(context, zones, now())?;
+
+    due.note_attempt(&mut state.lock());
+    state.save().await;
+    state.is_usable().then_some(due)
+}
