@@ -465,6 +465,7 @@ pub struct DetectionSummary {
 
 /// The status of one record.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent of each other")]
 pub struct RecordStatus {
     /// The record.
     #[serde(flatten)]
