@@ -73,6 +73,7 @@ impl StartMethod {
             Self::Manual => "not now; you run Dynflare yourself".to_owned(),
             Self::Files(DeploymentKind::Cron) => "with a line for your crontab".to_owned(),
             Self::Files(DeploymentKind::Compose) => "with files for Docker Compose".to_owned(),
+            Self::Files(DeploymentKind::Procd) => "with an init script for OpenWrt".to_owned(),
             Self::Files(kind) => format!("with files for {kind}"),
         }
     }
