@@ -73,6 +73,10 @@ macro_rules! table {
 }
 
 table! {
+    adds_the_target_of_an_alias:
+        |fake| fake.has_aliases(),
+        except [opnsense];
+
     changes_one_of_several_values_and_keeps_the_others:
         |fake| info(fake).capabilities.multiple_values,
         except [];

@@ -11,6 +11,7 @@ use dynflare_core::record::{RrSet, comparison_form};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+pub(crate) use crate::added_aliases::adds_the_target_of_an_alias;
 pub(crate) use crate::interrupted::completes_an_update_after_each_failed_request;
 pub(crate) use crate::surprises::{
     a_refused_aaaa_record_does_not_stop_the_others, a_refused_name_does_not_stop_the_others,

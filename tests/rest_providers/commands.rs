@@ -3,6 +3,8 @@
 use crate::fake::Fake;
 use crate::program::dynflare;
 use crate::running_fake::RunningFake;
+use dynflare_config::{ConfigArguments, Environment};
+use dynflare_edit::draft::ConfigDraft;
 use dynflare_testkit::folder::Folder;
 
 /// The IP address that the commands detect.
@@ -64,18 +66,37 @@ impl User {
         self.run(&format!("init {account} --type A --yes {words}")).await
     }
 
+    /// The configuration as a task opens it. Unlike a command, a task in this process needs no
+    /// terminal to act for a person.
+    pub(crate) fn draft(&self) -> ConfigDraft {
+        let variables = self.variables().into_iter().map(|(key, value)| (key.into(), value.into()));
+        let draft =
+            ConfigDraft::open(&Environment::from_os(variables), &ConfigArguments::default());
+        draft.expect("the configuration is valid")
+    }
+
+    fn variables(&self) -> Vec<(String, String)> {
+        let path = |name| self.folder.path().join(name).display().to_string();
+        let source = self.folder.file("address", ADDRESS);
+        let mut variables = vec![
+            ("DYNFLARE_CONFIG".to_owned(), path("dynflare.toml")),
+            ("STATE_DIRECTORY".to_owned(), path("state")),
+            ("DYNFLARE_POOL".to_owned(), format!("file:{}", source.display())),
+            ("DYNFLARE_QUORUM".to_owned(), "1".to_owned()),
+            ("DYNFLARE_ALLOW".to_owned(), "203.0.113.0/24".to_owned()),
+        ];
+        for (key, value) in self.fake.fields() {
+            let name = format!("{}_{key}", self.fake.id()).to_uppercase().replace('-', "_");
+            variables.push((name, (*value).to_owned()));
+        }
+        variables
+    }
+
     /// Runs the program with these words, which are separated by spaces.
     pub(crate) async fn run(&self, words: &str) -> CommandOutcome {
-        let folder = self.folder.path();
-        let source = self.folder.file("address", ADDRESS);
-        let mut command = dynflare(words.split(' '))
-            .current_dir(folder)
-            .env("DYNFLARE_CONFIG", folder.join("dynflare.toml"))
-            .env("STATE_DIRECTORY", folder.join("state"))
-            .env("DYNFLARE_POOL", format!("file:{}", source.display()))
-            .envs(&[("DYNFLARE_QUORUM", "1"), ("DYNFLARE_ALLOW", "203.0.113.0/24")]);
-        for (key, value) in self.fake.fields() {
-            command = command.env(format!("{}_{key}", self.fake.id()).to_uppercase(), value);
+        let mut command = dynflare(words.split(' ')).current_dir(self.folder.path());
+        for (name, value) in self.variables() {
+            command = command.env(name, value);
         }
 
         let output = command.run().await;

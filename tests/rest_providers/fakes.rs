@@ -102,7 +102,8 @@ fn run_case(name: &str, fake: &'static dyn Fake, mut case: Case) {
     // Its limit of one request a second would take minutes. One case pauses the time itself.
     let is_slow = fake.id() == "easydns" && name != "a_write_without_a_response_is_unconfirmed";
     // Without a stated wait, a refused request is repeated for seconds.
-    let waits = name == "waits_after_a_rate_limit";
+    // A whole task also keeps to the provider's request limit.
+    let waits = matches!(name, "waits_after_a_rate_limit" | "adds_the_target_of_an_alias");
 
     run_test(Builder::new_current_thread().start_paused(is_slow || waits), case.as_mut());
 }

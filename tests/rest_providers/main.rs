@@ -6,6 +6,7 @@
 
 #[macro_use]
 mod applicability;
+mod added_aliases;
 mod cases;
 mod commands;
 mod example_configs;

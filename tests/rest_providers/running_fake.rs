@@ -64,6 +64,9 @@ impl With {
 pub(crate) struct State {
     pub(crate) store: Store,
     pub(crate) trouble: Option<(With, Trouble)>,
+    /// Whether wrong credentials are refused. Signatures are only valid at the time of
+    /// [`open_adapter`], so a test with the real clock turns this off.
+    pub(crate) checks_credentials: bool,
     /// All requests, and whether each could change something.
     pub(crate) asked: Vec<(Asked, bool)>,
     /// The A records of [`NAME`] after each request.
@@ -107,7 +110,13 @@ impl RunningFake {
         store.add("xhome.example.org", "A", "192.0.2.201", 3600);
         store.add("home.example.org", "TXT", "neighbour", 3600);
         fill(&mut store);
-        let state = State { store, trouble: None, asked: Vec::new(), seen: Vec::new() };
+        let state = State {
+            store,
+            trouble: None,
+            checks_credentials: true,
+            asked: Vec::new(),
+            seen: Vec::new(),
+        };
         let state = Arc::new(Mutex::new(state));
         let silent = Arc::new(Notify::new());
         let (shared, told) = (Arc::clone(&state), Arc::clone(&silent));
@@ -117,6 +126,8 @@ impl RunningFake {
             let (state, told) = (Arc::clone(&shared), Arc::clone(&told));
             async move {
                 let asked = Asked::new(&request);
+                let checks_credentials =
+                    state.lock().expect("the mutex is not poisoned").checks_credentials;
                 let trouble = {
                     let mut state = state.lock().expect("the mutex is not poisoned");
                     let writes = fake.writes(&asked);
@@ -141,7 +152,7 @@ impl RunningFake {
                         told.notify_one();
                         std::future::pending().await
                     }
-                    None if !fake.lets_in(&asked) => fake.shut_out(),
+                    None if checks_credentials && !fake.lets_in(&asked) => fake.shut_out(),
                     None | Some(Trouble::SilenceUntilWrite) => {
                         let mut state = state.lock().expect("the mutex is not poisoned");
                         let answer = fake.answer(&mut state.store, &asked);

@@ -26,7 +26,7 @@ async fn plan_and_update_warn_until_the_name_exists() {
     for ran in [lab.update(&[SHOP], &["plan"]).await, lab.update(&[SHOP], &[]).await.exits(0)] {
         let text = ran.stdout + &ran.stderr;
         assert_eq!(text.matches(WARNING).count(), 1, "{text}");
-        assert!(text.contains("`proxied=true`"), "{text}");
+        assert!(text.contains("`proxied=true`") && text.contains("`proxied=false`"), "{text}");
     }
 
     lab.cloudflare.clear_log();
@@ -75,6 +75,23 @@ async fn a_direct_record_gets_a_warning_if_the_zone_only_has_its_address_proxied
 
         assert_eq!(lab.cloudflare.contents("example.org", "*.example.org", "A"), ["203.0.113.7"]);
         lab.update(&records, &[]).await.exits(0).warns("");
+    }
+}
+
+#[dynflare_testkit::test]
+async fn a_new_aaaa_record_only_gets_a_warning_if_its_hostname_has_not_shown_the_home() {
+    let hidden_ipv6 = FakeRecord::new("AAAA", "example.org", "2001:db8::7").proxied();
+    for (ipv4, hint) in [
+        ("203.0.113.7", None),
+        ("198.51.100.4", Some("`proxied=false`")),
+        ("192.168.1.2", Some("only publish the LAN address")),
+    ] {
+        let own = FakeRecord::new("A", "vpn.example.org", ipv4);
+        let lab = lab_with([address_of("example.org").proxied(), hidden_ipv6.clone(), own]).await;
+        let record = "cloudflare:example.org:AAAA:vpn?source=2001:db8::7";
+
+        let ran = lab.update(&[record], &[]).await.exits(0);
+        assert!(hint.map_or(ran.stderr.is_empty(), |hint| ran.text().contains(hint)), "{ran:?}");
     }
 }
 

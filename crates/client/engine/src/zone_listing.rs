@@ -38,7 +38,7 @@ impl ZoneListing {
     }
 
     /// Adds a record, if it is an address or an alias.
-    pub(crate) fn insert(&mut self, record: Record) {
+    fn insert(&mut self, record: Record) {
         if record.key.rtype.is_address() || record.key.rtype == RecordType::Cname {
             let records = self.names.entry(record.key.name.clone()).or_default();
             // Most hostnames have one record, and a zone can have tens of thousands.
@@ -55,46 +55,46 @@ impl ZoneListing {
         names.flatten().filter_map(|record| record.content.parse().ok()).collect()
     }
 
-    /// The addresses that only proxied hostnames have, each with the first of these.
-    pub(crate) fn hidden_addresses(&self) -> BTreeMap<IpAddr, &DomainName> {
-        let direct = self.addresses(false);
-
-        let mut hidden = BTreeMap::new();
-        for record in self.names.values().flatten() {
-            if let Ok(address) = record.content.parse()
-                && !direct.contains(&address)
-            {
-                hidden.entry(address).or_insert(&record.key.name);
-            }
-        }
-        hidden
+    /// The addresses in the records of a hostname.
+    pub(crate) fn own_addresses(&self, name: &DomainName) -> impl Iterator<Item = IpAddr> {
+        let records = self.names.get(name).into_iter().flatten();
+        records.filter_map(|record| record.content.parse().ok())
     }
 
-    /// The proxied wildcard that answers for this hostname, which has no records of its own.
-    pub(crate) fn proxied_wildcard_for(&self, name: &DomainName) -> Option<&DomainName> {
-        let records = self.wildcard_for(name).filter(|records| has_proxy(records))?;
-        Some(&records.first()?.key.name)
+    /// Whether a hostname has records, and the proxy answers for them.
+    pub(crate) fn is_proxied(&self, name: &DomainName) -> bool {
+        self.names.get(name).is_some_and(|records| has_proxy(records))
     }
 
-    /// Whether there is such a wildcard.
+    /// Whether a proxied wildcard would answer for this hostname without its own records.
     pub fn has_proxied_wildcard_for(&self, name: &DomainName) -> bool {
-        self.proxied_wildcard_for(name).is_some()
+        self.wildcard_for(name).is_some_and(has_proxy)
     }
 
-    /// The same, but the wildcard may also be an alias of a proxied hostname.
-    pub fn wildcard_leads_to_proxy(&self, name: &DomainName) -> bool {
-        self.follow_wildcard(name).any(has_proxy)
+    /// The proxied name that answers for a hostname without records: its wildcard, or a hostname of
+    /// which that wildcard is an alias.
+    pub(crate) fn proxy_behind_wildcard(&self, name: &DomainName) -> Option<&DomainName> {
+        if self.names.contains_key(name) {
+            return None;
+        }
+
+        let records = self.follow(self.wildcard_for(name)?).find(|records| has_proxy(records))?;
+        Some(&records.first()?.key.name)
     }
 
     /// The addresses to which a wildcard leads this hostname.
     pub fn wildcard_addresses(&self, name: &DomainName) -> BTreeSet<IpAddr> {
-        let records = self.follow_wildcard(name).flatten();
-        records.filter_map(|record| record.content.parse().ok()).collect()
+        self.wildcard_for(name).map(|records| self.final_addresses(records)).unwrap_or_default()
     }
 
-    /// The records of this hostname's wildcard, and then those of each alias target in the zone.
-    fn follow_wildcard(&self, name: &DomainName) -> impl Iterator<Item = &[Record]> {
-        successors(self.wildcard_for(name), |records| self.alias_target(records)).take(MAX_ALIASES)
+    /// The addresses in the records of one hostname, or at the end of its aliases in this zone.
+    pub fn final_addresses(&self, records: &[Record]) -> BTreeSet<IpAddr> {
+        self.follow(records).flatten().filter_map(|record| record.content.parse().ok()).collect()
+    }
+
+    /// These records, and then those of each alias target in the zone.
+    fn follow<'l>(&'l self, records: &'l [Record]) -> impl Iterator<Item = &'l [Record]> {
+        successors(Some(records), |records| self.alias_target(records)).take(MAX_ALIASES)
     }
 
     fn wildcard_for(&self, name: &DomainName) -> Option<&[Record]> {

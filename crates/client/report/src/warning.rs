@@ -12,6 +12,7 @@ use dynflare_core::record::RecordAttributes;
 use dynflare_core::record_notation::split_options;
 use dynflare_core::safety;
 use dynflare_core::saved_state::{PastChange, RecordWarning};
+use dynflare_engine::exposure::RevealedAddress;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
@@ -72,28 +73,49 @@ fn address_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> 
     }
 
     let warnings = event.detections.iter().filter_map(|detection| address_warning(detection));
-    warnings
-        .chain(revealed_address_warning(event))
-        .map(|warning| warning.cleaned(cleaner))
-        .collect()
+    let place = if event.entry.service.is_some() { OptionPlace::App } else { OptionPlace::Entry };
+    let revealed = event.provider.revealed_address().map(|one| explain_revealed(one, place));
+    warnings.chain(revealed).map(|warning| warning.cleaned(cleaner)).collect()
 }
 
-/// What is wrong with a new record that publishes an address which the proxy has hidden.
-pub fn revealed_address_cause(event: &RecordEvent) -> Option<String> {
-    let proxied = event.provider.bypassed_proxy()?;
-    Some(format!(
-        "unlike {proxied}, this hostname does not use Cloudflare's proxy, so its IP address \
-         becomes public"
-    ))
+/// Where the user decides about the proxy of a hostname.
+#[derive(Clone, Copy)]
+pub enum OptionPlace {
+    /// In its entry in the configuration.
+    Entry,
+    /// In `domains`, or in the labels of its app.
+    App,
+    /// At Cloudflare, because a router that sends updates cannot ask for the proxy.
+    Dashboard,
 }
 
-fn revealed_address_warning(event: &RecordEvent) -> Option<Explanation> {
-    let cause = revealed_address_cause(event)?;
-    let step = match &event.entry.service {
-        Some(_) => option_step_for_app("proxied"),
-        None => "give the hostname the option `proxied=true`".to_owned(),
+/// The warning about a new record that publishes an address which the proxy has hidden. The proxy
+/// would cut off everything but websites, so the hint names both choices.
+pub fn explain_revealed(revealed: &RevealedAddress, place: OptionPlace) -> Explanation {
+    let cause = format!(
+        "unlike {}, this hostname does not use Cloudflare's proxy, so its IP address becomes public",
+        revealed.proxied_name
+    );
+    if revealed.has_local_address {
+        let hint = "the proxy does not work with this hostname's LAN address; to keep the public \
+                    address hidden, only publish the LAN address, usually with the type A";
+        return Explanation::new(cause, hint);
+    }
+
+    let (turn_on, leave_off) = match place {
+        OptionPlace::Entry => {
+            ("give it the option `proxied=true`".to_owned(), "give it `proxied=false`")
+        }
+        OptionPlace::App => (option_step_for_app("proxied"), "use `proxied=false` instead"),
+        OptionPlace::Dashboard => {
+            ("turn on the proxy for this record at Cloudflare".to_owned(), "leave the proxy off")
+        }
     };
-    Some(Explanation::new(cause, format!("to keep the IP address hidden, {step}")))
+    let hint = format!(
+        "if the hostname is a website, {turn_on}; if it is direct on purpose, such as for a VPN, \
+         SSH or games, {leave_off}"
+    );
+    Explanation::new(cause, hint)
 }
 
 /// How to turn on an option for the name of an app. The sites of a reverse proxy have no labels.
@@ -220,7 +242,10 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
         }
         (None, None) => to_apply("add the option `enforce=true`").into(),
     };
-    apply.and(format!("to keep the record as it is, remove {}", join_and(&keys)))
+    let keep = Hint::from(format!("to keep the record as it is, remove {}", join_and(&keys)));
+
+    // The user has probably turned on the proxy on purpose, and it hides the address.
+    if *proxied == Some(false) { keep.and(apply) } else { apply.and(keep) }
 }
 
 /// The same record with `enforce=true`.
@@ -243,6 +268,19 @@ mod tests {
             ("cf:example.org:A:@?enforce=false&ttl=60", "cf:example.org:A:@?ttl=60&enforce=true"),
         ] {
             assert_eq!(with_enforce(written), expected);
+        }
+    }
+
+    #[test]
+    fn a_proxy_that_was_turned_on_at_the_provider_is_first_advised_to_stay() {
+        let name = dynflare_core::name::DomainName::parse("vpn.example.org").expect("a name");
+        let key = dynflare_core::record::RrSetKey { name, rtype: Family::V4.into() };
+        let fault = dynflare_core::fault::Fault::invalid("any outcome");
+        let event = RecordEvent::new("cloudflare", key, RecordOutcome::Unconfirmed(fault));
+
+        for (proxied, start) in [(false, "to keep the record"), (true, "to apply")] {
+            let wanted = RecordAttributes { proxied: Some(proxied), ..RecordAttributes::default() };
+            assert!(options_hint(&event, &wanted).starts_with(start), "{proxied}");
         }
     }
 

@@ -14,7 +14,7 @@ mod apply;
 mod candidates;
 mod decision;
 mod facts;
-mod followed_name;
+mod first_entries;
 mod gather;
 mod missing_account;
 mod moves;
@@ -153,8 +153,8 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Additio
     Ok(addition)
 }
 
-/// Gathers the facts, and makes the first decision, which gives the questions. For the setup,
-/// it also looks for the problems that the first update would have.
+/// Gathers the facts, and makes the first decision, which gives the questions. The setup leaves the
+/// first update to the service, so it also tests now whether a new account can write.
 async fn examine(
     addition: &mut Addition,
     options: &AddOptions,
@@ -169,10 +169,6 @@ async fn examine(
 
     let decision = decide(&addition.facts, options.audience, None).map_err(EditError::from)?;
 
-    // The setup leaves the first update to the service, so it must find these problems now.
-    if options.audience == AddAudience::Script && options.accepts_untested {
-        edit.warnings.extend(followed_name::alias_warnings(&events));
-    }
     if options.tests_writing {
         let events = without_dropped_types(events, &decision);
         Box::pin(test_new_account(edit, &events, &settings)).await?;

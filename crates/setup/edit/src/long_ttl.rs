@@ -1,12 +1,14 @@
-//! A TTL with which visitors keep an old address for long.
+//! The TTL that Dynflare recommends, and longer ones, with which visitors keep an old address.
 
 use crate::lookup::{self, FoundRecords};
-use dynflare_config::{RecordSelector, Settings};
-use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_config::{AUTOMATIC_TTL, RecordSelector, Settings};
+use dynflare_core::record::{Record, RecordType, RrSetKey};
 use dynflare_engine::confirm::{Confirmer, DnsQuestion, NameServers as _};
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
+use dynflare_provider::registry::{AttributeKind, ProviderInfo};
+use dynflare_provider::{NEW_RECORD_TTL, rest};
 use futures_util::future::join_all;
 use itertools::Itertools as _;
 use std::time::Duration;
@@ -14,6 +16,9 @@ use tokio::time::Instant;
 
 /// The longest TTL that needs no note, in seconds.
 pub const MAX_USUAL_TTL: u32 = 300;
+
+/// What the automatic TTL of Cloudflare means, in seconds.
+const AUTOMATIC_SECONDS: u32 = 300;
 
 /// What the user can do about a long TTL that is no option of the record.
 pub const ZONE_TTL_HINT: &str = "shorten the TTL of the zone at the provider, if it allows that";
@@ -33,6 +38,26 @@ pub struct LongTtl {
 }
 
 impl LongTtl {
+    /// The longest TTL of a hostname's address records without a proxy, if it may exceed the
+    /// recommended one.
+    pub(crate) fn find(
+        selector: RecordSelector,
+        records: &[&Record],
+        info: &ProviderInfo,
+    ) -> Option<Self> {
+        let recommended = recommended_ttl(info)?;
+        // At other providers, such a record inherits the TTL of its zone, which is unknown.
+        let automatic = info.supports(AttributeKind::Proxied).then_some(AUTOMATIC_SECONDS);
+
+        let is_direct = |one: &&&Record| one.attributes.proxied != Some(true);
+        let direct = records.iter().filter(is_direct).filter(|one| one.key.rtype.is_address());
+        let ttls = direct.filter_map(|record| record.attributes.ttl);
+        let seconds = ttls.map(|ttl| if ttl == AUTOMATIC_TTL { automatic } else { Some(ttl) });
+
+        let current = seconds.filter(|ttl| ttl.is_none_or(|ttl| ttl > recommended)).max()?;
+        Some(Self { selector, current, recommended })
+    }
+
     /// How the user can shorten it later.
     pub fn hint(&self) -> String {
         format!("run `dynflare set {} ttl={}`", quote(&self.selector.label()), self.recommended)
@@ -58,6 +83,19 @@ impl LongTtl {
             }
         }
     }
+}
+
+/// `None` if the provider's records have no TTL of their own.
+fn recommended_ttl(info: &ProviderInfo) -> Option<u32> {
+    let ttl = rest::nearest_ttl(info.id, NEW_RECORD_TTL.max(info.min_ttl));
+    info.supports(AttributeKind::Ttl).then_some(ttl)
+}
+
+/// The option `ttl` for a new hostname. If the minimum depends on the zone, the adapter chooses it.
+pub(crate) fn ttl_for_new_entry(info: &ProviderInfo) -> Option<u32> {
+    let ttl = recommended_ttl(info)?;
+    let is_shortest = ttl == NEW_RECORD_TTL || !info.has_variable_min_ttl();
+    (is_shortest && info.check_ttl(ttl).is_ok()).then_some(ttl)
 }
 
 /// What a long TTL means for the visitors of a name.

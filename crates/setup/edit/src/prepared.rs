@@ -50,6 +50,9 @@ pub struct PreparedEdit {
     /// What has been done once the draft is saved, such as "added home.example.org". Empty if that
     /// is nothing.
     pub summary: TaskSummary,
+    /// Why the change concerns other hostnames than the typed ones. The user reads this before any
+    /// question about them.
+    pub explanations: Vec<String>,
     /// What the user should know afterwards.
     pub notes: Vec<Hint>,
     /// What the user should know beforehand about the zones of new hostnames.

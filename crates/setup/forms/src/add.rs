@@ -34,8 +34,8 @@ pub use kept_account::KeptAccount;
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 
-/// The fields of the first page, besides the names.
-const OPTION_FIELDS: [&str; 4] = [GUIDED_FIELD, "proxied", "source", "types"];
+/// The fields of the first page that later pages do not show.
+const HIDDEN_FIELDS: [&str; 3] = [GUIDED_FIELD, "source", "types"];
 
 /// Returns the new hostnames, or the page with the next question. `options` has the answers from the
 /// command line. The caller passes the same `kept` with each request.
@@ -219,17 +219,17 @@ fn names_field(page: &FormPage, has_focus: bool) -> Markup {
     page.field(&FormField::plain("names", "Hostname", hint), has_focus)
 }
 
+fn proxy_field(page: &FormPage) -> Markup {
+    let label = "Hide my IP address behind Cloudflare's proxy";
+    choice("checkbox", "proxied", "true", page.form.has("proxied"), label)
+}
+
 fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
     let types = [&[("", "Automatic")], &TYPES[..]].concat();
     let fields = html! {
         (names_field(page, true))
         (hidden(GUIDED_FIELD, "true"))
-        (
-            choice(
-                "checkbox", "proxied", "true", page.form.has("proxied"),
-                "Hide my IP address behind Cloudflare's proxy"
-            )
-        )
+        (proxy_field(page))
         @if !page.form.text("names").is_empty() {
             p.quiet { "A hostname that already uses the proxy keeps it." }
         }
@@ -250,13 +250,14 @@ fn submit_label(page: &FormPage, in_setup: &'static str) -> &'static str {
     if page.frame.is_for_owner() { "Add the hostname" } else { in_setup }
 }
 
-/// The answers of the first page. The name stays visible, because a typing error in it can be why
-/// no account has it.
+/// The answers of the first page. The name and the proxy stay visible, because either can be why
+/// the hostname was refused.
 fn earlier_answers(page: &FormPage, notes: &Markup) -> Markup {
     html! {
         (notes)
         (names_field(page, false))
-        @for name in OPTION_FIELDS {
+        @if page.form.has("proxied") { (proxy_field(page)) }
+        @for name in HIDDEN_FIELDS {
             @if let Some(value) = page.form.get(name) { (hidden(name, value)) }
         }
     }

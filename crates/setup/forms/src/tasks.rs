@@ -231,6 +231,7 @@ impl TaskPages {
         let fields = html! {
             @if task.is_asked_again { p { strong { "The records have changed in the meantime, so \
                 nothing was done yet." } } }
+            (zone_fields::explanations(edit))
             (layout::preview(&planned))
             @for consequence in &edit.consequences { p { (prose(&capitalize(consequence))) "." } }
             @for (index, concern) in planned.concerns.iter().enumerate() {
@@ -243,9 +244,8 @@ impl TaskPages {
             (zone_fields::render(edit, task.zone_questions(), page))
             (hidden("id", &id))
             div.buttons {
-                button.primary { (button) } a.secondary href=(
-                    page.return_address(&task.return_address)
-                ) { "Cancel" }
+                (zone_fields::submit_buttons(task.zone_questions(), button))
+                a.secondary href=(page.return_address(&task.return_address)) { "Cancel" }
             }
         };
         let response = page.respond(&title, &[], &page.frame.form(PageRoute::Confirm, &fields));
@@ -337,6 +337,7 @@ impl TaskPages {
             ))
         });
         let details = html! {
+            (zone_fields::explanations(edit))
             @if !result.lines.is_empty() {
                 details { summary { "Changes in DNS" } (layout::changes(&result.lines)) }
             }

@@ -1,7 +1,7 @@
 //! The checkboxes for the other hostnames of a zone, and for the proxy of new hostnames.
 
 use crate::form::FormData;
-use crate::layout::{FormPage, choice};
+use crate::layout::{self, FormPage, choice};
 use dynflare_daemon::page::{GUIDED_FIELD, PageRoute, hidden, prose};
 use dynflare_edit::add::questions::{AddAnswers, AddQuestions, OfferedName, PROXY_EXPLANATION};
 use dynflare_edit::prepared::PreparedEdit;
@@ -11,8 +11,7 @@ use maud::{Markup, html};
 /// The checkbox that adds an offered hostname. Its value is that hostname.
 const OFFERED_FIELD: &str = "also";
 
-/// The radio buttons that an offer without a default needs. Without this field, the checkboxes
-/// count.
+/// The submit buttons of an offer without a default. Without this field, the checkboxes count.
 const SELECTION_FIELD: &str = "update";
 const ALL_OFFERED: &str = "all";
 const ONLY_TICKED: &str = "ticked";
@@ -26,6 +25,25 @@ pub fn render(edit: &PreparedEdit, questions: Option<&AddQuestions>, page: &Form
         (warnings(edit))
         (hidden(GUIDED_FIELD, "true"))
         @if let Some(questions) = questions { (question_fields(questions, page)) }
+    }
+}
+
+/// Why a change concerns other hostnames than the typed ones. This comes first on a page.
+pub fn explanations(edit: &PreparedEdit) -> Markup {
+    html! { @for explanation in &edit.explanations { (layout::note(explanation)) } }
+}
+
+/// The button with this label, unless the user must decide about an offer. The Enter key presses
+/// the first button, so that one only takes the hostnames that the user sees ticked.
+pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str) -> Markup {
+    let is_open = |one: &AddQuestions| !one.offered.is_empty() && one.offer_default.is_none();
+    html! {
+        @if questions.is_some_and(is_open) {
+            button.primary name=(SELECTION_FIELD) value=(ONLY_TICKED) { "Update the ticked ones" }
+            button.secondary name=(SELECTION_FIELD) value=(ALL_OFFERED) { "Update all" }
+        } @else {
+            button.primary { (label) }
+        }
     }
 }
 
@@ -69,10 +87,7 @@ fn question_fields(questions: &AddQuestions, page: &FormPage) -> Markup {
 
     html! {
         @if !questions.proxies.is_empty() { (proxy_fields(questions, &answers)) }
-        @if !questions.offered.is_empty() {
-            (offered_fields(questions, &answers))
-            @if questions.offer_default.is_none() { (selection_fields(&page.form)) }
-        }
+        @if !questions.offered.is_empty() { (offered_fields(questions, &answers)) }
     }
 }
 
@@ -102,24 +117,6 @@ fn offered_fields(questions: &AddQuestions, answers: &AddAnswers) -> Markup {
                     @let name = offered.name();
                     @let is_checked = answers.selected.contains(name);
                     (choice("checkbox", OFFERED_FIELD, name.as_str(), is_checked, &offered.label()))
-                }
-            }
-        }
-    }
-}
-
-/// Neither button is selected at first, so the browser does not send the form without a decision.
-fn selection_fields(form: &FormData) -> Markup {
-    html! {
-        fieldset.hostnames {
-            legend { "Which of these should follow your IP address?" }
-            @for (value, text) in
-                [(ALL_OFFERED, "Update all"), (ONLY_TICKED, "Update only the ticked ones")]
-            {
-                label.choice {
-                    input type="radio" name=(SELECTION_FIELD) value=(value) required
-                        checked[form.has_value(SELECTION_FIELD, value)];
-                    span { (text) }
                 }
             }
         }

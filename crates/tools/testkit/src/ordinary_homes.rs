@@ -8,6 +8,10 @@ use std::collections::BTreeSet;
 /// A hostname that no zone has, and that shows what a wildcard answers.
 const BELOW_WILDCARD: &str = "anything";
 
+/// The label of a new hostname that gets the addresses of the LAN interface: a private IPv4 address,
+/// and the public IPv6 address.
+pub const LAN_LABEL: &str = "lan";
+
 /// A home before the setup.
 #[derive(Debug)]
 pub struct OrdinaryHome {
@@ -15,6 +19,10 @@ pub struct OrdinaryHome {
     pub records: String,
     /// The label that the user types: an existing hostname of the home, a new one or an alias.
     pub typed: String,
+    /// The option after a typed alias, such as `?type=A`, or nothing. It suits the existing records.
+    pub alias_option: &'static str,
+    /// Whether the user also types [`LAN_LABEL`].
+    pub adds_lan_hostname: bool,
     /// Whether the machine has IPv6.
     pub has_ipv6: bool,
     /// Whether it shares its IPv4 address with other customers. It then has IPv6.
@@ -34,6 +42,9 @@ impl OrdinaryHome {
             if below(4) < share {
                 names.push((label, home_values(below, has_ipv6, proxy_share)));
             }
+        }
+        if below(4) == 0 {
+            names.push(("vpn", home_values(below, has_ipv6, 0)));
         }
         let targets: Vec<_> = names.iter().map(|(label, _)| *label).collect();
 
@@ -61,13 +72,48 @@ impl OrdinaryHome {
 
         let records: Vec<_> =
             names.iter().map(|(label, values)| format!("{label}={values}")).collect();
-        Self { records: records.join(" "), typed, has_ipv6, is_behind_cgnat }
+        let mut home = Self {
+            records: records.join(" "),
+            typed,
+            alias_option: "",
+            adds_lan_hostname: below(4) == 0,
+            has_ipv6,
+            is_behind_cgnat,
+        };
+        home.alias_option = home.choose_alias_option();
+        home
+    }
+
+    fn choose_alias_option(&self) -> &'static str {
+        let values = self.values_of(&self.typed);
+        if !values.starts_with('>') {
+            ""
+        } else if values.ends_with('+') {
+            "?proxied=true"
+        } else if self.values_of(self.typed_target()).trim_end_matches('+') == "4" {
+            "?type=A"
+        } else {
+            ""
+        }
+    }
+
+    /// The values of a label. They are empty if it has no records.
+    pub fn values_of(&self, label: &str) -> &str {
+        let prefix = format!("{label}=");
+        self.records.split(' ').find_map(|name| name.strip_prefix(&prefix)).unwrap_or_default()
+    }
+
+    /// Whether the proxy has hidden the home, and the records `after` a setup show it.
+    pub fn is_revealed_by(&self, after: &[FakeRecord]) -> bool {
+        let before = home_zones::parse(&self.records);
+        let was_hidden = has_any(&before.iter().collect::<Vec<_>>(), &["4", "6"])
+            && !has_any(&direct_records(&before), &["4", "6", "OLD4", "OLD6"]);
+        was_hidden && has_any(&direct_records(after), &["4", "6", "44", "66"])
     }
 
     /// The label at the end of the typed hostname's aliases.
     pub fn typed_target(&self) -> &str {
-        let prefix = format!("{}=>", self.typed);
-        let alias = self.records.split(' ').find_map(|name| name.strip_prefix(&prefix));
+        let alias = self.values_of(&self.typed).strip_prefix('>');
         alias.map_or(&self.typed, |target| target.trim_end_matches('+'))
     }
 
@@ -97,10 +143,14 @@ impl OrdinaryHome {
             assert_eq!(old, new, "another machine's hostname has changed: {context}");
         }
 
-        let was_hidden = has_any(&before.iter().collect::<Vec<_>>(), &["4", "6"])
-            && !has_any(&direct_records(&before), &["4", "6", "OLD4", "OLD6"]);
-        let is_public = has_any(&direct_records(after), &["44", "66"]);
-        assert!(!(was_hidden && is_public), "the address is no longer hidden: {context}");
+        assert!(!self.is_revealed_by(after), "the address is no longer hidden: {context}");
+
+        // Also an outdated hostname keeps its types, unless CGNAT makes IPv6 necessary.
+        for record in after.iter().filter(|_| !self.is_behind_cgnat) {
+            let old: Vec<_> = before.iter().filter(|old| old.name == record.name).collect();
+            let is_new_type = !old.is_empty() && old.iter().all(|old| old.rtype != record.rtype);
+            assert!(!is_new_type, "{} has gained a type: {context}", record.name);
+        }
 
         if self.is_behind_cgnat {
             for record in after.iter().filter(|record| record.proxied && record.rtype == "A") {

@@ -60,7 +60,9 @@ async fn the_web_ui_requires_a_choice_and_names_the_hostnames_that_were_left_out
     let (_daemon, mut visitor, first) = owner.open_web_ui().await;
 
     let offer = visitor.submit(&first, "/add", "guided=true&names=home.example.org").await;
-    assert_eq!(offer.body.matches(" required>").count(), 2, "{}", offer.body);
+    let buttons = ["value=\"ticked\">Update the ticked ones<", "value=\"all\">Update all<"];
+    let [ticked, all] = buttons.map(|button| offer.body.find(button).expect(&offer.body));
+    assert!(ticked < all && !offer.body.contains(">Save<"), "{}", offer.body);
     assert!(!default_answers(&offer).contains("update="));
 
     let answers = format!("{}&update=ticked&also=mail.example.org", default_answers(&offer));
@@ -116,11 +118,16 @@ async fn only_a_yes_or_an_option_reveals_the_address_and_a_script_is_warned() {
     let Some(owner) = at_terminal("@=4+").await else { return };
     owner.talk("add example.org", &[], 0).await;
     let preview = owner.run("add a.example.org --dry-run").await.exits(0);
-    assert_says(&preview, "warning: a.example.org will make your IP address public");
+    assert_says(&preview, "warning: a.example.org: unlike example.org, this hostname");
 
-    let line = "add a.example.org b.example.org c.example.org?proxied=false --type A";
+    let line = "add a.example.org b.example.org --type A";
     owner.talk(line, &[("Bypass it for a.", "n"), ("Bypass it for b.", "y")], 0).await;
-    assert_eq!(owner.zone(), "@=4+ a=4+ b=4 c=4");
+    assert_eq!(owner.zone(), "@=4+ a=4+ b=4");
+    assert!(owner.config().contains(":A:b?ttl=60&proxied=false\""), "{}", owner.config());
+
+    let Some(owner) = at_terminal("@=4+").await else { return };
+    owner.talk("add example.org c.example.org?proxied=false --type A", &[], 0).await;
+    assert_eq!(owner.zone(), "@=4+ c=4");
 }
 
 #[dynflare_testkit::test]
@@ -148,7 +155,8 @@ async fn a_hostname_for_the_lan_gets_no_proxy_and_a_deep_one_a_warning() {
 
     let line = "add cloudflare:auto:A:lan.example.org?source=192.168.1.2 \
                 cloudflare:auto:AAAA:lan.example.org";
-    owner.talk(line, &[], 0).await;
+    let shown = owner.talk(line, &[], 0).await;
+    assert!(shown.contains("only publish the LAN address"), "{shown}");
     assert!(owner.zone().ends_with("lan=6,LAN"), "{}", owner.zone());
 }
 
@@ -227,9 +235,12 @@ async fn diagnosis_finds_forgotten_hostnames_after_a_change_and_has_a_button() {
     let (_daemon, mut visitor, first) = owner.open_web_ui().await;
     let findings = visitor.submit(&first, "/doctor", "").await;
     findings.shows(&["If they should point to this machine, add them", "Add these hostnames"]);
-    let link = findings.body.split('"').find(|part| part.starts_with("add?")).expect("a link");
-    let form = visitor.get(&format!("/{link}")).await;
-    form.shows(&["value=\"cloudflare:example.org:A+AAAA:* cloudflare:example.org:A:mail\""]);
+    let names = "cloudflare:example.org:A+AAAA:* cloudflare:example.org:A:mail";
+    findings.shows(&[&format!("name=\"names\" value=\"{names}\""), "name=\"guided\""]);
+
+    let fields = format!("guided=true&names={}", names.replace('+', "%2B"));
+    let question = visitor.submit(&findings, "/add", &fields).await;
+    question.shows(&["Replace the IP address of an existing record?", "<dt>mail.example.org</dt>"]);
 }
 
 #[dynflare_testkit::test]

@@ -172,7 +172,7 @@ impl ZoneOwner {
         setup.visitor.submit(&form, "/save", &answers(&form)).await.shows(&["Dynflare is set up"]);
     }
 
-    async fn add_in_web_ui(&self, names: &str, answers: fn(&Response) -> String) {
+    pub(super) async fn add_in_web_ui(&self, names: &str, answers: fn(&Response) -> String) {
         let (mut daemon, mut visitor, first) = self.open_web_ui().await;
         let mut page =
             visitor.submit(&first, "/add", &format!("{}&names={names}", answers(&first))).await;
@@ -225,8 +225,8 @@ pub(super) fn default_answers(page: &Response) -> String {
 }
 
 /// The same, but the user chooses "Update all" if the form requires a choice.
-fn yes_without_default(page: &Response) -> String {
-    let choice = if page.body.contains("value=\"all\" required") { "&update=all" } else { "" };
+pub(super) fn yes_without_default(page: &Response) -> String {
+    let choice = if page.body.contains(">Update all</button>") { "&update=all" } else { "" };
     default_answers(page) + choice
 }
 

@@ -1,10 +1,10 @@
 //! A sample of the random homes with which the decision of `add` is tested, with the real program.
 
 use super::answers::at_terminal;
-use super::owner::{AddingMethod, ZoneOwner};
+use super::owner::{ZoneOwner, yes_without_default};
 use dynflare_core::random::Random;
-use dynflare_testkit::home_zones::{full_name, value};
-use dynflare_testkit::ordinary_homes::OrdinaryHome;
+use dynflare_testkit::home_zones::{ZONES, full_name, value};
+use dynflare_testkit::ordinary_homes::{LAN_LABEL, OrdinaryHome};
 
 const SAMPLE_SIZE: usize = 30;
 
@@ -35,22 +35,41 @@ async fn owner_of(home: &OrdinaryHome) -> Option<ZoneOwner> {
 }
 
 /// An alias of an outdated hostname is refused, and its hint names the hostname to type instead.
-fn accepted_label(home: &OrdinaryHome) -> &str {
+fn accepted_name(home: &OrdinaryHome) -> String {
     let target = home.typed_target();
-    let is_outdated =
-        home.records.split(' ').any(|name| name.starts_with(&format!("{target}=OLD")));
-    if is_outdated { target } else { &home.typed }
+    if home.values_of(target).starts_with("OLD") {
+        return full_name(target);
+    }
+    full_name(&home.typed) + home.alias_option
+}
+
+/// Adds the LAN hostname at a terminal. A file takes the place of the interface.
+async fn add_lan_hostname(home: &OrdinaryHome, owner: &ZoneOwner) {
+    let ipv6 = if home.has_ipv6 { value("6") } else { "" };
+    let file = owner.lab.folder.file("interface", &format!("{}\n{ipv6}", value("LAN")));
+    let source = format!("[sources.lan]\nspec = 'file:{}'", file.display());
+    owner.lab.folder.file("dynflare.toml", &format!("{}\n{source}\n", owner.config()));
+
+    let line = format!("add {} source=lan", full_name(LAN_LABEL));
+    let (shown, code) = owner.answer_any(&line, &ANSWERS).await;
+    assert_eq!(code, 0, "{home:?}: {shown}");
 }
 
 #[dynflare_testkit::test]
 async fn every_site_follows_the_address_after_init_at_a_terminal() {
     for home in sample() {
         let Some(owner) = owner_of(&home).await else { return };
-        let line = owner.init_line(&full_name(accepted_label(&home)));
+        let line = owner.init_line(&accepted_name(&home));
         let (shown, code) = owner.answer_any(&line, &ANSWERS).await;
         assert_eq!(code, 0, "{home:?}: {shown}");
 
-        owner.run("update").await.exits(0);
+        let first_check = owner.run("update").await.exits(0);
+        assert!(!first_check.text().contains("warning"), "{home:?}: {first_check:?}");
+
+        // Only an account's first hostname makes `add` look at further zones.
+        if home.adds_lan_hostname && !home.records.contains(".net") {
+            add_lan_hostname(&home, &owner).await;
+        }
         owner.change_addresses().await;
         home.check(&owner.records(), &[]);
     }
@@ -60,9 +79,31 @@ async fn every_site_follows_the_address_after_init_at_a_terminal() {
 async fn every_site_follows_the_address_after_adding_in_the_web_ui() {
     for home in sample() {
         let Some(owner) = owner_of(&home).await else { return };
-        owner.add(AddingMethod::WebUi, accepted_label(&home), &[]).await;
+        owner.add_in_web_ui(&accepted_name(&home), yes_without_default).await;
 
         owner.change_addresses().await;
         home.check(&owner.records(), &[]);
     }
+}
+
+#[dynflare_testkit::test]
+async fn the_setup_of_a_script_and_the_first_update_agree_on_a_revealed_address() {
+    let mut warnings = 0;
+    for home in sample().filter(|home| !home.records.contains(".net")) {
+        let Some(owner) = owner_of(&home).await else { return };
+        let mut names = vec![full_name(home.typed_target())];
+        if home.adds_lan_hostname && home.has_ipv6 {
+            let start = format!("cloudflare:{}", ZONES[0]);
+            names.push(format!("{start}:A:{LAN_LABEL}?source={}", value("LAN")));
+            names.push(format!("{start}:AAAA:{LAN_LABEL}"));
+        }
+
+        let setup = owner.run(&owner.init_line(&names.join(" "))).await.exits(0);
+        let update = owner.run("update").await.exits(0);
+        let [in_setup, in_update] =
+            [&setup, &update].map(|ran| ran.text().contains("IP address becomes public"));
+        assert_eq!(in_setup, in_update, "{home:?}: {setup:?} {update:?}");
+        warnings += usize::from(in_setup);
+    }
+    assert!(warnings > 0, "no home of the sample tests the warning");
 }

@@ -3,6 +3,7 @@
 //! A provider that can be read shows what is in the zone, and whether its proxy answers. A
 //! write-only provider shows nothing, but its requests have side effects and strict limits.
 
+use crate::exposure::RevealedAddress;
 use dynflare_core::name::DomainName;
 
 /// What the kind of provider adds to an event.
@@ -22,9 +23,8 @@ pub struct ReadableFacts {
     pub non_addresses: Vec<String>,
     /// Whether an address record of this name is proxied after the round, if that is known.
     pub is_name_proxied: Option<bool>,
-    /// If this new record reveals its address unasked: the proxied wildcard that has answered for
-    /// the name, or a proxied hostname with the same address.
-    pub bypassed_proxy: Option<DomainName>,
+    /// Set if this new record reveals its address, although the user has not asked for that.
+    pub revealed_address: Option<RevealedAddress>,
     /// What has happened to an app because its hostname existed before.
     pub app_finding: Option<AppFinding>,
 }
@@ -88,9 +88,9 @@ impl ProviderFacts {
         self.readable()?.is_name_proxied
     }
 
-    /// See [`ReadableFacts::bypassed_proxy`].
-    pub fn bypassed_proxy(&self) -> Option<&DomainName> {
-        self.readable()?.bypassed_proxy.as_ref()
+    /// See [`ReadableFacts::revealed_address`].
+    pub fn revealed_address(&self) -> Option<&RevealedAddress> {
+        self.readable()?.revealed_address.as_ref()
     }
 
     /// See [`ReadableFacts::app_finding`].

@@ -7,7 +7,7 @@ use dynflare_core::quantity::pluralize;
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::cause::undeleted_values;
 use dynflare_report::event::{LogEvent, RecordEvent};
-use dynflare_report::warning::revealed_address_cause;
+use dynflare_report::warning::{OptionPlace, explain_revealed};
 
 /// The maximum number of failed records that are logged for each round, because they usually have
 /// the same cause.
@@ -42,10 +42,11 @@ pub(super) fn log_round(queue: &ZoneQueue, results: &[ZoneRoundRecord], with_cha
     }
 }
 
-/// A router cannot ask for the proxy, but its updates keep one that is turned on at Cloudflare.
+/// A router's updates keep a proxy that is turned on at Cloudflare.
 fn log_revealed_address(queue: &ZoneQueue, event: &RecordEvent) {
-    if let Some(cause) = revealed_address_cause(event) {
-        let hint = "to hide the IP address, turn on the proxy for this record at Cloudflare";
-        queue.log(LogEvent::Notice(format!("{}: {cause}; {hint}", event.key.name)));
+    if let Some(revealed) = event.provider.revealed_address() {
+        let warning = explain_revealed(revealed, OptionPlace::Dashboard);
+        let hint = warning.hint.unwrap_or_default();
+        queue.log(LogEvent::Notice(format!("{}: {}; {hint}", event.key.name, warning.cause)));
     }
 }

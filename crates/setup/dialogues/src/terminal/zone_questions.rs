@@ -18,6 +18,9 @@ impl TerminalSession<'_> {
         mut addition: Addition,
     ) -> Result<PreparedEdit, EditError> {
         let preview = addition.preview()?;
+        for explanation in &preview.explanations {
+            self.say(&format!("note: {explanation}"));
+        }
         for warning in &preview.warnings {
             self.output.problem(warning);
         }

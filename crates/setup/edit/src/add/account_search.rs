@@ -1,7 +1,7 @@
 //! The order in which accounts are tried for new names. The user is only asked for credentials if
 //! no saved ones can work.
 
-use crate::add::followed_name;
+use crate::add::aliases::in_dns;
 use crate::add::trial::{AccountTrial, TrialKind};
 use crate::add::{AddError, AddOptions, MissingAccount, NewEntry, suggest_provider};
 use crate::file_edit::{FileEdit, sibling_provider};
@@ -43,7 +43,7 @@ impl<'s> AccountSearch<'s> {
             needs_own_account = edit.named.keys().any(|key| key.account == account);
         }
 
-        Box::pin(followed_name::check_pending(&mut self.pending, edit, self.options)).await?;
+        Box::pin(in_dns::check_pending(&mut self.pending, edit, self.options)).await?;
 
         let names = self.pending.iter().map(|entry| entry.name().clone()).collect();
         let Some(NewEntry { record, provider, refusals, .. }) = self.pending.into_iter().next()

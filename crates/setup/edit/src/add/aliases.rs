@@ -3,11 +3,14 @@
 //!
 //! This module follows the alias at the provider. If its target gets an entry anyway, the alias is
 //! left out. Otherwise, the target takes its place, and the [decision](crate::add::decision) refuses
-//! it unless it already has our address.
+//! it unless it already has our address. A script only gets the hostnames that it has named.
+
+pub(super) mod in_dns;
 
 use crate::add::candidates::EntryCandidate;
 use crate::add::trial::AccountTrial;
-use crate::add::{NewEntry, followed_name};
+use crate::add::{AddAudience, NewEntry};
+use crate::entry_parts::EntryOptions;
 use crate::lookup::FoundRecords;
 use crate::name_answer::MAX_ALIAS_CHAIN;
 use crate::prepared::PreparedEdit;
@@ -17,13 +20,32 @@ use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType};
+use dynflare_engine::zone_listing::has_proxy;
 use dynflare_provider::Adapter;
 use dynflare_provider::registry::ProviderInfo;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The target of each alias.
-type Aliases = BTreeMap<DomainName, DomainName>;
+/// A typed alias whose target is not added in its place.
+#[derive(Debug)]
+pub(super) struct RefusedAlias {
+    pub(super) alias: DomainName,
+    pub(super) target: DomainName,
+    pub(super) reason: AliasRefusal,
+}
+
+/// Why the target is not added.
+#[derive(Debug)]
+pub(super) enum AliasRefusal {
+    /// The account cannot update it, or the chain has no end.
+    Elsewhere,
+    /// It may belong to another machine.
+    OtherAddress,
+    /// It cannot be compared with our address, or a script has not named it.
+    NeedsConsent,
+    /// The options of the alias may not suit it. For example, the proxy would cut off a VPN.
+    Options,
+}
 
 /// The hostname at the end of a chain of aliases.
 enum ChainEnd {
@@ -31,13 +53,11 @@ enum ChainEnd {
     Updated,
     /// The account can update it with this entry.
     InAccount(Box<EntryCandidate>),
-    /// The account cannot update it, or the chain has no end.
     Elsewhere(DomainName),
 }
 
 impl AccountTrial<'_> {
-    /// Leaves out or replaces the candidates that are aliases. Returns whether the list may have
-    /// changed.
+    /// Leaves out or replaces the candidates that are aliases. Returns whether there are any.
     pub(super) async fn resolve_aliases(
         &self,
         edit: &mut PreparedEdit,
@@ -45,60 +65,88 @@ impl AccountTrial<'_> {
         adapter: Option<&Adapter>,
         settings: &Settings,
     ) -> Result<bool, EditError> {
-        if matches!(adapter, Some(Adapter::Push(_))) {
-            let options = self.options;
-            return Ok(followed_name::leave_out_aliases(candidates, edit, options, settings).await);
+        // The plan refuses the alias of a script, but the setup also saves entries whose plan fails.
+        let is_write_only = matches!(adapter, Some(Adapter::Push(_)));
+        if self.options.audience == AddAudience::Script
+            && (is_write_only || !self.options.accepts_untested)
+        {
+            return Ok(false);
+        }
+        if is_write_only {
+            return Ok(in_dns::leave_out_aliases(candidates, edit, self.options, settings).await);
         }
 
         let aliases = self.read_aliases(candidates, adapter).await;
         if aliases.is_empty() {
             return Ok(false);
         }
-        let mut updated = self.updated_names(edit, &aliases);
+        let mut updated = self.updated_names(edit);
+        updated.retain(|name| !aliases.contains_key(name));
 
         for candidate in std::mem::take(candidates) {
-            let name = candidate.entry.name().clone();
-            let Some(target) = aliases.get(&name).filter(|_| candidate.entry.is_new_address())
+            let alias = candidate.entry.name().clone();
+            let found = aliases.get(alias.as_str()).filter(|_| candidate.entry.is_new_address());
+            let Some((found, target)) = found.and_then(|one| Some((one, alias_target(one)?)))
             else {
                 candidates.push(candidate);
                 continue;
             };
 
-            let end =
-                self.follow(&candidate, target, &updated, adapter).await.map_err(|fault| {
-                    EditError::of_fault(&format!("cannot add {name}"), &fault, settings)
-                })?;
-            match end {
-                ChainEnd::Updated => edit.note(followed_name::left_out_note(&name, target)),
-                // The options may not suit the target, so the alias stays, and the plan refuses it.
-                _ if has_options(&candidate.entry) => candidates.push(candidate),
+            let is_granted = |option| option == ("proxied", "true") && has_proxy(&found.records);
+            let has_options = !candidate.entry.options.pairs().all(is_granted);
+            let end = self.follow(&candidate, &target, &updated, adapter).await;
+            let head = format!("cannot add {alias}");
+
+            match end.map_err(|fault| EditError::of_fault(&head, &fault, settings))? {
+                ChainEnd::Updated => {
+                    note_left_out(&alias, &target, edit);
+                    if has_options {
+                        edit.note(format!("the options of {alias} were not applied"));
+                    }
+                }
                 ChainEnd::InAccount(replacement) => {
+                    self.replace(alias, replacement.entry.name(), has_options, edit)?;
                     updated.insert(replacement.entry.name().to_string());
                     candidates.push(*replacement);
                 }
-                ChainEnd::Elsewhere(end) => return Err(foreign_target_error(&name, &end)),
+                ChainEnd::Elsewhere(target) => {
+                    let reason = AliasRefusal::Elsewhere;
+                    return Err(RefusedAlias { alias, target, reason }.into());
+                }
             }
         }
         Ok(true)
     }
 
+    /// Whether a read has failed because of the provider's own kind of alias, as at Route 53.
+    pub(super) fn is_blocked(&self, candidate: &EntryCandidate, adapter: Option<&Adapter>) -> bool {
+        let Some(Adapter::RrSets(rrsets)) = adapter else { return false };
+        let mut keys = candidate.types.iter().map(|rtype| self.key(&candidate.entry, *rtype).key);
+        keys.any(|key| rrsets.blocking_alias(&key).is_some())
+    }
+
+    /// The CNAME records of the candidates, by hostname.
     async fn read_aliases(
         &self,
         candidates: &[EntryCandidate],
         adapter: Option<&Adapter>,
-    ) -> Aliases {
-        if !self.info.types.contains(&RecordType::Cname) {
-            return Aliases::new();
+    ) -> BTreeMap<String, FoundRecords> {
+        // Most providers show aliases, although Dynflare cannot write them there.
+        let is_listed =
+            matches!(adapter, Some(Adapter::RrSets(rrsets)) if rrsets.lists_aliases_separately());
+        if !is_listed && !self.info.types.contains(&RecordType::Cname) {
+            return BTreeMap::new();
         }
 
         let new = candidates.iter().filter(|candidate| candidate.entry.is_new_address());
         let places = new.map(|one| self.place(one, RecordType::Cname, adapter)).collect_vec();
         let sets = lookup::records(&places).await.into_iter().flatten().flatten();
-        sets.filter_map(|set| Some((set.key.name.clone(), alias_target(&set)?))).collect()
+        let aliases = sets.filter(|set| !set.records.is_empty());
+        aliases.map(|set| (set.key.name.to_string(), set)).collect()
     }
 
     /// The hostnames that have an entry with an address, or are going to get one.
-    fn updated_names(&self, edit: &PreparedEdit, aliases: &Aliases) -> BTreeSet<String> {
+    fn updated_names(&self, edit: &PreparedEdit) -> BTreeSet<String> {
         let mut keys =
             self.before.all_records().map(RecordSettings::account_rrset_key).collect_vec();
         keys.extend(edit.named.keys().cloned());
@@ -111,13 +159,8 @@ impl AccountTrial<'_> {
             key.key.rtype.is_address() && (key.account == self.account || is_public(&key.account))
         };
 
-        let mut names: BTreeSet<_> =
-            keys.iter().filter(counts).map(|key| key.key.name.to_string()).collect();
-        names.extend(self.options.records.iter().map(|record| full_name(record)));
-        for alias in aliases.keys() {
-            names.remove(alias.as_str());
-        }
-        names
+        let configured = keys.iter().filter(counts).map(|key| key.key.name.to_string());
+        configured.chain(self.options.records.iter().map(|record| full_name(record))).collect()
     }
 
     /// Fails if the provider does not answer.
@@ -150,11 +193,13 @@ impl AccountTrial<'_> {
         Ok(ChainEnd::Elsewhere(name))
     }
 
-    /// The candidate that takes the place of an alias. `None` if no entry can have this name.
+    /// The candidate that takes the place of an alias. It gets its types, but none of its options.
+    /// `None` if no entry can have this name.
     fn candidate_for(&self, target: &DomainName, alias: &EntryCandidate) -> Option<EntryCandidate> {
         let records = parse_typed(target.as_str(), &self.before.owner.value).ok()?;
         let entry = NewEntry {
             record: records.into_iter().next()?,
+            options: EntryOptions::default(),
             typed_alias: Some(alias.entry.name().clone()),
             ..alias.entry.clone()
         };
@@ -167,36 +212,69 @@ impl AccountTrial<'_> {
         let zone = target.longest_zone(zones).cloned();
         Some(EntryCandidate { entry, zone, ..alias.clone() })
     }
+
+    /// Explains that the target takes the place of its alias. Fails if it may not.
+    fn replace(
+        &self,
+        alias: DomainName,
+        target: &DomainName,
+        has_options: bool,
+        edit: &mut PreparedEdit,
+    ) -> Result<(), RefusedAlias> {
+        if has_options || self.options.audience == AddAudience::Script {
+            let reason =
+                if has_options { AliasRefusal::Options } else { AliasRefusal::NeedsConsent };
+            return Err(RefusedAlias { alias, target: target.clone(), reason });
+        }
+
+        edit.explanations.push(format!(
+            "{alias} is an alias (CNAME) of {target}, so Dynflare updates that hostname instead, \
+             and both follow your IP address"
+        ));
+        Ok(())
+    }
 }
 
-/// The error for an alias whose target is in the account, but does not have our address.
-pub(super) fn other_address_error(alias: &DomainName, target: &DomainName) -> EditError {
-    let way_out = format!("to point both to this machine, use {target} instead");
-    refusal(alias, &format!("{target}, which does not have this machine's IP address"), &way_out)
+impl From<RefusedAlias> for EditError {
+    fn from(RefusedAlias { alias, target, reason }: RefusedAlias) -> Self {
+        let (remark, way_out) = match reason {
+            AliasRefusal::Elsewhere => (
+                ", which this account cannot update",
+                format!("if {target} is your own hostname, use that instead"),
+            ),
+            AliasRefusal::OtherAddress => (
+                ", which does not have this machine's IP address",
+                format!("to point both to this machine, use {target} instead"),
+            ),
+            AliasRefusal::NeedsConsent => ("", format!("to update both, use {target} instead")),
+            AliasRefusal::Options => (
+                ", and an alias cannot get options, such as the proxy or a TTL",
+                format!("leave the options out, or use {target} instead if they are meant for it"),
+            ),
+        };
+
+        let cause = format!("the hostname is an alias (CNAME) of {target}{remark}");
+        let hint = format!(
+            "{way_out}; to give {alias} its own IP address, delete its CNAME record at the provider"
+        );
+        Self::failed(&format!("cannot add {alias}"), &cause, Some(&hint))
+    }
 }
 
-/// The error if our address is unknown, so that it cannot be compared with the target's.
-pub(super) fn unknown_address_error(alias: &DomainName, target: &DomainName) -> EditError {
-    refusal(alias, target.as_str(), &format!("to update both, use {target} instead"))
+fn note_left_out(alias: &DomainName, target: &DomainName, edit: &mut PreparedEdit) {
+    edit.note(format!(
+        "{alias} was left out, because it is an alias (CNAME) of {target}, and gets the same IP \
+         address"
+    ));
 }
 
-fn foreign_target_error(alias: &DomainName, target: &DomainName) -> EditError {
-    let way_out = format!("if {target} is your own hostname, use that instead");
-    refusal(alias, &format!("{target}, which this account cannot update"), &way_out)
-}
-
-fn refusal(alias: &DomainName, target: &str, way_out: &str) -> EditError {
-    let cause = format!("the hostname is an alias (CNAME) of {target}");
-    let hint = format!(
-        "{way_out}; to give {alias} its own IP address, delete its CNAME record at the provider"
-    );
-    EditError::failed(&format!("cannot add {alias}"), &cause, Some(&hint))
-}
-
-fn has_options(entry: &NewEntry) -> bool {
-    !entry.options.is_empty() || entry.types.is_some()
-}
-
+/// Some providers write a target relative to the zone, such as `@` at GoDaddy. In the home network,
+/// a single label can also be a complete hostname.
 fn alias_target(set: &FoundRecords) -> Option<DomainName> {
-    DomainName::parse(&set.records.first()?.content).ok()
+    let target = &set.records.first()?.content;
+    let is_public = matches!(&set.adapter, Adapter::RrSets(rrsets) if rrsets.has_public_zones());
+    if is_public && !target.contains('.') {
+        return DomainName::parse_in(target, &set.zone.name).ok();
+    }
+    DomainName::parse(target).ok()
 }

@@ -88,15 +88,15 @@ fn new_head(decided: &DecidedEntry<'_>, entry: &ConfigEntry<'_>) -> Option<Entry
     })
 }
 
-/// A proxied record has no TTL of its own, so the entry loses the one that Dynflare has chosen.
+/// The file keeps the answer, because the first update check would otherwise warn.
 fn proxy_options(proxy: ProxyDecision, named: &NamedRecord) -> EntryOptions {
     let mut options = EntryOptions::default();
-    if proxy == ProxyDecision::On {
-        options.push("proxied", "true");
-        if !named.has_option("ttl") {
-            // An empty value removes the option.
-            options.push("ttl", "");
-        }
+    if proxy != ProxyDecision::AsTyped {
+        options.push("proxied", proxy == ProxyDecision::On);
+    }
+    // A proxied record has no TTL of its own. An empty value removes the one that we have chosen.
+    if proxy == ProxyDecision::On && !named.has_option("ttl") {
+        options.push("ttl", "");
     }
     options
 }

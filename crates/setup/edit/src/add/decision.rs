@@ -14,6 +14,7 @@ mod tests;
 mod types;
 
 use crate::add::AddAudience;
+use crate::add::aliases::{AliasRefusal, RefusedAlias};
 use crate::add::facts::{
     AddFacts, ListingSubject, NewHostname, NewRecordFacts, RecordContent, UnreadZone,
 };
@@ -21,6 +22,7 @@ use crate::add::questions::{AddAnswers, AddQuestions};
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
+use dynflare_engine::exposure::RevealedAddress;
 use dynflare_report::nat::NatReport;
 use std::collections::{BTreeMap, BTreeSet};
 pub(super) use types::TypeLimit;
@@ -54,13 +56,14 @@ pub(super) enum ProxyDecision {
     /// There is no question, so its options and its existing records decide.
     AsTyped,
     On,
+    /// The user has agreed to make the address public.
     Declined,
+    /// The hostname has a LAN address, or keeps a record of another server, so it gets a warning.
+    Unsuitable,
 }
 
 /// Something that the user must know. [`notes`](crate::add::notes) has the wording.
 pub(super) enum AddNote<'f> {
-    /// The second hostname is added instead of the first, which is its alias.
-    ReplacedAlias(&'f DomainName, &'f DomainName),
     /// These hostnames only get one type.
     OneType {
         limit: TypeLimit,
@@ -70,22 +73,13 @@ pub(super) enum AddNote<'f> {
     },
     /// This hostname has got the proxy, which the user has not typed.
     ProxyTurnedOn(&'f NewHostname),
-    /// These hostnames of a script make a hidden address public.
-    RevealedAddress(Vec<&'f DomainName>),
+    /// These hostnames make a hidden address public, and the user is not asked.
+    Revealed(RevealedAddress, Vec<&'f DomainName>),
     UnreadZone(&'f UnreadZone),
     /// These hostnames have one of our addresses, and are not added.
     Unlisted(Vec<&'f UnlistedName>),
     /// The connection may keep visitors from reaching the A record of this hostname.
     Connection(&'f NatReport, &'f NewHostname),
-}
-
-/// A typed alias whose target is not added, because it may belong to another machine.
-#[derive(Debug)]
-pub(super) struct RefusedAlias {
-    pub(super) alias: DomainName,
-    pub(super) target: DomainName,
-    /// Whether the target certainly lacks our address, which may also be unknown.
-    pub(super) leads_elsewhere: bool,
 }
 
 /// `answers` is `None` until the user has answered the questions of an earlier decision. New
@@ -98,10 +92,7 @@ pub(super) fn decide<'f>(
     let mut decision = AddDecision::default();
 
     for hostname in &facts.hostnames {
-        if let Some(alias) = &hostname.typed_alias {
-            check_alias_target(alias, hostname)?;
-            decision.notes.push(AddNote::ReplacedAlias(alias, &hostname.name));
-        }
+        check_alias_target(hostname)?;
 
         let mut entry = DecidedEntry::new(hostname);
         entry.limit_to(types::choose(hostname, facts, audience));
@@ -134,15 +125,17 @@ pub(super) fn decide<'f>(
     Ok(decision)
 }
 
-/// The user has not typed the target, so it is only added if it already leads to this machine.
-fn check_alias_target(alias: &DomainName, target: &NewHostname) -> Result<(), RefusedAlias> {
+/// The user has not typed the target of an alias, so it is only added if it already leads to this machine.
+fn check_alias_target(target: &NewHostname) -> Result<(), RefusedAlias> {
+    let Some(alias) = target.typed_alias.clone() else { return Ok(()) };
     let records = || target.records.values();
     if records().any(|record| record.content == RecordContent::OwnAddress) {
         return Ok(());
     }
 
-    let leads_elsewhere = records().any(|record| !record.desired.is_empty());
-    Err(RefusedAlias { alias: alias.clone(), target: target.name.clone(), leads_elsewhere })
+    let has_address = records().any(|record| !record.desired.is_empty());
+    let reason = if has_address { AliasRefusal::OtherAddress } else { AliasRefusal::NeedsConsent };
+    Err(RefusedAlias { alias, target: target.name.clone(), reason })
 }
 
 impl<'f> AddDecision<'f> {
@@ -172,7 +165,8 @@ impl<'f> AddDecision<'f> {
         }
 
         for (limit, hostnames) in by_limit {
-            let can_add_other = types::could_have_both(hostnames[0], facts);
+            let can_add_other =
+                limit == TypeLimit::HiddenIpv6 || types::could_have_both(hostnames[0], facts);
             self.notes.push(AddNote::OneType { limit, hostnames, can_add_other });
         }
     }
@@ -245,6 +239,6 @@ impl<'f> DecidedEntry<'f> {
     }
 
     fn may_reveal_address(&self) -> bool {
-        self.records().any(|record| record.may_reveal_address(self.hostname))
+        self.records().any(|record| record.first_update.may_reveal_address())
     }
 }

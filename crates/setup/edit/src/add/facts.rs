@@ -8,7 +8,9 @@ use crate::own_addresses::OwnAddresses;
 use crate::unlisted_names::UnlistedName;
 use crate::zone_listing::ZoneListing;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_engine::exposure::PlannedRecord;
+use dynflare_engine::zone_listing::has_proxy;
 use dynflare_report::nat::{NatReport, Reachability};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -46,9 +48,7 @@ pub(super) struct NewHostname {
     /// Whether it gets the public address, and the account has no hostname in its zone yet.
     pub(super) is_first_in_zone: bool,
     pub(super) type_request: TypeRequest,
-    /// Whether the user has decided about the proxy with the option `proxied`.
-    pub(super) has_proxy_option: bool,
-    /// Whether it has Cloudflare's proxy without a question: by that option, or as before.
+    /// Whether it has Cloudflare's proxy without a question: by an option, or as before.
     pub(super) is_proxied: bool,
     /// The records that were planned. An automatic entry lacks AAAA if the other hostnames only
     /// have IPv4, and this one has no AAAA record either.
@@ -75,9 +75,10 @@ pub(super) struct NewRecordFacts {
     pub(super) desired: BTreeSet<IpAddr>,
     /// Whether they come from the default route, and not from a source or an uplink of its own.
     pub(super) has_public_address: bool,
-    /// Whether they only work in the local network.
-    pub(super) is_local: bool,
-    pub(super) first_update: FirstUpdate,
+    /// Whether its first update would fail, because the IP lookup services do not answer or do not
+    /// agree.
+    pub(super) finds_no_address: bool,
+    pub(super) first_update: PlannedRecord,
 }
 
 /// What a record contains now.
@@ -89,15 +90,6 @@ pub(super) enum RecordContent {
     OtherAddress,
 }
 
-/// What the first update check would do with a record.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum FirstUpdate {
-    CreatesDirectRecord,
-    /// It would fail, because the IP lookup services do not answer or do not agree.
-    FindsNoAddress,
-    Other,
-}
-
 /// A zone that was listed.
 pub(super) struct ZoneFacts {
     pub(super) listing: ZoneListing,
@@ -105,7 +97,7 @@ pub(super) struct ZoneFacts {
     pub(super) proxied: BTreeSet<IpAddr>,
     /// The addresses of its other hostnames, which everyone can look up.
     pub(super) direct: BTreeSet<IpAddr>,
-    /// The addresses of its proxied hostnames without an A record.
+    /// The addresses of its proxied hostnames and aliases that only lead to an AAAA record.
     pub(super) proxied_without_ipv4: BTreeSet<IpAddr>,
 }
 
@@ -176,22 +168,15 @@ impl NewHostname {
     pub(super) fn is_new(&self) -> bool {
         self.records.values().all(|record| record.content == RecordContent::Nothing)
     }
-
-    pub(super) fn first_update(&self, rtype: RecordType) -> Option<FirstUpdate> {
-        self.records.get(&rtype).map(|record| record.first_update)
-    }
 }
 
 impl From<ZoneListing> for ZoneFacts {
     fn from(listing: ZoneListing) -> Self {
         let mut proxied_without_ipv4 = BTreeSet::new();
-        for records in listing.names.values() {
-            let is_proxied_ipv6 = |record: &Record| {
-                record.key.rtype == RecordType::Aaaa && record.attributes.proxied == Some(true)
-            };
-            if records.iter().all(is_proxied_ipv6) {
-                let addresses = records.iter().map(|record| record.content.parse::<IpAddr>());
-                proxied_without_ipv4.extend(addresses.flatten());
+        for records in listing.names.values().filter(|records| has_proxy(records)) {
+            let addresses = listing.final_addresses(records);
+            if addresses.iter().all(IpAddr::is_ipv6) {
+                proxied_without_ipv4.extend(addresses);
             }
         }
 
@@ -205,15 +190,5 @@ impl ZoneFacts {
     /// Whether any hostname has one of these addresses.
     pub(super) fn has_any(&self, addresses: &BTreeSet<IpAddr>) -> bool {
         !addresses.is_disjoint(&self.proxied) || !addresses.is_disjoint(&self.direct)
-    }
-}
-
-impl NewRecordFacts {
-    /// Whether it publishes a public address without the proxy, although the user has not asked for
-    /// that.
-    pub(super) fn may_reveal_address(&self, hostname: &NewHostname) -> bool {
-        self.first_update == FirstUpdate::CreatesDirectRecord
-            && !self.is_local
-            && !hostname.has_proxy_option
     }
 }

@@ -4,8 +4,8 @@
 use crate::add::account_search::with_parents;
 use crate::add::candidates::{address_types, has_only_ipv4};
 use crate::add::facts::{
-    AddFacts, FirstUpdate, ListingSubject, NewHostname, NewRecordFacts, RecordContent, TypeRequest,
-    UnreadZone, ZoneFacts,
+    AddFacts, ListingSubject, NewHostname, NewRecordFacts, RecordContent, TypeRequest, UnreadZone,
+    ZoneFacts,
 };
 use crate::add::{AddAudience, AddOptions};
 use crate::entries::{ConfigEntries, ConfigEntry};
@@ -20,16 +20,14 @@ use crate::{EditError, lookup, unlisted_names};
 use dynflare_command::detection::has_public_ipv6_interface;
 use dynflare_config::{Origin, RecordSelector, Settings};
 use dynflare_core::address::Family;
-use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
-use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
-use dynflare_engine::event::{ExistingValues, RecordEvent, RecordOutcome};
+use dynflare_engine::event::{ExistingValues, RecordEvent};
+use dynflare_engine::exposure::{PlannedRecord, parse_addresses};
 use dynflare_messages::explanation::fault_cause;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 use std::time::Duration;
 
 /// What the name servers return for the records of providers that cannot list them.
@@ -112,7 +110,6 @@ impl FactSources<'_> {
                 is_first_in_zone: !is_zone_used
                     && planned.clone().any(|event| has_public_address(event)),
                 type_request: self.type_request(&entry, named),
-                has_proxy_option: named.has_option("proxied"),
                 is_proxied: entry.record.attributes.proxied.unwrap_or(has_proxy),
                 records: planned
                     .map(|event| (event.key.rtype, record_facts(event, &in_dns)))
@@ -175,7 +172,7 @@ impl FactSources<'_> {
         let mut keys = BTreeSet::new();
         for hostname in hostnames {
             let may_reveal_address =
-                hostname.records.values().any(|record| record.may_reveal_address(hostname));
+                hostname.records.values().any(|record| record.first_update.may_reveal_address());
             let may_lose_ipv4 = self.options.audience == AddAudience::Person
                 && hostname.type_request == TypeRequest::Automatic
                 && hostname.is_proxied
@@ -266,8 +263,8 @@ fn record_facts(event: &RecordEvent, in_dns: &DnsAnswers) -> NewRecordFacts {
         existing: listed.map(|set| parse_addresses(&set.values)).unwrap_or_default(),
         desired: parse_addresses(event.desired_values()),
         has_public_address: has_public_address(event),
-        is_local: has_only_local_addresses(event.desired_values()),
-        first_update: first_update(event),
+        finds_no_address: event.outcome.is_not_agreed(),
+        first_update: PlannedRecord::of(event),
     }
 }
 
@@ -282,25 +279,4 @@ fn content(event: &RecordEvent, values: &[String]) -> RecordContent {
     } else {
         RecordContent::OtherAddress
     }
-}
-
-fn first_update(event: &RecordEvent) -> FirstUpdate {
-    let steps = match &event.outcome {
-        RecordOutcome::Pending(steps, _) => steps.changes(),
-        RecordOutcome::NotAgreed(_) => return FirstUpdate::FindsNoAddress,
-        _ => return FirstUpdate::Other,
-    };
-
-    for step in steps {
-        if let RecordChange::Create { attributes, .. } = step
-            && attributes.proxied != Some(true)
-        {
-            return FirstUpdate::CreatesDirectRecord;
-        }
-    }
-    FirstUpdate::Other
-}
-
-fn parse_addresses(values: &[String]) -> BTreeSet<IpAddr> {
-    values.iter().filter_map(|value| value.parse().ok()).collect()
 }

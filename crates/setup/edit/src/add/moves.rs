@@ -40,14 +40,14 @@ impl EntryMoves {
         }
     }
 
-    /// Adds the entry of a record. `given` are the options that the user has written.
-    pub(super) fn add(
-        &mut self,
-        record: &RecordSettings,
-        head: &EntryHead,
-        given: &EntryOptions,
-        was_proxied: bool,
-    ) {
+    /// Adds an entry that moves, and removes its records from their previous account.
+    pub(super) fn add(&mut self, entry: &NewEntry, head: &EntryHead, edit: &mut PreparedEdit) {
+        let record = &entry.moved[0];
+        let given = &entry.options;
+        let was_proxied =
+            edit.moved.get(entry.name()).into_iter().flatten().any(NameAnswer::is_proxied);
+        edit.removed.extend(entry.moved.iter().map(RecordSettings::account_rrset_key));
+
         let mut dropped = record.option_keys().collect_vec();
         dropped.retain(|key| !self.can_keep_option(record, key) && given.get(key).is_none());
         let mut options: EntryOptions =

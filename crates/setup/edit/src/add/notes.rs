@@ -1,7 +1,6 @@
 //! The wording of the notes and warnings of a [decision](crate::add::decision).
 
-use crate::add::aliases;
-use crate::add::decision::{AddDecision, AddNote, RefusedAlias, TypeLimit};
+use crate::add::decision::{AddDecision, AddNote, TypeLimit};
 use crate::add::facts::{ListingSubject, NewHostname, UnreadZone};
 use crate::entries::list_names;
 use crate::long_ttl::{LongTtl, MAX_USUAL_TTL};
@@ -9,12 +8,12 @@ use crate::prepared::PreparedEdit;
 use crate::unlisted_names::{self, UnlistedName};
 use crate::{EditError, nat_warning};
 use dynflare_config::RecordSelector;
-use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::quote;
 use dynflare_provider::NEW_RECORD_TTL;
+use dynflare_report::warning::{OptionPlace, explain_revealed, record_warning};
 use itertools::Itertools as _;
 
 /// Adds them to the edit. The user sees the warnings before the change, and the notes afterwards.
@@ -23,15 +22,14 @@ pub(super) fn add(decision: &AddDecision<'_>, edit: &mut PreparedEdit) -> Result
 
     for note in &decision.notes {
         match note {
-            AddNote::ReplacedAlias(alias, target) => edit.note(format!(
-                "{alias} is an alias (CNAME) of {target}, so Dynflare updates that hostname \
-                 instead, and both follow your IP address"
-            )),
             AddNote::OneType { limit, hostnames, can_add_other } => {
                 edit.note_all(one_type(*limit, hostnames, *can_add_other));
             }
             AddNote::ProxyTurnedOn(hostname) => edit.note(proxy_turned_on(&hostname.label)),
-            AddNote::RevealedAddress(names) => edit.warnings.push(revealed_address(names)),
+            AddNote::Revealed(revealed, names) => {
+                let text = explain_revealed(revealed, OptionPlace::Entry);
+                edit.warnings.push(record_warning(&list_names(names), &text.cause, text.hint));
+            }
             AddNote::UnreadZone(unread) => edit.warnings.push(unread_zone(unread)),
             AddNote::Unlisted(names) => {
                 let names = names.iter().copied().cloned().collect_vec();
@@ -51,16 +49,6 @@ pub(super) fn add(decision: &AddDecision<'_>, edit: &mut PreparedEdit) -> Result
     Ok(())
 }
 
-impl From<RefusedAlias> for EditError {
-    fn from(RefusedAlias { alias, target, leads_elsewhere }: RefusedAlias) -> Self {
-        if leads_elsewhere {
-            aliases::other_address_error(&alias, &target)
-        } else {
-            aliases::unknown_address_error(&alias, &target)
-        }
-    }
-}
-
 fn one_type(limit: TypeLimit, hostnames: &[&NewHostname], can_add_other: bool) -> Option<Hint> {
     let first = &hostnames.first()?.label;
     let family = limit.kept_type().family()?;
@@ -72,6 +60,7 @@ fn one_type(limit: TypeLimit, hostnames: &[&NewHostname], can_add_other: bool) -
         TypeLimit::BrokenIpv6 => "because IPv6 does not work here",
         TypeLimit::BehindCgnat => "because visitors cannot reach you over IPv4 behind CGNAT",
         TypeLimit::LikeProxiedName => "as for another of your proxied hostnames",
+        TypeLimit::HiddenIpv6 => "because IPv6 would reveal the address that the proxy hides",
     };
     let note = Hint::from(format!("only {family} is published for {names}, {reason}"));
     if !can_add_other {
@@ -94,16 +83,6 @@ fn proxy_turned_on(label: &str) -> Hint {
     );
     let command = format!("to turn it off, run `dynflare set {} proxied=false`", quote(label));
     Hint::from(note).and_command(command, HintAction::set(label, "proxied", "false"))
-}
-
-fn revealed_address(names: &[&DomainName]) -> Problem {
-    let title = format!(
-        "{} will make your IP address public, which Cloudflare's proxy hides for your other \
-         hostnames",
-        list_names(names)
-    );
-    let hint = "to keep it hidden, add the option `proxied=true`, which only works for websites";
-    Problem::warning(title).with_hint(hint)
 }
 
 fn unread_zone(UnreadZone { subject, cause }: &UnreadZone) -> Problem {

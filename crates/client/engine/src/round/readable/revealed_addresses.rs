@@ -1,152 +1,87 @@
-//! A user whose `example.org` is behind Cloudflare's proxy also lists `*.example.org`. The new
-//! record does not get the proxy by itself, so DNS shows the address that was hidden so far. The
-//! same happens to a new name below a proxied wildcard, because the first record of a name hides
-//! the wildcard (RFC 4592 §2.2.1).
+//! Finds the new records of a round that [reveal an address](crate::exposure).
 //!
 //! This is only a warning. The zone is listed after the writes and only for such a new record, and
 //! a failure is ignored. The wildcards of apps are read earlier, in `apps.rs`.
 
-use crate::event::{ProviderFacts, RecordEvent, RecordOutcome};
+use crate::event::{ProviderFacts, RecordEvent};
+use crate::exposure::{Exposure, PlannedRecord, find_exposures};
 use crate::round::isolation::isolate;
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone, plain_record};
 use crate::round::record::{RecordEvents, RoundRecord};
-use crate::zone_listing::{ZoneListing, has_proxy};
-use dynflare_core::dns_finding::has_only_local_addresses;
-use dynflare_core::name::DomainName;
-use dynflare_core::plan::RecordChange;
-use dynflare_core::record::RrSetKey;
+use crate::zone_listing::ZoneListing;
+use dynflare_core::address::Family;
+use dynflare_core::record::{Record, RrSetKey};
 use dynflare_provider::RecordFilter;
 use dynflare_provider::registry::AttributeKind;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// Notes in the events of new direct records which proxied hostname has hidden their address.
 pub(super) async fn note_revealed_addresses(
     zone: &ReadableZone<'_>,
     events: &mut RecordEvents<'_>,
 ) {
-    // A task compares whole names itself, before it changes anything.
+    // A task asks the same question itself, before it changes anything.
     if !zone.has_attribute(AttributeKind::Proxied) || zone.context.round.state.is_for_task {
         return;
     }
-
-    let unasked = unasked_direct_records(events);
-    if unasked.is_empty() {
+    if !events.iter().any(|(record, event)| planned(*record, event).may_reveal_address()) {
         return;
     }
-    let Some(mut listing) = list_without_new_records(zone, events).await else { return };
 
-    let mut revealed = BTreeMap::new();
-    for record in &unasked {
-        if !record.template.is_for_service()
-            && !listing.names.contains_key(record.name())
-            && let Some(wildcard) = listing.proxied_wildcard_for(record.name())
-        {
-            revealed.insert(*record, wildcard.clone());
-        }
-    }
+    let records: Vec<_> = events.iter().map(|(record, event)| planned(*record, event)).collect();
+    let Some(listing) = list_before_new_records(zone, &records).await else { return };
+    let exposures = find_exposures(&listing, &records);
 
-    // The proxied hostname may only get the address in this round, too.
-    for (_, event) in events.iter().filter(|(record, _)| !unasked.contains(record)) {
-        add_new_values(&mut listing, event);
-    }
-    let hidden = listing.hidden_addresses();
-    for record in &unasked {
-        let is_proxied = listing.names.get(record.name()).is_some_and(|records| has_proxy(records));
-        let mut addresses = created_values(&events[record]).filter_map(|value| value.parse().ok());
-        if !is_proxied && let Some(name) = addresses.find_map(|address| hidden.get(&address)) {
-            revealed.entry(*record).or_insert_with(|| (*name).clone());
-        }
-    }
-
-    for (record, name) in revealed {
-        if let Some(event) = events.get_mut(&record)
+    for ((record, event), planned) in events.iter_mut().zip(&records) {
+        let revealed = match exposures.get(&planned.name) {
+            Some(Exposure::Hidden(revealed)) => revealed,
+            Some(Exposure::BehindWildcard(revealed)) if !record.template.is_for_service() => {
+                revealed
+            }
+            _ => continue,
+        };
+        if planned.may_reveal_address()
             && let ProviderFacts::Readable(facts) = &mut event.provider
         {
-            facts.bypassed_proxy.get_or_insert(name);
+            facts.revealed_address.get_or_insert_with(|| revealed.clone());
         }
     }
 }
 
-/// The records that are created with a public address and without the proxy, although the user has
-/// not asked for that.
-fn unasked_direct_records<'a>(events: &RecordEvents<'a>) -> BTreeSet<RoundRecord<'a>> {
-    let new_records = || events.iter().filter(|(_, event)| created_values(event).next().is_some());
-    let chosen: BTreeSet<&DomainName> = new_records()
-        .filter(|(_, event)| proxy_choice(event).is_some())
-        .map(|(_, event)| &event.key.name)
-        .collect();
-
-    let mut unasked = BTreeSet::new();
-    for (record, event) in new_records() {
-        let is_public = !has_only_local_addresses(event.desired_values());
-        let is_direct = !chosen.contains(&event.key.name);
-        if is_public && is_direct && !was_just_deleted(*record) {
-            unasked.insert(*record);
-        }
-    }
-    unasked
+/// A record that only returns, such as an AAAA record after an outage of IPv6, is not new.
+fn planned(record: RoundRecord, event: &RecordEvent) -> PlannedRecord {
+    let mut planned = PlannedRecord::of(event);
+    planned.is_new = planned.is_new && !was_just_deleted(record);
+    planned
 }
 
-/// Whether the record only returns, such as an AAAA record after an outage of IPv6.
 fn was_just_deleted(record: RoundRecord) -> bool {
     let state = record.state();
     let mut changes = state.changes(&record.account_rrset_key()).iter();
     changes.any(|change| change.to.is_empty() && !change.from.is_empty())
 }
 
-async fn list_without_new_records(
+/// Lists the zone, and takes back what the round has written to its new records.
+async fn list_before_new_records(
     zone: &ReadableZone<'_>,
-    events: &RecordEvents<'_>,
+    planned: &[PlannedRecord],
 ) -> Option<ZoneListing> {
     let ReadableAdapter::Records(adapter) = zone.adapter else { return None };
     let request = async { adapter.list_records(&zone.identity, RecordFilter::All).await };
     let mut records = isolate(request).await.flatten().ok()?;
 
-    let mut created: BTreeSet<(&RrSetKey, &str)> = BTreeSet::new();
-    for event in events.values() {
-        created.extend(created_values(event).map(|value| (&event.key, value)));
-    }
-    records.retain(|record| !created.contains(&(&record.key, record.content.as_str())));
-    Some(ZoneListing::new(&zone.account, &zone.identity.name, records))
-}
-
-/// Adds the values that a record gets in this round. In a plan, the provider does not have them.
-fn add_new_values(listing: &mut ZoneListing, event: &RecordEvent) {
-    if changes(event).is_empty() {
-        return;
+    let mut written = BTreeSet::new();
+    for new in planned.iter().filter(|record| record.is_new) {
+        written.extend(new.addresses.iter().map(|address| (&new.name, *address)));
+        for address in &new.replaced {
+            let key = RrSetKey { name: new.name.clone(), rtype: Family::of(*address).into() };
+            records.push(plain_record(&key, &address.to_string()));
+        }
     }
 
-    for value in event.desired_values() {
-        let mut record = plain_record(&event.key, value);
-        record.attributes.proxied = proxy_choice(event);
-        listing.insert(record);
-    }
-}
-
-/// The changes that were made or are planned.
-fn changes(event: &RecordEvent) -> &[RecordChange] {
-    match &event.outcome {
-        RecordOutcome::Changed(steps, _) | RecordOutcome::Pending(steps, _) => steps.changes(),
-        _ => &[],
-    }
-}
-
-/// The addresses among them that get a new record.
-fn created_values(event: &RecordEvent) -> impl Iterator<Item = &str> {
-    changes(event).iter().filter_map(|change| match change {
-        RecordChange::Create { content, .. } if event.is_address() => Some(content.as_str()),
-        _ => None,
-    })
-}
-
-/// Whether the record gets the proxy. `None` unless it does, or the user has turned that off.
-fn proxy_choice(event: &RecordEvent) -> Option<bool> {
-    let is_proxied = |change: &RecordChange| match change {
-        RecordChange::Create { attributes, .. } => attributes.proxied == Some(true),
-        _ => false,
+    let is_written = |record: &Record| {
+        record.content.parse().is_ok_and(|address| written.contains(&(&record.key.name, address)))
     };
-    if changes(event).iter().any(is_proxied) {
-        return Some(true);
-    }
-    event.desired.as_ref()?.attributes.proxied
+    records.retain(|record| !is_written(record));
+    Some(ZoneListing::new(&zone.account, &zone.identity.name, records))
 }

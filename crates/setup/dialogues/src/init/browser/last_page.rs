@@ -115,6 +115,7 @@ impl LastPage<'_> {
 
         let fields = html! {
             h2 { "Changes to your records" }
+            (zone_fields::explanations(edit))
             @match planned {
                 Ok(planned) => {
                     (layout::preview(planned))
@@ -152,7 +153,7 @@ impl LastPage<'_> {
                     }
                 }
             }
-            button.primary { "Save" }
+            div.buttons { (zone_fields::submit_buttons(Some(&addition.questions), "Save")) }
         };
         page.respond("Check and save", problems, &page.form(&fields))
     }

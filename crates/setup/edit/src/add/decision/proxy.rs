@@ -2,35 +2,71 @@
 //! The new record would make the address public, which cannot be undone.
 //!
 //! A person is therefore asked whether the new hostname should use the proxy too, and a script gets
-//! a warning.
+//! a warning. [`find_exposures`] decides which hostnames this concerns, as it does for each update.
 
-use crate::add::decision::{AddDecision, AddNote, DecidedEntry, ProxyDecision};
-use crate::add::facts::{AddFacts, NewHostname, NewRecordFacts, ZoneFacts};
+use crate::add::decision::{AddDecision, AddNote, DecidedEntry, ProxyDecision, TypeLimit};
+use crate::add::facts::{AddFacts, TypeRequest};
 use crate::add::questions::{AddAnswers, ProxyQuestion};
-use dynflare_core::address::Family;
+use crate::zone_listing::ZoneListing;
+use dynflare_core::dns_finding::is_local_address;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::RecordType;
+use dynflare_engine::exposure::{Exposure, RevealedAddress, find_exposures};
 use itertools::Itertools as _;
-use std::collections::BTreeSet;
-use std::net::IpAddr;
+use std::collections::BTreeMap;
+
+/// The revealing hostnames, each with its zone.
+type RevealingNames<'f> = BTreeMap<&'f DomainName, (RevealedAddress, &'f ZoneListing)>;
 
 /// Adds a question for each revealing hostname. It gets the proxy unless the user has declined.
-pub(super) fn ask(decision: &mut AddDecision<'_>, facts: &AddFacts, answers: Option<&AddAnswers>) {
-    let mut questions = Vec::new();
-    for (entry, zone) in new_direct_hostnames(&decision.entries, facts) {
-        let name = &entry.hostname.name;
-        if is_address_hidden(entry, zone, facts) || zone.listing.wildcard_leads_to_proxy(name) {
-            questions.push(ProxyQuestion { zone: zone.listing.zone.clone(), name: name.clone() });
-        }
-    }
-    decision.questions.proxies = questions.into_iter().unique_by(|one| one.name.clone()).collect();
+pub(super) fn ask<'f>(
+    decision: &mut AddDecision<'f>,
+    facts: &'f AddFacts,
+    answers: Option<&AddAnswers>,
+) {
+    limit_local_hostnames(&mut decision.entries, facts);
+    let revealing = find_revealing(&decision.entries, facts);
+    let mut warned = RevealingNames::new();
 
     // The proxy applies to a whole hostname, which can have one entry for each type.
-    let asked: BTreeSet<_> = decision.questions.proxies.iter().map(|one| &one.name).collect();
-    for entry in &mut decision.entries {
+    for entry in decision.entries.iter_mut().filter(|one| facts.zone_of(one.hostname).is_some()) {
         let name = &entry.hostname.name;
-        if asked.contains(name) && facts.zone_of(entry.hostname).is_some() {
+        let Some((revealed, listing)) = revealing.get(name) else { continue };
+        let mut existing = listing.names.get(name).into_iter().flatten();
+        let keeps_other_record = existing.any(|record| !entry.types.contains(&record.key.rtype));
+
+        if revealed.has_local_address || keeps_other_record {
+            entry.proxy = ProxyDecision::Unsuitable;
+            warned.insert(name, revealing[name].clone());
+        } else {
             let is_declined = answers.is_some_and(|answers| answers.without_proxy.contains(name));
             entry.proxy = if is_declined { ProxyDecision::Declined } else { ProxyDecision::On };
+            let question = ProxyQuestion { zone: listing.zone.clone(), name: name.clone() };
+            decision.questions.proxies.push(question);
+        }
+    }
+
+    let questions = &mut decision.questions.proxies;
+    *questions = questions.drain(..).unique_by(|question| question.name.clone()).collect();
+    add_warnings(decision, warned);
+}
+
+/// A LAN interface can also have a public IPv6 address. Cloudflare cannot proxy such a hostname, so
+/// it only gets its A record if the connection is hidden, even if only IPv4 is behind the proxy.
+fn limit_local_hostnames<'f>(entries: &mut [DecidedEntry<'f>], facts: &'f AddFacts) {
+    // Another new hostname may also be about to put the IPv6 address behind the proxy.
+    let is_connection_hidden = facts.hides_everywhere(&facts.addresses.current)
+        || !find_revealing(entries, facts).is_empty();
+
+    for entry in entries.iter_mut().filter(|one| facts.zone_of(one.hostname).is_some()) {
+        let hostname = entry.hostname;
+        let ipv4 = hostname.records.get(&RecordType::A);
+        if ipv4.is_some_and(|record| record.desired.iter().copied().any(is_local_address))
+            && hostname.type_request == TypeRequest::Automatic
+            && entry.may_reveal_address()
+            && is_connection_hidden
+        {
+            entry.limit_to(Some(TypeLimit::HiddenIpv6));
         }
     }
 }
@@ -42,72 +78,47 @@ pub(super) fn note_result(decision: &mut AddDecision<'_>) {
     decision.notes.extend(hostnames.map(AddNote::ProxyTurnedOn));
 }
 
-/// Adds the warning for a script.
-pub(super) fn warn(decision: &mut AddDecision<'_>, facts: &AddFacts) {
-    let mut names = Vec::new();
-    for (entry, zone) in new_direct_hostnames(&decision.entries, facts) {
-        // The plan has its own warning for a hostname that leaves a proxied wildcard.
+/// Adds the warnings for a script.
+pub(super) fn warn<'f>(decision: &mut AddDecision<'f>, facts: &'f AddFacts) {
+    add_warnings(decision, find_revealing(&decision.entries, facts));
+}
+
+fn add_warnings<'f>(decision: &mut AddDecision<'f>, revealing: RevealingNames<'f>) {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for (name, (revealed, listing)) in revealing {
+        // The plan has its own warning for a hostname that loses the proxy of a wildcard.
+        if listing.names.contains_key(name) || !listing.has_proxied_wildcard_for(name) {
+            groups.entry(revealed).or_default().push(name);
+        }
+    }
+    decision.notes.extend(groups.into_iter().map(|(one, names)| AddNote::Revealed(one, names)));
+}
+
+/// If the zone of a hostname does not have its connection at all, the other zones count.
+fn find_revealing<'f>(entries: &[DecidedEntry<'f>], facts: &'f AddFacts) -> RevealingNames<'f> {
+    let listed = || entries.iter().filter_map(|one| Some((one, facts.zone_of(one.hostname)?)));
+    let records = listed().flat_map(|(entry, _)| entry.records());
+    let planned = records.map(|record| record.first_update.clone()).collect_vec();
+
+    let listings = facts.zones.iter().map(|zone| &zone.listing);
+    let by_zone: BTreeMap<_, _> =
+        listings.map(|one| ((&one.account, &one.zone), find_exposures(one, &planned))).collect();
+
+    let mut revealing = RevealingNames::new();
+    for (entry, zone) in listed() {
         let name = &entry.hostname.name;
-        if is_address_hidden(entry, zone, facts) && !zone.listing.has_proxied_wildcard_for(name) {
-            names.push(name);
+        let listing = &zone.listing;
+        let mut all = by_zone.values().filter_map(|exposures| exposures.get(name));
+
+        let exposure = match by_zone[&(&listing.account, &listing.zone)].get(name) {
+            Some(Exposure::Absent) if !all.clone().contains(&Exposure::Public) => {
+                all.find(|exposure| **exposure != Exposure::Absent)
+            }
+            own => own,
+        };
+        if let Some(Exposure::Hidden(revealed) | Exposure::BehindWildcard(revealed)) = exposure {
+            revealing.insert(name, (revealed.clone(), listing));
         }
     }
-
-    if !names.is_empty() {
-        decision.notes.push(AddNote::RevealedAddress(names));
-    }
-}
-
-/// The entries that create a hostname with a public address and without the proxy, each with its
-/// zone.
-fn new_direct_hostnames<'a, 'f>(
-    entries: &'a [DecidedEntry<'f>],
-    facts: &'a AddFacts,
-) -> Vec<(&'a DecidedEntry<'f>, &'a ZoneFacts)> {
-    // A LAN interface can also have a public IPv6 address, but the proxy applies to both types.
-    let local = entries.iter().filter(|entry| entry.records().any(|record| record.is_local));
-    let local_names: BTreeSet<&DomainName> = local.map(|entry| &entry.hostname.name).collect();
-
-    let mut found = Vec::new();
-    for entry in entries.iter().filter(|entry| entry.may_reveal_address()) {
-        let name = &entry.hostname.name;
-        if let Some(zone) = facts.zone_of(entry.hostname)
-            && !zone.listing.names.contains_key(name)
-            && !local_names.contains(name)
-        {
-            found.push((entry, zone));
-        }
-    }
-    found
-}
-
-/// Whether the connection to which the entry leads only appears behind the proxy: in its own zone,
-/// or else in the other ones.
-fn is_address_hidden(entry: &DecidedEntry<'_>, zone: &ZoneFacts, facts: &AddFacts) -> bool {
-    let mut revealing = entry.records().filter(|record| record.may_reveal_address(entry.hostname));
-    revealing.any(|record| {
-        let own = addresses_of_connection(record, entry.hostname, facts);
-        if zone.has_any(&own) {
-            own.is_disjoint(&zone.direct)
-        } else {
-            facts.hides_everywhere(&own)
-        }
-    })
-}
-
-/// The addresses that a zone may have for the connection to which this record leads. A hostname with
-/// both types counts as public once either address is, because its owner does not hide the home.
-fn addresses_of_connection(
-    record: &NewRecordFacts,
-    hostname: &NewHostname,
-    facts: &AddFacts,
-) -> BTreeSet<IpAddr> {
-    let mut addresses = record.desired.clone();
-    if record.has_public_address {
-        addresses.extend(&facts.addresses.current);
-        addresses.extend(&facts.addresses.previous);
-    }
-
-    addresses.retain(|address| hostname.records.contains_key(&Family::of(*address).into()));
-    addresses
+    revealing
 }

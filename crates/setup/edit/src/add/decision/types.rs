@@ -5,7 +5,7 @@
 //! and works. An existing A record is therefore always updated, and only a new one is left out.
 
 use crate::add::AddAudience;
-use crate::add::facts::{AddFacts, FirstUpdate, NewHostname, RecordContent, TypeRequest};
+use crate::add::facts::{AddFacts, NewHostname, RecordContent, TypeRequest};
 use dynflare_core::record::RecordType;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -26,13 +26,15 @@ pub(in crate::add) enum TypeLimit {
     /// Another proxied hostname only has our IPv6 address, and the zone has our IPv4 address
     /// nowhere. The user probably knows about a CGNAT that the router does not report.
     LikeProxiedName,
+    /// The hostname is for the LAN, and its public IPv6 address would reveal what the proxy hides.
+    HiddenIpv6,
 }
 
 impl TypeLimit {
     pub(in crate::add) fn kept_type(self) -> RecordType {
         match self {
             Self::AsBefore(rtype) => rtype,
-            Self::LikeOtherNames | Self::BrokenIpv6 => RecordType::A,
+            Self::LikeOtherNames | Self::BrokenIpv6 | Self::HiddenIpv6 => RecordType::A,
             Self::BehindCgnat | Self::LikeProxiedName => RecordType::Aaaa,
         }
     }
@@ -99,6 +101,7 @@ pub(super) fn could_have_both(hostname: &NewHostname, facts: &AddFacts) -> bool 
 
 fn for_existing_records(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimit> {
     use RecordContent::{Nothing, OtherAddress, OwnAddress};
+    use RecordType::{A, Aaaa};
 
     let ipv6 = public_ipv6(hostname, facts);
     let needs_ipv6 = facts.is_behind_cgnat() && !ipv6.is_empty();
@@ -106,12 +109,17 @@ fn for_existing_records(hostname: &NewHostname, facts: &AddFacts) -> Option<Type
     let can_gain_ipv6 =
         !hostname.is_proxied && !facts.hides_everywhere(&ipv6) && !facts.is_zone_unread(hostname);
 
-    match (hostname.content(RecordType::A), hostname.content(RecordType::Aaaa)) {
+    // An outdated record is the usual state after the user's previous client has stopped.
+    let suffices = |rtype| !hostname.records[&rtype].desired.is_empty() && !facts.is_behind_cgnat();
+
+    match (hostname.content(A), hostname.content(Aaaa)) {
         // Duck DNS gives each new hostname an A record, so this need not be the user's choice.
         (OwnAddress, Nothing) if needs_ipv6 && can_gain_ipv6 => None,
-        (OwnAddress, Nothing) => Some(TypeLimit::AsBefore(RecordType::A)),
-        (Nothing, OwnAddress) => Some(TypeLimit::AsBefore(RecordType::Aaaa)),
+        (OwnAddress, Nothing) => Some(TypeLimit::AsBefore(A)),
+        (Nothing, OwnAddress) => Some(TypeLimit::AsBefore(Aaaa)),
         (Nothing, OtherAddress) if needs_ipv6 => Some(TypeLimit::BehindCgnat),
+        (OtherAddress, Nothing) if suffices(A) => Some(TypeLimit::AsBefore(A)),
+        (Nothing, OtherAddress) if suffices(Aaaa) => Some(TypeLimit::AsBefore(Aaaa)),
         _ => None,
     }
 }
@@ -127,8 +135,6 @@ fn public_ipv6(hostname: &NewHostname, facts: &AddFacts) -> BTreeSet<IpAddr> {
 
 /// If the IPv4 address is unknown too, the machine is probably just offline.
 fn has_broken_ipv6(hostname: &NewHostname) -> bool {
-    let has_ipv4 = hostname
-        .first_update(RecordType::A)
-        .is_some_and(|update| update != FirstUpdate::FindsNoAddress);
-    has_ipv4 && hostname.first_update(RecordType::Aaaa) == Some(FirstUpdate::FindsNoAddress)
+    let fails = |rtype| hostname.records.get(&rtype).map(|record| record.finds_no_address);
+    fails(RecordType::A) == Some(false) && fails(RecordType::Aaaa) == Some(true)
 }

@@ -1,6 +1,7 @@
 //! Stores the decision about an app's record in the saved state and in its event.
 
 use crate::event::{AppFinding, ProviderFacts, RecordEvent};
+use crate::exposure::RevealedAddress;
 use crate::round::readable::saved_results;
 use crate::round::record::RoundRecord;
 use dynflare_core::app_names::{AppAddress, AppDecision, AppRules, AppTreatment, WildcardProxy};
@@ -49,7 +50,9 @@ impl AdmittedApp {
         let has_proxy = event.is_proxied() == Some(true);
         if let ProviderFacts::Readable(facts) = &mut event.provider {
             facts.app_finding = self.finding;
-            facts.bypassed_proxy = self.lost_proxy.filter(|_| !has_proxy);
+            let lost_proxy = self.lost_proxy.filter(|_| !has_proxy);
+            facts.revealed_address = lost_proxy
+                .map(|proxied_name| RevealedAddress { proxied_name, has_local_address: false });
         }
     }
 }

@@ -3,7 +3,7 @@
 
 use crate::add::decision::{AddDecision, ProxyDecision};
 use crate::add::facts::{
-    AddFacts, FirstUpdate, NewHostname, NewRecordFacts, RecordContent, TypeRequest, ZoneFacts,
+    AddFacts, NewHostname, NewRecordFacts, RecordContent, TypeRequest, ZoneFacts,
 };
 use crate::file_edit::tests::draft;
 use crate::name_answer::ADDRESS_TYPES;
@@ -15,9 +15,11 @@ use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::exposure::PlannedRecord;
 use dynflare_report::nat::{NatObservation, NatReport};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::home_zones::{self, ZONES, full_name, value, zone_of};
+use dynflare_testkit::ordinary_homes::LAN_LABEL;
 use futures_util::FutureExt as _;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,7 +48,8 @@ impl Home {
         let hostnames = typed.split(' ').map(|label| self.hostname(label)).collect_vec();
 
         let mut addresses = OwnAddresses::default();
-        for record in hostnames.iter().flat_map(|hostname| hostname.records.values()) {
+        let records = hostnames.iter().flat_map(|hostname| hostname.records.values());
+        for record in records.filter(|record| record.has_public_address) {
             addresses.current.extend(&record.desired);
             if record.content == RecordContent::OtherAddress && !record.desired.is_empty() {
                 addresses.previous.extend(&record.existing);
@@ -89,6 +92,7 @@ impl Home {
         let proxied = gets_proxy || self.is_proxied(name.as_str());
         for rtype in types {
             let content = match rtype {
+                RecordType::A if name.as_str() == full_name(LAN_LABEL) => value("LAN"),
                 RecordType::A => value("44"),
                 _ if self.has_ipv6 => value("66"),
                 _ => continue,
@@ -118,7 +122,6 @@ impl Home {
             zone: zone_of(&name).map(parse_name),
             is_first_in_zone: true,
             type_request: TypeRequest::Automatic,
-            has_proxy_option: false,
             records: ADDRESS_TYPES.map(|rtype| (rtype, self.record_facts(&name, rtype))).into(),
             label: name,
         }
@@ -127,7 +130,9 @@ impl Home {
     fn record_facts(&self, name: &str, rtype: RecordType) -> NewRecordFacts {
         let own = self.records.iter().filter(|one| one.name == name && one.rtype == rtype.as_str());
         let existing: BTreeSet<_> = own.map(|record| parse_address(&record.content)).collect();
+        let is_for_lan = name == full_name(LAN_LABEL);
         let desired: BTreeSet<_> = match rtype {
+            RecordType::A if is_for_lan => [parse_address(value("LAN"))].into(),
             RecordType::A => [parse_address(value("4"))].into(),
             _ if self.has_ipv6 => [parse_address(value("6"))].into(),
             _ => BTreeSet::new(),
@@ -141,18 +146,21 @@ impl Home {
             RecordContent::OwnAddress
         };
         let is_created = existing.is_empty() && !desired.is_empty();
-        let first_update = if is_created && !self.is_proxied(name) {
-            FirstUpdate::CreatesDirectRecord
-        } else {
-            FirstUpdate::Other
+        let replaced = if desired.is_empty() { BTreeSet::new() } else { &existing - &desired };
+        let first_update = PlannedRecord {
+            name: parse_name(name),
+            addresses: desired.clone(),
+            is_new: is_created || replaced.contains(&parse_address(value("LAN"))),
+            replaced,
+            proxy: (is_created && self.is_proxied(name)).then_some(true),
         };
 
         NewRecordFacts {
             content,
             existing,
             desired,
-            has_public_address: true,
-            is_local: false,
+            has_public_address: !is_for_lan,
+            finds_no_address: false,
             first_update,
         }
     }

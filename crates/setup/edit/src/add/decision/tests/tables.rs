@@ -26,14 +26,20 @@ home=6                         | home   |           | home=66
 app=TUNNEL+ nas=LAN shop=VPS+  | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS+
 @=4 mail=4                     | home   | y/n       | @=44 home=44,66 mail=44
 @=4 mail=4 nas=6               | @      | y/n       | @=44 mail=44 nas=66
-@=OLD4 mail=OLD4 shop=VPS      | @      | y/n       | @=44,66 mail=44 shop=VPS
+@=OLD4 mail=OLD4 shop=VPS      | @      | y/n       | @=44 mail=44 shop=VPS
 @=4 mail=4 www=>@              | www    | Y/n       | @=44 mail=44 www=>@
 @.net=4 www=>@.net             | www    |           | @.net=44 www=>@.net
 @=4 @.net=4                    | @      | y/n       | @=44 @.net=44
 @.net=4+                       | vpn    | y/n proxy | @.net=44+ vpn=44+,66+
 @=6+                           | new    | y/n proxy | @=66+ new=66+
 @=6+ mail=4+                   | new    | y/n proxy | @=66+ mail=44+ new=44+,66+
-home=OLD6                      | home   |           | home=44,66
+home=OLD6                      | home   |           | home=66
+*=>gw+ gw=6                    | new    | y/n proxy | *=>gw+ gw=66 new=66+
+@=4+,6+                        | lan    |           | @=4+,6+ lan=LAN
+@=4+                           | @ lan  |           | @=44+ lan=LAN
+@=4+,6+ vpn=4,6                | lan    |           | @=4+,6+ lan=66,LAN vpn=4,6
+@=4+ nas=LAN                   | nas    | y/n proxy | @=44+ nas=44+
+@=4+ nas=LAN shop=VPS          | new    | y/n proxy | @=44+ nas=LAN new=44+,66+ shop=VPS
 @=4,6 a=4,6 b=4,6 c=4+,6+      | @      | Y/n       | @=44,66 a=44,66 b=44,66 c=44+,66+
 ";
 
@@ -44,6 +50,7 @@ home=4+                        | home   |           | home=44+
 home=4 www=6+                  | home   | y/N       | home=44 www=6+
 home=4,6                       | home   |           | home=44,66
 home=OLD4,6                    | home   |           | home=44,66
+home=OLD4                      | home   |           | home=44,66
 home=OLD6+                     | home   |           | home=66+
 @=4 mail=4                     | @      | y/N       | @=44,66 mail=4
 *=VPS+                         | new    | proxy     | *=VPS+ new=66+
@@ -156,9 +163,29 @@ fn a_hostname_only_leaves_a_wildcard_silently_if_it_keeps_all_addresses() {
 
 #[test]
 fn a_script_is_warned_about_a_revealed_address() {
-    let facts = Home::new("@=4+").facts("vpn");
-    let notes = decide(&facts, AddAudience::Script, None).expect("accepted").notes;
-    assert!(notes.iter().any(|note| matches!(note, AddNote::RevealedAddress(_))));
+    for (zone, typed, expected) in [
+        ("@=4+", "vpn", true),
+        ("@=4+,6+", "lan", true),
+        ("@=4+,6+ vpn=4", "vpn", false),
+        ("@=OLD4+ mail=OLD4", "@ vpn", false),
+    ] {
+        let facts = Home::new(zone).facts(typed);
+        let notes = decide(&facts, AddAudience::Script, None).expect("accepted").notes;
+        let is_warned = notes.iter().any(|note| matches!(note, AddNote::Revealed(..)));
+        assert_eq!(is_warned, expected, "{zone}");
+    }
+}
+
+#[test]
+fn a_hostname_that_shows_our_ipv4_address_gains_ipv6_without_a_warning() {
+    for (zone, expected) in [("@=4+,6+ vpn=4", false), ("@=4+,6+ vpn=VPS", true)] {
+        let mut facts = Home::new(zone).facts("vpn");
+        facts.hostnames[0].records.remove(&RecordType::A);
+
+        let decision = decide(&facts, AddAudience::Person, None).expect("accepted");
+        let is_warned = decision.notes.iter().any(|note| matches!(note, AddNote::Revealed(..)));
+        assert_eq!((is_warned, decision.questions.proxies.len()), (expected, 0), "{zone}");
+    }
 }
 
 #[test]

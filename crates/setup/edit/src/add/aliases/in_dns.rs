@@ -1,10 +1,7 @@
-//! A user may add `www.example.org`, although it is an alias (CNAME) of a name that Dynflare
-//! already updates. The alias needs no record of its own.
-//!
-//! This module recognizes that in DNS, so that the user is not asked for the credentials of another
-//! provider. If a person has typed both names, the alias is left out with a note. For a provider
-//! that can list its records, [`aliases`](crate::add::aliases) does more.
+//! Recognizes aliases in DNS, if no provider can be asked: the hostname has no account yet, or its
+//! provider cannot list its records. DNS only shows whether an alias is needless.
 
+use crate::add::aliases::note_left_out;
 use crate::add::candidates::EntryCandidate;
 use crate::add::{AddAudience, AddOptions, NewEntry};
 use crate::name_answer::{MAX_ALIAS_CHAIN, look_up};
@@ -13,11 +10,8 @@ use crate::{EditError, lookup};
 use dynflare_config::Settings;
 use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
-use dynflare_core::plan::PlanRefusal;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_engine::confirm::Confirmer;
-use dynflare_engine::event::{RecordEvent, RecordOutcome};
-use dynflare_messages::problem::Problem;
 use dynflare_provider::alias_hint;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,9 +25,9 @@ const DNS_TIME: Duration = Duration::from_secs(2);
 /// The target of each alias.
 type Aliases = BTreeMap<DomainName, DomainName>;
 
-/// Handles the entries without an account that already follow a name of the draft. Such an entry is
-/// an error, unless it can be left out.
-pub(super) async fn check_pending(
+/// Handles the entries without an account that already follow a name of the draft, so that the user
+/// is not asked for further credentials. Such an entry is an error, unless it can be left out.
+pub(in crate::add) async fn check_pending(
     entries: &mut Vec<NewEntry>,
     edit: &mut PreparedEdit,
     options: &AddOptions,
@@ -87,28 +81,6 @@ pub(super) async fn leave_out_aliases(
     !needless.is_empty()
 }
 
-/// The note about an alias that needs no entry.
-pub(super) fn left_out_note(name: &DomainName, target: &DomainName) -> String {
-    format!(
-        "{name} was left out, because it is an alias (CNAME) of {target}, and gets the same IP \
-         address"
-    )
-}
-
-/// The warnings for a script that saves aliases. `events` are the planned updates.
-pub(super) fn alias_warnings(events: &[RecordEvent]) -> Vec<Problem> {
-    let mut warnings = BTreeMap::new();
-    for event in events.iter().filter(|event| event.is_address()) {
-        if let RecordOutcome::Refused(PlanRefusal::Cname(target)) = &event.outcome {
-            let name = &event.key.name;
-            let title = format!("{name} cannot be updated, because it is an alias (CNAME)");
-            let hint = alias_hint::for_target(&target.content);
-            warnings.insert(name, Problem::warning(title).with_optional_hint(hint));
-        }
-    }
-    warnings.into_values().collect()
-}
-
 /// Returns the aliases that lead to a typed hostname, and adds a note about each.
 fn note_needless(
     aliases: &Aliases,
@@ -122,7 +94,7 @@ fn note_needless(
         let mut chain = successors(Some(target), |link| aliases.get(*link)).take(MAX_ALIAS_CHAIN);
         let end = chain.find(|link| !aliases.contains_key(*link));
         if end.is_some_and(|end| typed.contains(end.as_str())) {
-            edit.note(left_out_note(name, target));
+            note_left_out(name, target, edit);
             needless.insert(name.clone());
         }
     }
