@@ -166,6 +166,7 @@ async fn examine(
     let events = edit.plan_in_advance(&settings).await?;
     let sources = FactSources { edit, events: &events, options, settings: &settings, before };
     addition.facts = Box::pin(sources.gather(nat_check)).await?;
+    edit.note_all(notes::incomplete_search(&addition.facts.further_zones, &settings.cleaner()));
 
     let decision = decide(&addition.facts, options.audience, None).map_err(EditError::from)?;
 

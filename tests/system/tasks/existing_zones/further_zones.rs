@@ -59,7 +59,8 @@ async fn no_zone_is_searched_if_the_user_names_one_or_there_are_more_than_ten() 
     owner.talk(&owner.init_line("example.org"), &[(OPEN_OFFER, "n")], 0).await;
 
     add_zone(&owner, "eleventh.example", "active");
-    owner.talk(&owner.init_line("example.org"), &[], 0).await;
+    let shown = owner.talk(&owner.init_line("example.org"), &[], 0).await;
+    assert!(shown.contains("note: your other domains were not searched"), "{shown}");
 }
 
 #[dynflare_testkit::test]

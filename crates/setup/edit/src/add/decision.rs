@@ -15,9 +15,7 @@ mod types;
 
 use crate::add::AddAudience;
 use crate::add::aliases::{AliasRefusal, RefusedAlias};
-use crate::add::facts::{
-    AddFacts, ListingSubject, NewHostname, NewRecordFacts, RecordContent, UnreadZone,
-};
+use crate::add::facts::{AddFacts, NewHostname, NewRecordFacts, RecordContent};
 use crate::add::questions::{AddAnswers, AddQuestions};
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
@@ -75,7 +73,8 @@ pub(super) enum AddNote<'f> {
     ProxyTurnedOn(&'f NewHostname),
     /// These hostnames make a hidden address public, and the user is not asked.
     Revealed(RevealedAddress, Vec<&'f DomainName>),
-    UnreadZone(&'f UnreadZone),
+    /// This zone could not be listed, for this reason.
+    UnreadZone(&'f DomainName, &'f str),
     /// These hostnames have one of our addresses, and are not added.
     Unlisted(Vec<&'f UnlistedName>),
     /// The connection may keep visitors from reaching the A record of this hostname.
@@ -180,15 +179,8 @@ impl<'f> AddDecision<'f> {
             }
         }
 
-        for unread in &facts.unread_zones {
-            let matters = match &unread.subject {
-                ListingSubject::TypedZone(zone) => needed.contains(zone),
-                ListingSubject::FurtherZone(_) | ListingSubject::Account => true,
-            };
-            if matters {
-                self.notes.push(AddNote::UnreadZone(unread));
-            }
-        }
+        let unread = facts.unread_zones.iter().filter(|(zone, _)| needed.contains(zone));
+        self.notes.extend(unread.map(|(zone, cause)| AddNote::UnreadZone(zone, cause)));
     }
 
     /// A user who has chosen all types is assumed to know the connection.

@@ -4,6 +4,7 @@
 //! [`gather`]: crate::add::gather
 //! [`decision`]: crate::add::decision
 
+use crate::further_zones::FurtherZones;
 use crate::own_addresses::OwnAddresses;
 use crate::unlisted_names::UnlistedName;
 use crate::zone_listing::ZoneListing;
@@ -20,7 +21,10 @@ use std::net::IpAddr;
 pub(super) struct AddFacts {
     pub(super) hostnames: Vec<NewHostname>,
     pub(super) zones: Vec<ZoneFacts>,
-    pub(super) unread_zones: Vec<UnreadZone>,
+    /// The zones of typed hostnames whose listing has failed, each with the provider's error.
+    pub(super) unread_zones: BTreeMap<DomainName, String>,
+    /// What the search of further zones has left out. Its listings are among the `zones`.
+    pub(super) further_zones: FurtherZones,
     /// The other hostnames with one of our addresses, in the zones that were not in use before.
     pub(super) unlisted: Vec<UnlistedName>,
     /// They also have an IP version that only the unlisted hostnames use.
@@ -101,22 +105,6 @@ pub(super) struct ZoneFacts {
     pub(super) proxied_without_ipv4: BTreeSet<IpAddr>,
 }
 
-/// A listing that has failed.
-pub(super) struct UnreadZone {
-    pub(super) subject: ListingSubject,
-    /// The provider's error, without secrets.
-    pub(super) cause: String,
-}
-
-/// What was to be listed.
-pub(super) enum ListingSubject {
-    /// The zone of a typed hostname.
-    TypedZone(DomainName),
-    FurtherZone(DomainName),
-    /// The names of the account's zones.
-    Account,
-}
-
 impl AddFacts {
     /// The zone of a hostname, if it was listed.
     pub(super) fn zone_of(&self, hostname: &NewHostname) -> Option<&ZoneFacts> {
@@ -127,10 +115,7 @@ impl AddFacts {
 
     /// Whether the listing of a hostname's zone has failed.
     pub(super) fn is_zone_unread(&self, hostname: &NewHostname) -> bool {
-        self.unread_zones.iter().any(|unread| match &unread.subject {
-            ListingSubject::TypedZone(zone) => hostname.zone.as_ref() == Some(zone),
-            ListingSubject::FurtherZone(_) | ListingSubject::Account => false,
-        })
+        hostname.zone.as_ref().is_some_and(|zone| self.unread_zones.contains_key(zone))
     }
 
     /// Whether the Internet provider seems to share our IPv4 address among its customers.

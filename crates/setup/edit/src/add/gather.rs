@@ -4,8 +4,7 @@
 use crate::add::account_search::with_parents;
 use crate::add::candidates::{address_types, has_only_ipv4};
 use crate::add::facts::{
-    AddFacts, ListingSubject, NewHostname, NewRecordFacts, RecordContent, TypeRequest, UnreadZone,
-    ZoneFacts,
+    AddFacts, NewHostname, NewRecordFacts, RecordContent, TypeRequest, ZoneFacts,
 };
 use crate::add::{AddAudience, AddOptions};
 use crate::entries::{ConfigEntries, ConfigEntry};
@@ -20,7 +19,6 @@ use crate::{EditError, lookup, unlisted_names};
 use dynflare_command::detection::has_public_ipv6_interface;
 use dynflare_config::{Origin, RecordSelector, Settings};
 use dynflare_core::address::Family;
-use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
 use dynflare_engine::event::{ExistingValues, RecordEvent};
@@ -67,10 +65,13 @@ impl FactSources<'_> {
         let mut addresses = OwnAddresses::of_round(self.events);
         let unlisted = unlisted_names::find(&searched, &mut addresses, self.settings, &state).await;
 
+        let cleaner = self.settings.cleaner();
+        let unread = errors.into_iter().map(|one| (one.zone, fault_cause(&one.fault, &cleaner)));
         let mut facts = AddFacts {
             hostnames,
             zones: in_use.into_iter().chain(searched).map(ZoneFacts::from).collect(),
-            unread_zones: self.unread_zones(errors, further),
+            unread_zones: unread.collect(),
+            further_zones: further,
             unlisted,
             addresses,
             may_have_ipv6: self.settings.pool.origin != Origin::Default
@@ -210,25 +211,6 @@ impl FactSources<'_> {
             AddAudience::Person => zone_listing::TIME_FOR_QUESTIONS,
             AddAudience::Script => zone_listing::TIME_FOR_NOTES,
         }
-    }
-
-    fn unread_zones(&self, typed: Vec<ListingError>, further: FurtherZones) -> Vec<UnreadZone> {
-        let cleaner = self.settings.cleaner();
-        let mut unread = Vec::new();
-        let mut add = |subject, fault: Fault| {
-            unread.push(UnreadZone { subject, cause: fault_cause(&fault, &cleaner) });
-        };
-
-        for ListingError { zone, fault } in typed {
-            add(ListingSubject::TypedZone(zone), fault);
-        }
-        for ListingError { zone, fault } in further.errors {
-            add(ListingSubject::FurtherZone(zone), fault);
-        }
-        for fault in further.account_faults {
-            add(ListingSubject::Account, fault);
-        }
-        unread
     }
 }
 

@@ -1,19 +1,24 @@
 //! The wording of the notes and warnings of a [decision](crate::add::decision).
 
 use crate::add::decision::{AddDecision, AddNote, TypeLimit};
-use crate::add::facts::{ListingSubject, NewHostname, UnreadZone};
+use crate::add::facts::NewHostname;
 use crate::entries::list_names;
+use crate::further_zones::FurtherZones;
 use crate::long_ttl::{LongTtl, MAX_USUAL_TTL};
 use crate::prepared::PreparedEdit;
 use crate::unlisted_names::{self, UnlistedName};
 use crate::{EditError, nat_warning};
 use dynflare_config::RecordSelector;
+use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
+use dynflare_messages::clean::Cleaner;
+use dynflare_messages::explanation::fault_cause;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::quote;
 use dynflare_provider::NEW_RECORD_TTL;
 use dynflare_report::warning::{OptionPlace, explain_revealed, record_warning};
+use dynflare_watch::further_zones::MAX_ZONES;
 use itertools::Itertools as _;
 
 /// Adds them to the edit. The user sees the warnings before the change, and the notes afterwards.
@@ -30,7 +35,7 @@ pub(super) fn add(decision: &AddDecision<'_>, edit: &mut PreparedEdit) -> Result
                 let text = explain_revealed(revealed, OptionPlace::Entry);
                 edit.warnings.push(record_warning(&list_names(names), &text.cause, text.hint));
             }
-            AddNote::UnreadZone(unread) => edit.warnings.push(unread_zone(unread)),
+            AddNote::UnreadZone(zone, cause) => edit.warnings.push(unread_zone(zone, cause)),
             AddNote::Unlisted(names) => {
                 let names = names.iter().copied().cloned().collect_vec();
                 for note in unlisted_names::notes::describe(&names, &settings) {
@@ -85,20 +90,35 @@ fn proxy_turned_on(label: &str) -> Hint {
     Hint::from(note).and_command(command, HintAction::set(label, "proxied", "false"))
 }
 
-fn unread_zone(UnreadZone { subject, cause }: &UnreadZone) -> Problem {
-    let later = "run `dynflare doctor` later, to see whether other hostnames have your IP address";
-    let (title, hint) = match subject {
-        ListingSubject::TypedZone(zone) => (
-            format!("cannot list the other hostnames of {zone}"),
-            "check at Cloudflare whether you need to add any of them, and whether your new \
-             hostname needs the proxy to keep your IP address hidden",
-        ),
-        ListingSubject::FurtherZone(zone) => {
-            (format!("cannot list the hostnames of {zone}"), later)
-        }
-        ListingSubject::Account => ("cannot list your other domains".to_owned(), later),
-    };
+fn unread_zone(zone: &DomainName, cause: &str) -> Problem {
+    let title = format!("cannot list the other hostnames of {zone}");
+    let hint = "check at Cloudflare whether you need to add any of them, and whether your new \
+                hostname needs the proxy to keep your IP address hidden";
     Problem::warning(title).with_cause(cause).with_hint(hint)
+}
+
+/// The notes about the further zones that were not searched.
+pub(super) fn incomplete_search(search: &FurtherZones, cleaner: &Cleaner) -> Vec<String> {
+    let failure = |subject: &str, fault| {
+        format!(
+            "cannot list {subject}: {}; run `dynflare doctor` later, to see whether other \
+             hostnames have your IP address",
+            fault_cause(fault, cleaner)
+        )
+    };
+
+    let mut notes = Vec::new();
+    for error in &search.errors {
+        notes.push(failure(&format!("the hostnames of {}", error.zone), &error.fault));
+    }
+    notes.extend(search.account_faults.iter().map(|fault| failure("your other domains", fault)));
+    if search.has_too_many_zones {
+        notes.push(format!(
+            "your other domains were not searched, because your account has more than \
+             {MAX_ZONES}; if some of their hostnames have your IP address, add those, too"
+        ));
+    }
+    notes
 }
 
 /// A selected hostname keeps its TTL, so the user must know if that delays each change.

@@ -6,7 +6,7 @@
 use crate::add::AddAudience;
 use crate::add::decision::tests::home::Home;
 use crate::add::decision::{AddNote, decide};
-use crate::add::facts::{AddFacts, ListingSubject, UnreadZone};
+use crate::add::facts::AddFacts;
 use crate::add::questions::{AddQuestions, OfferDefault};
 use crate::unlisted_names::MAX_OFFERED;
 use dynflare_core::record::RecordType;
@@ -216,8 +216,7 @@ fn a_public_ipv6_address_does_not_count_for_a_hostname_with_only_ipv4() {
 #[test]
 fn a_hostname_gains_no_ipv6_if_the_zone_may_hide_that_address() {
     let mut facts = Home { is_behind_cgnat: true, ..Home::new("nas=4") }.facts("nas");
-    let subject = ListingSubject::TypedZone(facts.zones.remove(0).listing.zone);
-    facts.unread_zones.push(UnreadZone { subject, cause: String::new() });
+    facts.unread_zones.insert(facts.zones.remove(0).listing.zone, String::new());
 
     let decision = decide(&facts, AddAudience::Person, None).expect("accepted");
     assert_eq!(decision.entries[0].types, [RecordType::A]);
