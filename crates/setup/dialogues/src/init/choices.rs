@@ -65,16 +65,20 @@ impl StartMethod {
         })
     }
 
-    pub(super) fn description(self) -> String {
+    pub(super) fn description(self) -> &'static str {
+        use DeploymentKind::{Compose, Cron, Kubernetes, Launchd, Openrc, Procd, Systemd, Windows};
+
         match self {
-            Self::Service(_) => {
-                "as a system service, which starts now and at every boot".to_owned()
-            }
-            Self::Manual => "not now; you run Dynflare yourself".to_owned(),
-            Self::Files(DeploymentKind::Cron) => "with a line for your crontab".to_owned(),
-            Self::Files(DeploymentKind::Compose) => "with files for Docker Compose".to_owned(),
-            Self::Files(DeploymentKind::Procd) => "with an init script for OpenWrt".to_owned(),
-            Self::Files(kind) => format!("with files for {kind}"),
+            Self::Service(_) => "as a system service, which starts now and at every boot",
+            Self::Manual => "not now; you run Dynflare yourself",
+            Self::Files(Compose) => "with files for Docker Compose",
+            Self::Files(Cron) => "with a line for your crontab",
+            Self::Files(Kubernetes) => "with a manifest for a Kubernetes cluster",
+            Self::Files(Launchd) => "with a service file for macOS",
+            Self::Files(Openrc) => "with an OpenRC init script, as on Alpine Linux",
+            Self::Files(Procd) => "with an init script for OpenWrt",
+            Self::Files(Systemd) => "with systemd units, as on most Linux systems",
+            Self::Files(Windows) => "with a task for the Task Scheduler of Windows",
         }
     }
 }

@@ -147,7 +147,7 @@ impl LastPage<'_> {
                         (
                             choice(
                                 "radio", "start", &method.to_string(),
-                                method.to_string() == selected, &capitalize(&method.description())
+                                method.to_string() == selected, &capitalize(method.description())
                             )
                         )
                     }
