@@ -5,8 +5,8 @@
 //! address in two cases:
 //!
 //! * The zone has the hostname's connection behind the proxy, and no direct record has its IPv4 or
-//!   IPv6 address. A direct record with a LAN address, or with that of another server, shows nothing
-//!   about this connection.
+//!   IPv6 address. A direct record with a LAN address, or with that of another server, shows
+//!   nothing about this connection.
 //! * A wildcard has led the hostname to the proxy so far. The first record of a name hides the
 //!   wildcard (RFC 4592 §2.2.1).
 

@@ -93,7 +93,8 @@ pub enum OptionPlace {
 /// would cut off everything but websites, so the hint names both choices.
 pub fn explain_revealed(revealed: &RevealedAddress, place: OptionPlace) -> Explanation {
     let cause = format!(
-        "unlike {}, this hostname does not use Cloudflare's proxy, so its IP address becomes public",
+        "unlike {}, this hostname does not use Cloudflare's proxy, so its IP address becomes \
+         public",
         revealed.proxied_name
     );
     if revealed.has_local_address {

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 /// A hostname that no zone has, and that shows what a wildcard answers.
 const BELOW_WILDCARD: &str = "anything";
 
-/// The label of a new hostname that gets the addresses of the LAN interface: a private IPv4 address,
-/// and the public IPv6 address.
+/// The label of a new hostname that gets the addresses of the LAN interface: a private IPv4
+/// address, and the public IPv6 address.
 pub const LAN_LABEL: &str = "lan";
 
 /// A home before the setup.
@@ -19,7 +19,7 @@ pub struct OrdinaryHome {
     pub records: String,
     /// The label that the user types: an existing hostname of the home, a new one or an alias.
     pub typed: String,
-    /// The option after a typed alias, such as `?type=A`, or nothing. It suits the existing records.
+    /// The option after a typed alias, such as `?type=A`, if one suits the existing records.
     pub alias_option: &'static str,
     /// Whether the user also types [`LAN_LABEL`].
     pub adds_lan_hostname: bool,

@@ -65,7 +65,7 @@ impl AccountTrial<'_> {
         adapter: Option<&Adapter>,
         settings: &Settings,
     ) -> Result<bool, EditError> {
-        // The plan refuses the alias of a script, but the setup also saves entries whose plan fails.
+        // The plan refuses a script's alias, but the setup also saves entries whose plan fails.
         let is_write_only = matches!(adapter, Some(Adapter::Push(_)));
         if self.options.audience == AddAudience::Script
             && (is_write_only || !self.options.accepts_untested)

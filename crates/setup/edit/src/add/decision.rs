@@ -124,7 +124,8 @@ pub(super) fn decide<'f>(
     Ok(decision)
 }
 
-/// The user has not typed the target of an alias, so it is only added if it already leads to this machine.
+/// The user has not typed the target of an alias, so it is only added if it already leads to this
+/// machine.
 fn check_alias_target(target: &NewHostname) -> Result<(), RefusedAlias> {
     let Some(alias) = target.typed_alias.clone() else { return Ok(()) };
     let records = || target.records.values();
