@@ -182,6 +182,34 @@ async fn a_detour_and_a_static_address_leave_the_sites_of_a_vps_alone() {
 }
 
 #[dynflare_testkit::test]
+async fn a_hostname_that_is_taken_out_of_the_list_follows_unless_it_had_its_own_source() {
+    let home = Home::with(&["early.example.org", "late.example.org"]).await;
+    let late =
+        format!("{HOME},cloudflare:example.org:A:late,cloudflare:example.org:A:vps?source={VPS}");
+    let command = |name: &str, records: &str| {
+        let command = home.lab.command(&home.lab.config("update_unlisted = true"), &[name]);
+        command.env("RECORDS", records).run()
+    };
+
+    // The user shortens the list and turns the setting on in one step.
+    let all = format!("{late},cloudflare:example.org:A:early");
+    home.lab.command(&home.lab.config(""), &["update"]).env("RECORDS", all).run().await.exits(0);
+    let plan = command("plan", &late).await.text();
+    assert!(!plan.contains("no longer updated"), "{plan}");
+    command("update", &late).await.exits(0);
+
+    say(&home.lab, VPS);
+    command("update", &late).await.exits(0);
+    let doctor = command("doctor", HOME).await.text();
+    assert!(doctor.contains(" early.example.org and late.example.org will follow"), "{doctor}");
+
+    say(&home.lab, NEW);
+    command("update", HOME).await.exits(0);
+    let hostnames = ["early.example.org", "late.example.org", "vps.example.org"];
+    assert_eq!(home.addresses(hostnames), [NEW, NEW, VPS]);
+}
+
+#[dynflare_testkit::test]
 async fn a_first_start_through_a_vps_does_not_take_its_sites() {
     let home = Home::with(&[]).await;
     home.add(FakeRecord::new("A", "shop.example.org", VPS));
@@ -319,7 +347,7 @@ async fn hostnames_follow_in_the_daemon_if_cloudflare_answers_after_the_round() 
     let status = async || daemon.asked(&["status", "--json"]).await.stdout;
     let is_late = |text: &String| {
         let status: Value = serde_json::from_str(text).expect("JSON");
-        status["records"][0]["unanswered"].is_u64()
+        status["status"]["records"][0]["unanswered"].is_u64()
     };
     wait_for(status, is_late).await;
 

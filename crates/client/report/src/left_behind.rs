@@ -5,12 +5,14 @@ mod note;
 
 use crate::unlisted_names::{self, ClaimedNames};
 use dynflare_config::{Origin, Settings};
+use dynflare_core::address::Family;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::saved_state::{SavedRrSetState, SavedState};
+use dynflare_core::saved_state::{AddressStay, HostnameWatch, SavedRrSetState, SavedState};
 use dynflare_provider::cloudflare;
 use itertools::Itertools as _;
 pub use note::{LeftBehindNote, LeftBehindRecord, headline};
+use std::net::IpAddr;
 
 /// The note about the saved hostnames, without those that the user has added since the listing.
 /// With settings, it only covers the zones that a check with them lists.
@@ -59,22 +61,32 @@ pub fn will_follow(
     settings: &Settings,
 ) -> bool {
     let [value] = entry.published.as_slice() else { return false };
-    let stays = &state.watch().following().stays;
-    let Some(stay) = value.parse().ok().and_then(|address| stays.get(&address)) else {
-        return false;
+    let Ok(address) = value.parse() else { return false };
+
+    let watch = state.watch();
+    let may_follow = match watch.following().stays.get(&address) {
+        Some(stay) => updates_unlisted(state, Some(settings)) && lets_follow(stay, key),
+        // The user may shorten the list and turn the setting on in one step.
+        None => settings.general.update_unlisted.value && will_be_first(watch, address),
     };
 
-    let name = &key.key.name;
-    let zones = stay.zones.keys().filter(|zone| zone.account == key.account);
-    let may_follow = match name.longest_zone(zones.map(|zone| &zone.name)) {
-        Some(zone) => stay.lets_follow(&ZoneQuery::new(&key.account, zone), name),
-        None => stay.is_first,
-    };
-
-    updates_unlisted(state, Some(settings))
+    may_follow
         && settings.provider_ids.get(&key.account) == Some(&cloudflare::INFO.id)
         && key.key.rtype.is_address()
-        && may_follow
-        && !stay.has_ended
-        && !claimed.contains(&key.account, name)
+        && !claimed.contains(&key.account, &key.key.name)
+}
+
+fn lets_follow(stay: &AddressStay, AccountRrSetKey { account, key }: &AccountRrSetKey) -> bool {
+    let zones = stay.zones.keys().filter(|zone| zone.account == *account);
+    let is_open = match key.name.longest_zone(zones.map(|zone| &zone.name)) {
+        Some(zone) => stay.lets_follow(&ZoneQuery::new(account, zone), &key.name),
+        None => stay.is_first,
+    };
+    is_open && !stay.has_ended
+}
+
+/// Whether the first check with the setting will find this address.
+fn will_be_first(watch: &HostnameWatch, address: IpAddr) -> bool {
+    !watch.following().families.contains(&Family::of(address))
+        && watch.current_addresses().contains(&address)
 }

@@ -117,8 +117,9 @@ impl WatchContext<'_> {
 }
 
 /// Whether a record gets the public address of the default route.
-fn is_public(record: &RecordSettings) -> bool {
+pub(crate) fn is_public(record: &RecordSettings) -> bool {
     record.key().rtype.is_address()
+        && !record.template.families().is_empty()
         && record.source.is_none()
         && record.uplink_selection.names().is_empty()
 }

@@ -72,6 +72,15 @@ pub(crate) struct Replacement {
     owner: OwnerMark,
 }
 
+/// What the configuration says about the hostnames of a zone.
+pub(crate) struct ConfigFacts<'a> {
+    /// Whether the user has decided about a hostname, so that it does not follow.
+    pub(crate) is_claimed: &'a dyn Fn(&DomainName) -> bool,
+    /// Whether the user has listed a record, so that it gets this machine's address.
+    pub(crate) is_listed: &'a dyn Fn(&RrSetKey) -> bool,
+    pub(crate) owner: &'a OwnerMark,
+}
+
 /// What happens in one zone.
 #[derive(Debug, Default)]
 pub(crate) struct ZonePlan {
@@ -277,10 +286,10 @@ pub(crate) fn plan_zone(
     watch: &mut HostnameWatch,
     listing: &ZoneListing,
     targets: &[IpAddr],
-    is_claimed: impl Fn(&DomainName) -> bool,
-    owner: &OwnerMark,
+    config: &ConfigFacts<'_>,
     now: u64,
 ) -> ZonePlan {
+    let ConfigFacts { is_claimed, is_listed, owner } = *config;
     let zone = ZoneQuery::new(&listing.account, &listing.zone);
     let mut plan = ZonePlan::default();
 
@@ -289,7 +298,7 @@ pub(crate) fn plan_zone(
         if !is_due(watch, &zone, to, now) {
             continue;
         }
-        note_earlier_hostnames(watch.following_mut(), &zone, listing, to);
+        note_earlier_hostnames(watch.following_mut(), &zone, listing, to, is_listed);
 
         for (from, stay) in sources(watch, to, now) {
             plan.sources.push(from);
@@ -313,18 +322,20 @@ pub(crate) fn plan_zone(
 }
 
 /// Saves which hostnames already have a new address. A later listing would also show those that
-/// have followed, so only the first one counts.
+/// have followed, so only the first one counts. The listed records have just got the address from
+/// this machine, and must follow if the user takes them out of the configuration.
 fn note_earlier_hostnames(
     following: &mut FollowState,
     zone: &ZoneQuery,
     listing: &ZoneListing,
     address: IpAddr,
+    is_listed: &dyn Fn(&RrSetKey) -> bool,
 ) {
     let Some(stay) = following.stays.get_mut(&address) else { return };
     stay.zones.entry(zone.clone()).or_insert_with(|| {
         let mut earlier_hostnames = BTreeSet::new();
         for (name, records) in &listing.names {
-            if records.iter().any(|record| has_address(record, address)) {
+            if records.iter().any(|one| has_address(one, address) && !is_listed(&one.key)) {
                 earlier_hostnames.insert(name.clone());
             }
         }

@@ -1,15 +1,17 @@
 //! Lists the zones after a change of address, and passes the records that follow to an ordinary
 //! round. That round reads them again, so it notices a record that was changed in the meantime.
 
-use crate::follow::rules::{self, Replacement};
+use crate::follow::rules::{self, ConfigFacts, Replacement, ZonePlan};
 use crate::zones::{
     AccountSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, WatchContext,
+    is_public,
 };
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::fault::Fault;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::plan::KnownValues;
+use dynflare_core::record::RrSetKey;
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
@@ -21,9 +23,10 @@ use dynflare_messages::explanation::fault_cause;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::unlisted_names::ClaimedNames;
 use dynflare_round_setup::time_limit;
-use dynflare_round_setup::zone_listing::ListableZone;
+use dynflare_round_setup::zone_listing::{ListableZone, ZoneListing};
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, stream};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 use tokio::time::{Instant, sleep_until};
@@ -90,10 +93,15 @@ impl FollowUp {
     /// Updates the zones. `report` gets the changes as soon as they are made.
     pub(crate) async fn run(self, context: WatchContext<'_>, report: impl Fn(FollowNews)) {
         let claimed = ClaimedNames::decided(Some(context.settings), &context.state.lock());
+
+        // The hostname of an app may lead to another machine, and is then left alone.
+        let records = context.settings.records.iter();
+        let listed = records.filter(|record| is_public(record) && record.service.is_none());
         let update = ZoneUpdates {
             context,
             targets: &self.targets,
             claimed,
+            listed: listed.map(|record| (record.account.as_str(), record.key())).collect(),
             cleaner: context.settings.cleaner(),
             deadline: Instant::now() + time_limit(context.settings, TIME_LIMIT),
             report,
@@ -122,6 +130,8 @@ struct ZoneUpdates<'a, R> {
     context: WatchContext<'a>,
     targets: &'a [IpAddr],
     claimed: ClaimedNames<'a>,
+    /// The accounts and records that get the public address because the user has listed them.
+    listed: BTreeSet<(&'a str, &'a RrSetKey)>,
     cleaner: Cleaner,
     /// No further zone is started after this time.
     deadline: Instant,
@@ -171,7 +181,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
     }
 
     async fn update_zone(&self, zone: &ListableZone) {
-        let WatchContext { settings, state, .. } = self.context;
+        let state = self.context.state;
         let query = zone.query();
         let listing = match zone.list().await {
             Ok(listing) => listing,
@@ -181,14 +191,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
         // If another job has begun to write, the listing shows the hostnames that it has moved.
         // That job has saved its own list before.
         state.refresh();
-        let plan = rules::plan_zone(
-            state.lock().watch_mut(),
-            &listing,
-            self.targets,
-            |name| self.claimed.contains(&query.account, name),
-            &settings.owner.value,
-            now(),
-        );
+        let plan = self.plan(&listing);
         drop(listing);
 
         if !plan.replacements.is_empty() {
@@ -205,6 +208,16 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
         if !faults.iter().any(is_temporary) {
             rules::note_finished(state.lock().watch_mut().following_mut(), &query, &plan.sources);
         }
+    }
+
+    fn plan(&self, listing: &ZoneListing) -> ZonePlan {
+        let WatchContext { settings, state, .. } = self.context;
+        let config = ConfigFacts {
+            is_claimed: &|name| self.claimed.contains(&listing.account, name),
+            is_listed: &|key| self.listed.contains(&(listing.account.as_str(), key)),
+            owner: &settings.owner.value,
+        };
+        rules::plan_zone(state.lock().watch_mut(), listing, self.targets, &config, now())
     }
 
     fn note_failed_listing(&self, zone: &ZoneQuery, fault: &Fault) {

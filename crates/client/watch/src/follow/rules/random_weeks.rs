@@ -5,7 +5,8 @@
 //! Dynflare counts that as its own, and a replica only takes over within one IPv6 network.
 
 use super::{
-    AddressFacts, Replacement, is_due, note_addresses, note_finished, note_setting, plan_zone,
+    AddressFacts, ConfigFacts, Replacement, is_due, note_addresses, note_finished, note_setting,
+    plan_zone,
 };
 use crate::follow::rules::tests::{ACCOUNT, name, record};
 use dynflare_core::address::{DetectedAddress, Family};
@@ -303,7 +304,8 @@ impl Week {
         let records = sites.flat_map(|(name, _)| self.records(name)).collect();
         let listing = ZoneListing::new(ACCOUNT, &query.name, records);
         let owner = OwnerMark::unnamed();
-        let plan = plan_zone(&mut self.watch, &listing, targets, |_| false, &owner, self.now);
+        let config = ConfigFacts { is_claimed: &|_| false, is_listed: &|_| false, owner: &owner };
+        let plan = plan_zone(&mut self.watch, &listing, targets, &config, self.now);
         self.saved = self.watch.clone();
 
         let mut has_succeeded = true;

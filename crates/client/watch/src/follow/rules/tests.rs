@@ -1,6 +1,8 @@
 //! The rules that the random weeks do not vary.
 
-use super::{AddressFacts, note_addresses, note_finished, note_refused, note_setting, plan_zone};
+use super::{
+    AddressFacts, ConfigFacts, note_addresses, note_finished, note_refused, note_setting, plan_zone,
+};
 use dynflare_core::address::Family;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::known_zones::ZoneQuery;
@@ -53,8 +55,9 @@ fn check(watch: &mut HostnameWatch, facts: &AddressFacts, records: Vec<Record>) 
     let listing = ZoneListing::new(ACCOUNT, &zone().name, records);
     let owner = OwnerMark::of("home").expect("an owner");
     let is_claimed = |name: &DomainName| name.as_str() == "paused.example.org";
+    let config = ConfigFacts { is_claimed: &is_claimed, is_listed: &|_| false, owner: &owner };
 
-    let plan = plan_zone(watch, &listing, &targets, is_claimed, &owner, NOW);
+    let plan = plan_zone(watch, &listing, &targets, &config, NOW);
     note_finished(watch.following_mut(), &zone(), &plan.sources);
     plan.replacements.iter().map(|one| one.key.name.to_string()).collect()
 }
