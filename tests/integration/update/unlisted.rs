@@ -13,7 +13,7 @@ use hyper::Method;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::sync::watch;
 
 const HOME: &str = "cloudflare:example.org:A:home";
@@ -228,9 +228,11 @@ async fn a_record_that_is_deleted_or_moved_after_the_listing_stays_so() {
 
     let cloudflare = home.lab.cloudflare.clone();
     let path = home.further_path.clone();
-    let was_listed = AtomicBool::new(false);
+    let reads = AtomicUsize::new(0);
     let api = home.filtered_api(move |method, url| {
-        if method == Method::GET && url.contains(&path) && was_listed.swap(true, Ordering::SeqCst) {
+        // The first read is the listing, and the second one belongs to the round.
+        let is_read = method == Method::GET && url.contains(&path);
+        if is_read && reads.fetch_add(1, Ordering::SeqCst) == 1 {
             delete(&cloudflare, "deleted.example.net");
             delete(&cloudflare, "moved.example.net");
             let moved = FakeRecord::new("A", "moved.example.net", VPS).comment("dynflare");
