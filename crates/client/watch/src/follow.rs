@@ -1,11 +1,10 @@
 //! The setting `update_unlisted`: when this machine's address changes, the records at Cloudflare
 //! that have the old address get the new one.
 //!
-//! `rules` decides, and `update` sends the requests. A failure changes no exit code, health check
-//! or ping, because the watch later reports each hostname that has not followed.
+//! The module `rules` decides, and `update` sends the requests. A failure changes no exit code,
+//! health check or ping, because the watch later reports each hostname that has not followed.
 
 mod forecast;
-pub(crate) mod rules;
 mod update;
 
 pub use forecast::{

@@ -5,7 +5,7 @@
 //! corrected or added.
 
 use crate::zones::{
-    AccountSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, WatchContext,
+    FurtherSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, WatchContext,
 };
 use dynflare_config::Settings;
 use dynflare_core::known_zones::ZoneQuery;
@@ -34,7 +34,7 @@ pub struct LeftBehindAnnouncement {
 /// The zones that should be listed now.
 pub(crate) struct DueZones {
     used: Vec<ListableZone>,
-    searches: Vec<AccountSearch>,
+    searches: Vec<FurtherSearch>,
     /// The state when they were found to be due.
     watch: HostnameWatch,
     started: u64,
@@ -104,7 +104,7 @@ impl DueZones {
     /// The further zones of an account, if its search succeeds, and the listings of the due ones.
     async fn list_further(
         &self,
-        search: &AccountSearch,
+        search: &FurtherSearch,
         deadline: Instant,
     ) -> (Option<BTreeSet<DomainName>>, Vec<ZoneListing>) {
         let Ok(Ok(mut zones)) = timeout_at(deadline, search.find_zones()).await else {

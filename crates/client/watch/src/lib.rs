@@ -6,6 +6,7 @@
 //! 1. `own_addresses` saves which addresses this machine has published, and when others have
 //!    replaced them.
 //! 2. With `update_unlisted`, [`follow`] gives the new address to the records with the old one.
+//!    `rules` decides which ones, without any input or output.
 //! 3. After 65 minutes, `left_behind` reports the hostnames that still have the old address.
 //!
 //! The last two steps list the zones of the configured records (`zones`), and the
@@ -19,6 +20,7 @@ pub mod follow;
 pub mod further_zones;
 mod left_behind;
 mod own_addresses;
+mod rules;
 mod single_run;
 mod zones;
 

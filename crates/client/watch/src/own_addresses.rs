@@ -4,7 +4,7 @@
 //! fact alone would blame the wrong hostnames: the services also see a VPN whose address is held
 //! back, and a record may have pointed to a rented server that other hostnames still use.
 
-use crate::follow::rules::{self, AddressFacts};
+use crate::rules::{self, AddressFacts};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::dns_finding::is_local_address;
 use dynflare_core::saved_state::{HostnameWatch, PastChange, SavedState};

@@ -42,14 +42,14 @@ pub struct WatchContext<'a> {
 pub(crate) type RecordZones<'a> = [Option<&'a str>];
 
 /// All that is needed to find the further zones of an account.
-pub(crate) struct AccountSearch {
+pub(crate) struct FurtherSearch {
     /// The key in the saved state.
     pub(crate) job: ZoneQuery,
     adapter: Adapter,
     hostnames: BTreeSet<DomainName>,
 }
 
-impl AccountSearch {
+impl FurtherSearch {
     pub(crate) async fn find_zones(&self) -> Result<Vec<ListableZone>, Fault> {
         match further_zones::search(&self.job.account, &self.adapter, &self.hostnames).await? {
             SearchOutcome::Zones(zones) => Ok(zones),
@@ -91,7 +91,7 @@ impl WatchContext<'_> {
         self,
         zones: &RecordZones<'_>,
         is_due: impl Fn(&ZoneQuery) -> bool,
-    ) -> Vec<AccountSearch> {
+    ) -> Vec<FurtherSearch> {
         let Self { settings, setup, .. } = self;
         let records = || settings.records.iter().zip(&setup.records).zip(zones);
         let working = records().filter(|(_, zone)| zone.is_some());
@@ -109,7 +109,7 @@ impl WatchContext<'_> {
             {
                 let own = settings.records.iter().filter(|other| other.account == record.account);
                 let hostnames = own.map(|other| other.name().clone()).collect();
-                searches.push(AccountSearch { job, adapter, hostnames });
+                searches.push(FurtherSearch { job, adapter, hostnames });
             }
         }
         searches

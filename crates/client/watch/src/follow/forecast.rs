@@ -1,7 +1,7 @@
 //! Says in advance which hostnames would follow the next change, without changing the state.
 
-use crate::follow::rules::movable_record;
 use crate::own_addresses::{desired_address, find_replacing_addresses, is_doubtful};
+use crate::rules::movable_record;
 use dynflare_config::{ConfigNotice, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::known_zones::ZoneQuery;

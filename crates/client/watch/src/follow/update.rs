@@ -1,9 +1,9 @@
 //! Lists the zones after a change of address, and passes the records that follow to an ordinary
 //! round. That round reads them again, so it notices a record that was changed in the meantime.
 
-use crate::follow::rules::{self, ConfigFacts, Replacement, ZonePlan};
+use crate::rules::{self, ConfigFacts, Replacement, ZonePlan};
 use crate::zones::{
-    AccountSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, WatchContext,
+    FurtherSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, WatchContext,
     is_public,
 };
 use dynflare_core::address::{DetectedAddress, Family};
@@ -50,7 +50,7 @@ pub enum FollowNews {
 pub(crate) struct FollowUp {
     targets: Vec<IpAddr>,
     used: Vec<ListableZone>,
-    searches: Vec<AccountSearch>,
+    searches: Vec<FurtherSearch>,
     /// Whether any record may change.
     pub(crate) may_write: bool,
 }
@@ -139,7 +139,7 @@ struct ZoneUpdates<'a, R> {
 }
 
 impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
-    async fn update_further_zones(&self, search: &AccountSearch) {
+    async fn update_further_zones(&self, search: &FurtherSearch) {
         let mut zones = match search.find_zones().await {
             Ok(zones) => zones,
             Err(fault) => {
@@ -156,7 +156,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
     }
 
     /// Saves the result of a search, and keeps the zones that are due.
-    fn note_search(&self, search: &AccountSearch, zones: &mut Vec<ListableZone>) {
+    fn note_search(&self, search: &FurtherSearch, zones: &mut Vec<ListableZone>) {
         let mut state = self.context.state.lock();
         for target in self.targets {
             let names = zones.iter().map(|zone| zone.query().name).collect();

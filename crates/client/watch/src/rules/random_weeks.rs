@@ -8,7 +8,7 @@ use super::{
     AddressFacts, ConfigFacts, Replacement, is_due, note_addresses, note_finished, note_setting,
     plan_zone,
 };
-use crate::follow::rules::tests::{ACCOUNT, name, record};
+use crate::rules::tests::{ACCOUNT, name, record};
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::decision::{
     DecisionInput, ExistingAddress, RecordDecision, RecordFacts, UpdateDecision, decide_record,
