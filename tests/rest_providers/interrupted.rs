@@ -134,14 +134,14 @@ impl StateStore for Disk {
     }
 }
 
-struct Lab {
+struct InterruptedHost {
     server: Arc<Mutex<Server>>,
     http: TestHttpServer,
     kill: Arc<Notify>,
     disk: Arc<Disk>,
 }
 
-impl Lab {
+impl InterruptedHost {
     async fn new(provider: impl Provider) -> Self {
         let server = Server { provider: Box::new(provider), failure: None, requests: Vec::new() };
         let (server, kill) = (Arc::new(Mutex::new(server)), Arc::new(Notify::new()));
@@ -345,7 +345,7 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
 }
 
 pub(crate) async fn completes_an_update_after_each_failed_request(fake: &'static dyn Fake) {
-    let lab = Lab::with_fake(fake).await;
+    let lab = InterruptedHost::with_fake(fake).await;
     let capabilities = registry::find(fake.id()).expect("a provider").capabilities;
     for update in UPDATES {
         let is_supported = (update.name != ZONE || capabilities.apex)
@@ -358,7 +358,7 @@ pub(crate) async fn completes_an_update_after_each_failed_request(fake: &'static
 
 #[dynflare_testkit::test]
 async fn cloudflare_completes_an_update_after_each_failed_request() {
-    let lab = Lab::new(FakeCloudflare::new()).await;
+    let lab = InterruptedHost::new(FakeCloudflare::new()).await;
     for update in UPDATES {
         lab.fail_each_request(update).await;
     }
@@ -366,7 +366,7 @@ async fn cloudflare_completes_an_update_after_each_failed_request() {
 
 #[dynflare_testkit::test]
 async fn azure_fills_an_empty_set_after_each_failed_request() {
-    let lab = Lab::with_fake(find_fake("azure")).await;
+    let lab = InterruptedHost::with_fake(find_fake("azure")).await;
     lab.fail_each_request(Update { name: NAME, origin: Origin::EmptySet, address: Some(NEW) })
         .await;
 }
@@ -375,7 +375,7 @@ async fn azure_fills_an_empty_set_after_each_failed_request() {
 #[ignore = "needs Knot"]
 async fn rfc2136_completes_an_update_after_each_failed_request() {
     let Some(server) = NameServer::start() else { return };
-    let lab = Lab::new(server).await;
+    let lab = InterruptedHost::new(server).await;
     for update in UPDATES {
         lab.fail_each_request(update).await;
     }
@@ -386,8 +386,8 @@ async fn after_failed_last_request(
     id: &str,
     update: Update,
     failure: Failure,
-) -> (Lab, Option<RecordOutcome>) {
-    let lab = Lab::with_fake(find_fake(id)).await;
+) -> (InterruptedHost, Option<RecordOutcome>) {
+    let lab = InterruptedHost::with_fake(find_fake(id)).await;
     lab.reset(update).await;
     lab.complete(update, id).await;
     let last = lab.server().requests.len() - 1;

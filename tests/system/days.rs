@@ -38,7 +38,7 @@ mod transcript;
 mod wanted;
 
 use clock::{SECOND, Time};
-use dynflare_testkit::lab::Lab;
+use dynflare_testkit::lab::NetworkLab;
 use dynflare_testkit::length::length;
 use home::Day;
 use labs::DayLabs;
@@ -54,7 +54,7 @@ fn the_program_keeps_its_promises_in_random_days() {
 
 /// Runs the day of each seed as the daemon and from cron, and fails if one breaks a promise.
 #[expect(clippy::print_stdout, reason = "the numbers are compared between versions")]
-fn run_random_days(run: impl Fn(&TestedProgram, &Lab, u64, Operation) -> DayOutcome + Sync) {
+fn run_random_days(run: impl Fn(&TestedProgram, &NetworkLab, u64, Operation) -> DayOutcome + Sync) {
     let Some(labs) = DayLabs::new() else { return };
     let Some(program) = &TestedProgram::new() else { return };
 

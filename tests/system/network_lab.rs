@@ -3,20 +3,20 @@
 use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, PacketAction, echo};
+use dynflare_testkit::lab::{LabBind, LabHost, LabTopology, NetworkLab, PacketAction, echo};
 use dynflare_testkit::nameserver::KEYS;
 use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The output of `dynflare detect` at home with an echo server on the simulated Internet.
-fn seen(lab: &Lab) -> String {
+fn seen(lab: &NetworkLab) -> String {
     let source = ["detect", "--panel", "1", "-s", "url:http://echo.example.com/"];
     let allow = ["--allow", "203.0.113.0/24", "--allow", "2001:db8::/32"];
     lab.run(LabHost::HOME, dynflare([source.as_slice(), &allow].concat())).text()
 }
 
 /// Starts an echo server for each address family and adds its name to the hosts at home.
-fn echoes(lab: &Lab) -> [TestHttpServer; 2] {
+fn echoes(lab: &NetworkLab) -> [TestHttpServer; 2] {
     let (v4, v6) = ("198.51.100.10", "2001:db8:cafe::10");
     lab.hosts(LabHost::HOME, &[("echo.example.com", v4), ("echo.example.com", v6)]);
     let listen = |address: &str| echo(lab.listen(LabHost::INTERNET, address));
@@ -25,7 +25,7 @@ fn echoes(lab: &Lab) -> [TestHttpServer; 2] {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn servers_see_the_routers_ipv4_address_and_the_machines_own_ipv6_address() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let _echoes = echoes(&lab);
     let output_text = seen(&lab);
     assert!(output_text.contains("IPv4: 203.0.113.5 ("), "{output_text}");
@@ -35,7 +35,7 @@ async fn servers_see_the_routers_ipv4_address_and_the_machines_own_ipv6_address(
 #[dynflare_testkit::test(multi_thread)]
 async fn servers_see_a_changed_wan_address_in_every_topology() {
     for shape in [LabTopology::Plain, LabTopology::CarrierGrade, LabTopology::Direct] {
-        let Some(lab) = Lab::new(shape) else { return };
+        let Some(lab) = NetworkLab::new(shape) else { return };
         let _echoes = echoes(&lab);
         for address in ["203.0.113.5", "203.0.113.77", "203.0.113.5"] {
             lab.set_wan(address.parse().expect("an address"));
@@ -61,7 +61,7 @@ async fn servers_see_a_changed_wan_address_in_every_topology() {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn a_machine_directly_on_the_internet_has_the_address_that_servers_see() {
-    let Some(lab) = Lab::new(LabTopology::Direct) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Direct) else { return };
     let _echoes = echoes(&lab);
     lab.set_wan("203.0.113.77".parse().expect("an address"));
     let allow = ["--allow", "203.0.113.0/24", "--allow", "2001:db8::/32"];
@@ -74,7 +74,7 @@ async fn a_machine_directly_on_the_internet_has_the_address_that_servers_see() {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn updates_a_real_name_server_from_home() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let Some(bind) = LabBind::start(&lab) else { return };
     let _echoes = echoes(&lab);
     let key = format!("{}:{}:{}", KEYS[0].algorithm, KEYS[0].name, KEYS[0].secret);
@@ -121,7 +121,7 @@ async fn updates_a_real_name_server_from_home() {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn pool_nat_uses_different_addresses_for_different_connections() {
-    let Some(lab) = Lab::new(LabTopology::PoolNat) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::PoolNat) else { return };
     let _echoes = echoes(&lab);
     let (mut addresses, mut output_text) = (BTreeSet::new(), String::new());
     for _ in 0..4 {
@@ -137,7 +137,7 @@ async fn pool_nat_uses_different_addresses_for_different_connections() {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn a_blocked_connection_fails_and_works_again_after_unblocking() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let _echoes = echoes(&lab);
     lab.block(LabHost::ROUTER, "ip daddr 198.51.100.10 tcp dport 80", PacketAction::Reject);
     let output_text = seen(&lab);
@@ -152,7 +152,7 @@ async fn a_blocked_connection_fails_and_works_again_after_unblocking() {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn a_unique_local_address_without_a_working_router_is_no_connection() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let _echoes = echoes(&lab);
     // This router accepts all packets and never answers.
     lab.ip(
@@ -169,7 +169,7 @@ async fn a_unique_local_address_without_a_working_router_is_no_connection() {
 
 #[test]
 fn a_dropped_lab_leaves_no_namespaces_behind() {
-    let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::CarrierGrade) else { return };
     lab.resolver(LabHost::HOME, "198.51.100.50");
     let names: Vec<String> = [LabHost::HOME, LabHost::ROUTER, LabHost::CARRIER, LabHost::INTERNET]
         .iter()

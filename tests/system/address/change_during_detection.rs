@@ -5,7 +5,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, 
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::{wait_for_blocking, wait_until_blocking};
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology, PacketAction, echo};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab, PacketAction, echo};
 
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
@@ -13,7 +13,7 @@ const BEFORE: &str = "2001:db8:1:100::50";
 const AFTER: &str = "2001:db8:1:200::50";
 
 /// The number of packets that were blocked at home.
-fn held(lab: &Lab) -> usize {
+fn held(lab: &NetworkLab) -> usize {
     let rules =
         lab.run_in(LabHost::HOME, &["nft", "list", "chain", "inet", "lab", "leaving"]).stdout;
     let counted = rules
@@ -25,7 +25,7 @@ fn held(lab: &Lab) -> usize {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn follows_an_ipv6_address_that_changes_during_a_round() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.set_wan(BEFORE.parse().expect("an address"));
     let fake = FakeCloudflare::new();
     fake.add_token(TOKEN, FakePermissions::all());

@@ -6,7 +6,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, 
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology, PacketAction, echo};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab, PacketAction, echo};
 
 const OPERATORS: u8 = 5;
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
@@ -26,7 +26,7 @@ enum Ill {
 
 /// A home network, five operators that can fail, and a provider that always works.
 struct FiveOperators {
-    lab: Lab,
+    lab: NetworkLab,
     fake: FakeCloudflare,
     folder: Folder,
     runs: std::cell::Cell<u32>,
@@ -35,7 +35,7 @@ struct FiveOperators {
 
 impl FiveOperators {
     fn new() -> Option<Self> {
-        let lab = Lab::new(LabTopology::Plain)?;
+        let lab = NetworkLab::new(LabTopology::Plain)?;
         let fake = FakeCloudflare::new();
         fake.add_token(TOKEN, FakePermissions::all());
         fake.add_zone(FakeZone::new("example.com"));

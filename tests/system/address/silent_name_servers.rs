@@ -2,14 +2,14 @@
 
 use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 
 /// The address of a name server that never answers.
 const SILENT: &str = "198.51.100.50";
 
 #[dynflare_testkit::test]
 async fn every_command_names_the_name_servers_that_do_not_answer() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let _silent = lab.udp(LabHost::INTERNET, &format!("{SILENT}:53"));
     lab.resolver(LabHost::HOME, SILENT);
     let folder = Folder::new();

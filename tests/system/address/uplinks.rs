@@ -5,7 +5,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, 
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology, PacketAction, echo};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab, PacketAction, echo};
 
 /// The second router.
 pub(super) const SECOND: LabHost = LabHost("second");
@@ -18,7 +18,7 @@ const LTE_V6: &str = "2001:db8:88::50";
 
 /// A home with two routers: `fibre` is `lan0` and the default route, `lte` is `lan1`.
 pub(super) struct Site {
-    pub(super) lab: Lab,
+    pub(super) lab: NetworkLab,
     folder: Folder,
     fake: FakeCloudflare,
     _servers: Vec<TestHttpServer>,
@@ -26,7 +26,7 @@ pub(super) struct Site {
 
 impl Site {
     pub(super) fn new() -> Option<Self> {
-        let mut lab = Lab::new(LabTopology::Plain)?;
+        let mut lab = NetworkLab::new(LabTopology::Plain)?;
         lab.add(SECOND);
         lab.cable((LabHost::HOME, "lan1"), (SECOND, "lan0"));
         lab.cable((SECOND, "wan0"), (LabHost::INTERNET, "isp1"));

@@ -12,7 +12,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, 
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::{TestProcess, wait_until_blocking};
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology, echo};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab, echo};
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
 use std::time::Duration;
@@ -36,7 +36,7 @@ pub(crate) fn v6(server: u8) -> String {
 
 /// A lab with correct sources, and a provider with an outdated record that Dynflare manages.
 pub(crate) struct DaemonNetwork {
-    pub(crate) lab: Lab,
+    pub(crate) lab: NetworkLab,
     pub(crate) fake: FakeCloudflare,
     pub(crate) folder: Folder,
     _servers: Vec<TestHttpServer>,
@@ -44,7 +44,7 @@ pub(crate) struct DaemonNetwork {
 
 impl DaemonNetwork {
     pub(crate) fn new() -> Option<Self> {
-        let lab = Lab::new(LabTopology::Plain)?;
+        let lab = NetworkLab::new(LabTopology::Plain)?;
         let fake = FakeCloudflare::new();
         fake.add_token(TOKEN, FakePermissions::all());
         fake.add_zone(FakeZone::new("example.com"));

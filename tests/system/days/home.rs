@@ -12,7 +12,7 @@ use super::timeline::DayOutcome;
 use super::transcript::write_transcript;
 use dynflare_core::address::Family;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost};
+use dynflare_testkit::lab::{LabHost, NetworkLab};
 use serde_json::Value;
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -35,7 +35,7 @@ pub(super) struct Day<'a> {
 }
 
 impl Day<'_> {
-    pub(super) fn run(&self, lab: &Lab) -> DayOutcome {
+    pub(super) fn run(&self, lab: &NetworkLab) -> DayOutcome {
         lab.enter(LabHost::HOME, || {
             let mut home = SimulatedDay::new(self, lab);
             let result = catch_unwind(AssertUnwindSafe(|| match self.operation {
@@ -55,7 +55,7 @@ impl Day<'_> {
 
 struct SimulatedDay<'a> {
     day: &'a Day<'a>,
-    lab: &'a Lab,
+    lab: &'a NetworkLab,
     now: Time,
     /// Those that are still to come.
     events: VecDeque<(Time, DayEvent)>,
@@ -66,7 +66,7 @@ struct SimulatedDay<'a> {
 }
 
 impl<'a> SimulatedDay<'a> {
-    fn new(day: &'a Day<'a>, lab: &'a Lab) -> Self {
+    fn new(day: &'a Day<'a>, lab: &'a NetworkLab) -> Self {
         let script = DayScript::new(day.seed);
         let mut providers = Providers::new(script.faults.clone());
         for name in names_with_faults() {

@@ -1,7 +1,7 @@
 //! The machines on which days run side by side.
 
 use super::servers::NAME_SERVER;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use std::sync::Mutex;
 use std::thread;
 
@@ -9,7 +9,7 @@ use std::thread;
 const LABS: usize = 3;
 
 /// Each lab runs one day at a time.
-pub(super) struct DayLabs(Vec<Lab>);
+pub(super) struct DayLabs(Vec<NetworkLab>);
 
 impl DayLabs {
     /// `None` if they cannot be created here.
@@ -21,11 +21,11 @@ impl DayLabs {
     pub(super) fn run_all<'a, D: Sync, T: Send>(
         &self,
         days: &'a [D],
-        run: impl Fn(&D, &Lab) -> T + Sync,
+        run: impl Fn(&D, &NetworkLab) -> T + Sync,
     ) -> Vec<(&'a D, T)> {
         let queue = Mutex::new(days.iter().enumerate());
         let next_day = || queue.lock().expect("the mutex is not poisoned").next();
-        let run_days = |lab: &Lab| -> Vec<(usize, T)> {
+        let run_days = |lab: &NetworkLab| -> Vec<(usize, T)> {
             std::iter::from_fn(next_day).map(|(index, day)| (index, run(day, lab))).collect()
         };
 
@@ -38,15 +38,15 @@ impl DayLabs {
     }
 }
 
-pub(super) fn new_lab() -> Option<Lab> {
-    let lab = Lab::new(LabTopology::Direct)?;
+pub(super) fn new_lab() -> Option<NetworkLab> {
+    let lab = NetworkLab::new(LabTopology::Direct)?;
     lab.ip(LabHost::HOME, &format!("addr add {NAME_SERVER} dev lo"));
     lab.resolver(LabHost::HOME, &NAME_SERVER.to_string());
     Some(lab)
 }
 
 /// Gives the home machine an IPv6 address and route, or removes them.
-pub(super) fn set_ipv6(lab: &Lab, has_ipv6: bool) {
+pub(super) fn set_ipv6(lab: &NetworkLab, has_ipv6: bool) {
     // An earlier call may have removed them.
     lab.set_wan(lab.wan6());
     if !has_ipv6 {

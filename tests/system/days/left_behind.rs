@@ -7,7 +7,7 @@ mod week;
 
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost};
+use dynflare_testkit::lab::{LabHost, NetworkLab};
 use std::fs;
 use std::net::IpAddr;
 use week::{DAYS, SOURCES, for_each_operation, host};
@@ -220,7 +220,7 @@ fn with_the_setting_new_sites_follow_but_not_to_a_vpn_whose_address_is_held_back
 }
 
 /// Adds the interface of a VPN. [`ROUTE`] turns it on.
-fn add_vpn(lab: &Lab) {
+fn add_vpn(lab: &NetworkLab) {
     lab.cable((LabHost::HOME, "wg0"), (LabHost::INTERNET, "vpn0"));
     lab.link(LabHost::INTERNET, "vpn0", "up");
     lab.ip(LabHost::HOME, "addr add 192.0.2.66/24 dev wg0\nlink set wg0 up");

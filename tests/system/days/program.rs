@@ -5,7 +5,7 @@ use super::variable;
 use crate::support::program::BINARY;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestCommand;
-use dynflare_testkit::lab::{Lab, LabHost};
+use dynflare_testkit::lab::{LabHost, NetworkLab};
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::fs::{self, File, Permissions};
@@ -164,7 +164,7 @@ impl TestedProgram {
 
     pub(super) fn start(
         &self,
-        lab: &Lab,
+        lab: &NetworkLab,
         installation: &Installation,
         arguments: &[&str],
         now: Time,

@@ -11,7 +11,7 @@ use domain::rdata::{A, Aaaa, Ns};
 use dynflare_core::address::Family;
 use dynflare_testkit::harness::wait_for_blocking;
 use dynflare_testkit::http_server::reply;
-use dynflare_testkit::lab::{Lab, LabHost};
+use dynflare_testkit::lab::{LabHost, NetworkLab};
 use hyper::body::Bytes;
 use hyper::{Request, Response};
 use std::collections::BTreeMap;
@@ -86,7 +86,7 @@ pub(super) struct Servers {
 
 impl Servers {
     /// Must be called on the lab's home machine.
-    pub(super) fn start(lab: &Lab, providers: Providers) -> Self {
+    pub(super) fn start(lab: &NetworkLab, providers: Providers) -> Self {
         let mut services = vec![WebService::Webhook, WebService::Monitor];
         services.extend([Family::V4, Family::V6].map(WebService::Address));
         services.extend(Account::ALL.map(WebService::Provider));

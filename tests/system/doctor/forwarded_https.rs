@@ -6,7 +6,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, 
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, echo};
+use dynflare_testkit::lab::{LabBind, LabHost, LabTopology, NetworkLab, echo};
 use dynflare_testkit::requirements::installed;
 use serde_json::json;
 
@@ -15,7 +15,7 @@ const PIHOLE: &str = "192.168.77.1";
 const NAME: &str = "cloud.example.org";
 const RULE: &str = r"`(^|\.)example\.org$;querytype=AAAA,HTTPS;reply=nodata`";
 
-fn start_dnsmasq(lab: &Lab, options: &[&str]) -> TestProcess {
+fn start_dnsmasq(lab: &NetworkLab, options: &[&str]) -> TestProcess {
     let upstream = format!("--server={}", LabBind::V4);
     let entry = format!("--host-record={NAME},192.168.77.50");
     let usual = ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts"];
@@ -25,7 +25,7 @@ fn start_dnsmasq(lab: &Lab, options: &[&str]) -> TestProcess {
     server
 }
 
-fn start_pihole_api(lab: &Lab) -> TestHttpServer {
+fn start_pihole_api(lab: &NetworkLab) -> TestHttpServer {
     let api = handler(|request| async move {
         let body = if request.uri().path() == "/api/auth" {
             json!({ "session": { "valid": true, "sid": "9N80JpYyHRBX", "validity": 1800 } })
@@ -38,7 +38,7 @@ fn start_pihole_api(lab: &Lab) -> TestHttpServer {
     TestHttpServer::http_on(lab.listen(LabHost::ROUTER, &format!("{PIHOLE}:80")), api)
 }
 
-fn start_cloudflare(lab: &Lab) -> TestHttpServer {
+fn start_cloudflare(lab: &NetworkLab) -> TestHttpServer {
     let cloudflare = FakeCloudflare::new();
     cloudflare.add_token(TOKEN, FakePermissions::all());
     cloudflare.add_zone(FakeZone::new("example.org"));
@@ -53,7 +53,7 @@ async fn warns_only_while_the_local_server_returns_the_https_record() {
     if !installed(&["dnsmasq"]) {
         return;
     }
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let Some(upstream) = LabBind::start(&lab) else { return };
     upstream.change(&lab, &format!("update add {NAME} 300 HTTPS 1 . alpn=h2"));
     let _echo = echo(lab.listen(LabHost::INTERNET, "198.51.100.10:80"));

@@ -5,7 +5,7 @@ use crate::support::scripted_dns::{HOME, answer, asked, server_failure};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology, echo};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab, echo};
 
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 const AT_CLOUDFLARE: &str = "records = [\"cloudflare:example.org:A:home\"]";
@@ -17,7 +17,7 @@ const BROKEN_ZONE: FailureRule = |name, _| name.ends_with("example.org");
 
 /// The output of `doctor` with these settings. `None` if the test is skipped.
 fn doctor(settings: &str, fails: FailureRule) -> Option<String> {
-    let lab = Lab::new(LabTopology::Plain)?;
+    let lab = NetworkLab::new(LabTopology::Plain)?;
     start_resolver(&lab, fails);
     let _echo = echo(lab.listen(LabHost::INTERNET, "198.51.100.10:80"));
 
@@ -50,7 +50,7 @@ fn doctor(settings: &str, fails: FailureRule) -> Option<String> {
     Some(output)
 }
 
-fn start_resolver(lab: &Lab, fails: FailureRule) {
+fn start_resolver(lab: &NetworkLab, fails: FailureRule) {
     lab.resolver(LabHost::HOME, "127.0.0.1");
     let socket = lab.udp(LabHost::HOME, "127.0.0.1:53");
     socket.set_nonblocking(true).expect("a socket can be set up");

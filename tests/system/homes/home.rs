@@ -8,7 +8,7 @@ use crate::support::program::dynflare;
 use dynflare_source::SOURCES;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::{TestCommand, TestOutput, TestProcess, wait_until_blocking};
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabUnbound, PublicServices};
+use dynflare_testkit::lab::{LabBind, LabHost, LabUnbound, NetworkLab, PublicServices};
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use regex_lite::Regex;
@@ -49,7 +49,7 @@ pub(super) struct SimulatedHome {
     daemon: Option<TestProcess>,
     pub(super) provider: Provider,
     _servers: (PublicServices, LabUnbound, TestProcess, CertificateAuthority),
-    pub(super) lab: Lab,
+    pub(super) lab: NetworkLab,
     pub(super) clock: FakeClock,
     pub(super) state: StateDirectory,
     folder: Folder,
@@ -61,7 +61,7 @@ impl SimulatedHome {
         kind: ProviderKind,
         operation: Operation,
     ) -> Option<Self> {
-        let lab = Lab::new(network.topology())?;
+        let lab = NetworkLab::new(network.topology())?;
         if !installed(&["curl", "dnsmasq", "mount", "unshare"]) {
             return None;
         }

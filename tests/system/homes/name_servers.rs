@@ -6,7 +6,7 @@ use super::provider::OTHER_ADDRESS;
 use domain::base::iana::Rcode;
 use domain::base::{Message, MessageBuilder, Rtype};
 use domain::rdata::A;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost};
+use dynflare_testkit::lab::{LabBind, LabHost, NetworkLab};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::net::UdpSocket;
@@ -74,7 +74,7 @@ impl ScriptedServer {
         self.follow(move |_| *reactions.next().expect("a reaction"));
     }
 
-    fn start(lab: &Lab, address: &str, real_server: &str) -> Self {
+    fn start(lab: &NetworkLab, address: &str, real_server: &str) -> Self {
         lab.ip(LabHost::INTERNET, &format!("addr add {address} dev lo"));
         let sockets = [53, 0].map(|port| lab.udp(LabHost::INTERNET, &format!("{address}:{port}")));
         sockets[1].connect((real_server, 53)).expect("the server has a route");

@@ -3,7 +3,7 @@
 
 use super::provider::NAME;
 use dynflare_testkit::harness::TestProcess;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, LabUnbound, PacketAction};
+use dynflare_testkit::lab::{LabBind, LabHost, LabTopology, LabUnbound, NetworkLab, PacketAction};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 const ROUTER: &str = "192.168.77.1";
@@ -32,7 +32,7 @@ impl HomeNetwork {
     }
 
     /// Sets it up. Returns the resolver on the router.
-    pub(super) fn build(self, lab: &Lab) -> TestProcess {
+    pub(super) fn build(self, lab: &NetworkLab) -> TestProcess {
         self.reconnect(lab, 1);
         lab.hosts(LabHost::HOME, &[]);
         lab.resolver(LabHost::HOME, if self == Self::OnlyIpv6 { LabUnbound::V6 } else { ROUTER });
@@ -77,7 +77,7 @@ impl HomeNetwork {
     }
 
     /// Gives the home the public addresses with this number.
-    pub(super) fn reconnect(self, lab: &Lab, number: u8) {
+    pub(super) fn reconnect(self, lab: &NetworkLab, number: u8) {
         lab.set_wan(Ipv4Addr::new(11, 22, 33, number).into());
         if self != Self::OnlyIpv4 {
             lab.set_wan(Ipv6Addr::new(0x2a00, 0x1122, number.into(), 0, 0, 0, 0, 0x50).into());
@@ -85,7 +85,7 @@ impl HomeNetwork {
     }
 
     /// The addresses that visitors need, IPv4 first.
-    pub(super) fn addresses(self, lab: &Lab) -> Vec<IpAddr> {
+    pub(super) fn addresses(self, lab: &NetworkLab) -> Vec<IpAddr> {
         match self {
             Self::OnlyIpv4 => vec![lab.wan()],
             Self::OnlyIpv6 => vec![lab.wan6()],

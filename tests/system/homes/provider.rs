@@ -2,7 +2,7 @@
 
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::http_server::{Handler, TestHttpServer, reply};
-use dynflare_testkit::lab::{Lab, LabBind, LabHost};
+use dynflare_testkit::lab::{LabBind, LabHost, NetworkLab};
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use hyper::body::Bytes;
@@ -76,7 +76,7 @@ pub(super) struct Provider {
 impl Provider {
     pub(super) fn start(
         kind: ProviderKind,
-        lab: &Lab,
+        lab: &NetworkLab,
         authority: &CertificateAuthority,
     ) -> Option<Self> {
         let bind = LabBind::start(lab)?;
@@ -167,7 +167,7 @@ impl Provider {
     }
 
     /// Gives the name a further address, as a user does at the provider.
-    pub(super) fn add_address(&self, lab: &Lab, address: &str) {
+    pub(super) fn add_address(&self, lab: &NetworkLab, address: &str) {
         let rtype = record_type(address);
         if self.kind == ProviderKind::NameServer {
             return self.bind.change(lab, &format!("update add {NAME} 60 {rtype} {address}"));
@@ -177,7 +177,7 @@ impl Provider {
         self.publish(lab);
     }
 
-    pub(super) fn delete_address(&self, lab: &Lab, address: &str) {
+    pub(super) fn delete_address(&self, lab: &NetworkLab, address: &str) {
         self.remove_record(address);
         self.bind.change(lab, &format!("update delete {NAME} {} {address}", record_type(address)));
     }
@@ -195,7 +195,7 @@ impl Provider {
     }
 
     /// Whether the name server returns this address.
-    pub(super) fn has_address(&self, lab: &Lab, address: &str) -> bool {
+    pub(super) fn has_address(&self, lab: &NetworkLab, address: &str) -> bool {
         self.publish(lab);
         let query = ["+short", NAME, record_type(address)];
         lab.dig(LabHost::INTERNET, LabBind::V4, &query).lines().any(|line| line == address)
@@ -209,7 +209,7 @@ impl Provider {
     }
 
     /// Copies these records to the name server. One proxied record hides all.
-    pub(super) fn publish(&self, lab: &Lab) {
+    pub(super) fn publish(&self, lab: &NetworkLab) {
         if self.kind == ProviderKind::NameServer {
             return;
         }
@@ -221,19 +221,19 @@ impl Provider {
     }
 
     /// Lets the name server return another address, whatever the API has.
-    pub(super) fn publish_other_address(&self, lab: &Lab) {
+    pub(super) fn publish_other_address(&self, lab: &NetworkLab) {
         self.bind.change(lab, &replacement(NAME, &[OTHER_ADDRESS]));
     }
 
     /// Makes a name an alias at the name server and at the API.
-    pub(super) fn add_alias(&self, lab: &Lab, name: &str, target: &str) {
+    pub(super) fn add_alias(&self, lab: &NetworkLab, name: &str, target: &str) {
         self.add_record(FakeRecord::new("CNAME", name, target));
         self.bind.change(lab, &replacement(name, &[target]));
     }
 
     /// Replaces the NS records of the zone by servers with these addresses. Resolvers still ask
     /// BIND.
-    pub(super) fn set_name_servers(&self, lab: &Lab, addresses: &[String]) {
+    pub(super) fn set_name_servers(&self, lab: &NetworkLab, addresses: &[String]) {
         let mut lines = Vec::new();
         for (index, address) in addresses.iter().enumerate() {
             lines.push(replacement(&format!("public{index}.{ZONE}"), &[address]));
@@ -243,11 +243,11 @@ impl Provider {
         self.bind.change(lab, &lines.join("\n"));
     }
 
-    pub(super) fn unpublish(&self, lab: &Lab) {
+    pub(super) fn unpublish(&self, lab: &NetworkLab) {
         self.bind.change(lab, &replacement(NAME, &[]));
     }
 
-    pub(super) fn delete_records(&self, lab: &Lab) {
+    pub(super) fn delete_records(&self, lab: &NetworkLab) {
         for record in self.records() {
             self.cloudflare.remove_record(&record.id);
         }

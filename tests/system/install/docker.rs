@@ -8,7 +8,9 @@ use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::docker::DockerEngine;
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, LabUnbound, PublicServices};
+use dynflare_testkit::lab::{
+    LabBind, LabHost, LabTopology, LabUnbound, NetworkLab, PublicServices,
+};
 use dynflare_testkit::requirements::{all_user_ids, installed};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::path::Path;
@@ -62,7 +64,7 @@ struct Host {
     docker: DockerEngine,
     cloudflare: FakeCloudflare,
     _servers: (PublicServices, LabUnbound, TestHttpServer),
-    lab: Lab,
+    lab: NetworkLab,
 }
 
 impl Host {
@@ -72,7 +74,8 @@ impl Host {
     }
 
     fn new() -> Option<Self> {
-        let lab = Lab::new(LabTopology::Plain).filter(|_| installed(&["curl", "haproxy", "jq"]))?;
+        let lab = NetworkLab::new(LabTopology::Plain)
+            .filter(|_| installed(&["curl", "haproxy", "jq"]))?;
         lab.set_wan([11, 22, 33, 44].into());
         lab.ip(LabHost::HOME, "route del ::/0");
         lab.resolver(LabHost::HOME, LabBind::RESOLVER);

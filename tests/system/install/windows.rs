@@ -31,7 +31,7 @@ const NAME_SERVER: Ipv4Addr = Ipv4Addr::new(198, 51, 100, 53);
 
 #[test]
 fn a_windows_pc_gets_a_service_that_commands_and_the_web_ui_can_reach() {
-    let Some(network) = lab::Lab::new(LabTopology::Plain) else { return };
+    let Some(network) = lab::NetworkLab::new(LabTopology::Plain) else { return };
     let Some(binary) = wine::build() else { return };
 
     // The name server needs port 53, so everything runs in a network of its own.

@@ -4,7 +4,7 @@ use crate::support::program::dynflare;
 use crate::support::web_ui::PASSWORD;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestProcess;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use dynflare_testkit::requirements::installed;
 
 const CLOSED: &str = "the web UI is off, because it has no password and `listen` only sets a port";
@@ -14,13 +14,13 @@ const PUBLIC: &str = "11.22.33.99";
 
 /// A machine without names, so that its daemon contacts nothing.
 struct Machine {
-    lab: Lab,
+    lab: NetworkLab,
     folder: Folder,
 }
 
 impl Machine {
     fn new() -> Option<Self> {
-        let lab = Lab::new(LabTopology::Plain)?;
+        let lab = NetworkLab::new(LabTopology::Plain)?;
         lab.ip(LabHost::HOME, &format!("address add {PUBLIC}/32 dev lo"));
         installed(&["curl", "env"]).then(|| Self { lab, folder: Folder::new() })
     }

@@ -7,7 +7,7 @@ use crate::service::vps::{ADDRESSES, GUIDE, VPS, Vps, after, between, commands};
 use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
-use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{DnsHierarchy, LabHost, LabTopology, NetworkLab};
 use dynflare_testkit::machine::PATIENCE;
 use dynflare_testkit::requirements::installed;
 use std::time::Instant;
@@ -25,7 +25,7 @@ fn write_private(folder: &Folder, name: &str, text: &str) -> String {
 
 /// The home network and the server.
 struct HomeAndServer<'l> {
-    lab: &'l Lab,
+    lab: &'l NetworkLab,
     vps: Vps,
     folder: Folder,
 }
@@ -115,7 +115,7 @@ fn following_the_guide_creates_a_server_whose_names_follow_the_home_address() {
     if !installed(&CLIENTS) {
         return;
     }
-    let Some(mut lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(mut lab) = NetworkLab::new(LabTopology::Plain) else { return };
     Vps::wire(&mut lab);
     for place in [LabHost::HOME, LabHost::ROUTER, LabHost::INTERNET, VPS] {
         lab.resolver(place, DnsHierarchy::RESOLVER);

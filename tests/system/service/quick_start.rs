@@ -7,7 +7,9 @@ use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::{Handler, TestHttpServer, handler};
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, LabUnbound, PublicServices};
+use dynflare_testkit::lab::{
+    LabBind, LabHost, LabTopology, LabUnbound, NetworkLab, PublicServices,
+};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
@@ -46,12 +48,12 @@ struct NewHome {
     machine: SystemdMachine,
     cloudflare: FakeCloudflare,
     _servers: (PublicServices, LabUnbound, TestProcess, TestHttpServer),
-    _lab: Arc<Lab>,
+    _lab: Arc<NetworkLab>,
 }
 
 impl NewHome {
     fn start() -> Option<Self> {
-        let lab = Arc::new(Lab::new(LabTopology::Plain)?);
+        let lab = Arc::new(NetworkLab::new(LabTopology::Plain)?);
         let (bind, machine) = (LabBind::start(&lab)?, MachineBuilder::new()?);
         if !installed(&["dnsmasq", "/usr/bin/python3", "setpriv", "sudo"]) {
             return None;
@@ -112,7 +114,7 @@ impl NewHome {
 }
 
 /// Cloudflare's API, whose name server has each change at once.
-fn api(cloudflare: FakeCloudflare, lab: Arc<Lab>, bind: LabBind) -> Handler {
+fn api(cloudflare: FakeCloudflare, lab: Arc<NetworkLab>, bind: LabBind) -> Handler {
     cloudflare.add_token(ServiceNetwork::TOKEN, FakePermissions::all());
     cloudflare.add_zone(FakeZone::new("example.org"));
 
@@ -139,7 +141,7 @@ fn api(cloudflare: FakeCloudflare, lab: Arc<Lab>, bind: LabBind) -> Handler {
 }
 
 /// The router's resolver, which leads Cloudflare's names into the lab.
-fn resolver(lab: &Lab) -> TestProcess {
+fn resolver(lab: &NetworkLab) -> TestProcess {
     let command = format!(
         "dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --server={} \
          --local=/ns.cloudflare.com/api.cloudflare.com/ \

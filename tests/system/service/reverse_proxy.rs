@@ -2,7 +2,7 @@
 
 use crate::service::vps::{ADDRESSES, GUIDE, VPS, Vps, after, as_root, between, commands};
 use crate::support::program::BINARY;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 use dynflare_testkit::requirements::installed;
 
@@ -25,7 +25,7 @@ const WARNING: &str = "nginx already listens on ports 80 and 443";
 
 const DOCTOR: &str = "dynflare doctor --config /etc/dynflare/serve.toml 2>&1 || true";
 
-fn start_machine_with_nginx(lab: &Lab) -> Option<SystemdMachine> {
+fn start_machine_with_nginx(lab: &NetworkLab) -> Option<SystemdMachine> {
     let machine = MachineBuilder::new()?;
     machine.write("etc/login.defs", "");
     machine.write("etc/nginx/nginx.conf", NGINX);
@@ -57,7 +57,7 @@ fn follow_recipe(machine: &SystemdMachine) {
 }
 
 /// What a visitor at home gets for a URL.
-fn visit(lab: &Lab, url: &str) -> String {
+fn visit(lab: &NetworkLab, url: &str) -> String {
     let server = format!("::{}:", ADDRESSES[0]);
     let curl = ["curl", "-sS", "--insecure", "--connect-to", &server, url];
     lab.run_in(LabHost::HOME, &curl).text().trim().to_owned()
@@ -68,7 +68,7 @@ fn an_existing_site_survives_the_setup_and_becomes_the_reverse_proxy() {
     if !installed(&["curl", "dig", "nginx", "openssl"]) {
         return;
     }
-    let Some(mut lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(mut lab) = NetworkLab::new(LabTopology::Plain) else { return };
     Vps::wire(&mut lab);
     let Some(mut machine) = start_machine_with_nginx(&lab) else { return };
 

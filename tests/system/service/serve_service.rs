@@ -4,7 +4,7 @@
 use crate::service::vps::{ADDRESSES, SERVICE, VPS, Vps, after};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::harness::TestOutput;
-use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{DnsHierarchy, LabHost, LabTopology, NetworkLab};
 use dynflare_testkit::machine::SystemdMachine;
 use dynflare_testkit::requirements::installed;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 const SOCKET: &str = "dynflare-serve.socket";
 
-fn curl(lab: &Lab, roots: &Path, arguments: &[&str]) -> TestOutput {
+fn curl(lab: &NetworkLab, roots: &Path, arguments: &[&str]) -> TestOutput {
     let mut command = lab.command_in(LabHost::ROUTER, "curl");
     command.args(["-sS", "-4", "--fail", "--max-time", "60"]).env("CURL_CA_BUNDLE", roots);
     TestOutput::of(command.args(arguments))
@@ -21,7 +21,7 @@ fn curl(lab: &Lab, roots: &Path, arguments: &[&str]) -> TestOutput {
 
 /// Requests a page until the server answers.
 #[track_caller]
-fn answers(lab: &Lab, vps: &Vps) {
+fn answers(lab: &NetworkLab, vps: &Vps) {
     let roots = &vps.roots;
     vps.machine.wait_until("the web side answers", |_| {
         curl(lab, roots, &["https://dyn.example.org/ip"]).code == 0
@@ -35,7 +35,7 @@ fn wait_until_running(machine: &SystemdMachine) {
 
 /// Sends requests to the web server and the name server while something happens. Each request must
 /// be answered.
-fn nobody_is_turned_away(lab: &Lab, vps: &Vps, what: impl FnOnce()) {
+fn nobody_is_turned_away(lab: &NetworkLab, vps: &Vps, what: impl FnOnce()) {
     let (roots, machine) = (&vps.roots, &vps.machine);
     let over = AtomicBool::new(false);
     let (asked, named) = std::thread::scope(|scope| {
@@ -93,7 +93,7 @@ fn the_service_of_serve_init_runs_without_root_and_survives_reload_restart_and_a
     if !installed(&["curl"]) {
         return;
     }
-    let Some(mut lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(mut lab) = NetworkLab::new(LabTopology::Plain) else { return };
     Vps::wire(&mut lab);
     for place in [LabHost::ROUTER, VPS] {
         lab.resolver(place, DnsHierarchy::RESOLVER);

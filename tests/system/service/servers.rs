@@ -4,7 +4,7 @@
 use crate::support::program::BINARY;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology, echo};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab, echo};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 use std::sync::atomic::{AtomicU8, Ordering};
 
@@ -26,7 +26,7 @@ pub(crate) fn inside(unit: &str) -> String {
 
 /// The lab and its servers.
 pub(crate) struct ServiceNetwork {
-    pub(crate) lab: Lab,
+    pub(crate) lab: NetworkLab,
     pub(crate) cloudflare: FakeCloudflare,
     address_changes: AtomicU8,
     _servers: Vec<TestHttpServer>,
@@ -39,7 +39,7 @@ impl ServiceNetwork {
     /// Creates a home behind a router with the public address 203.0.113.5, and the zone
     /// `example.org`.
     pub(crate) fn new() -> Option<Self> {
-        let lab = Lab::new(LabTopology::Plain)?;
+        let lab = NetworkLab::new(LabTopology::Plain)?;
         let cloudflare = FakeCloudflare::new();
         cloudflare.add_token(TOKEN, FakePermissions::all());
         cloudflare.add_zone(FakeZone::new("example.org"));

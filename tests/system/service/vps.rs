@@ -2,7 +2,7 @@
 //! parent DNS zones and a certificate authority that finds it by its name.
 
 use crate::support::program::BINARY;
-use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost};
+use dynflare_testkit::lab::{DnsHierarchy, LabHost, NetworkLab};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 use dynflare_testkit::pebble::{Pebble, PebbleOptions};
 use dynflare_testkit::tls::CertificateAuthority;
@@ -82,7 +82,7 @@ pub(crate) struct Vps {
 
 impl Vps {
     /// Connects the server's host to the network.
-    pub(crate) fn wire(lab: &mut Lab) {
+    pub(crate) fn wire(lab: &mut NetworkLab) {
         lab.add(VPS);
         lab.cable((LabHost::INTERNET, "vps0"), (VPS, "wan0"));
         lab.ip(
@@ -103,7 +103,7 @@ impl Vps {
     }
 
     /// Follows the guide until the server runs. Returns `None` if the test must be skipped.
-    pub(crate) fn new(lab: &Lab, service: &str) -> Option<Self> {
+    pub(crate) fn new(lab: &NetworkLab, service: &str) -> Option<Self> {
         let machine = MachineBuilder::new()?;
         machine.write("etc/login.defs", "");
         // Uses the unit with another path of the program.
@@ -139,7 +139,7 @@ impl Vps {
     }
 
     /// The certificates that clients must trust. Pebble creates a new root at every start.
-    fn roots(lab: &Lab, authority: &Pebble, tls: &CertificateAuthority) -> PathBuf {
+    fn roots(lab: &NetworkLab, authority: &Pebble, tls: &CertificateAuthority) -> PathBuf {
         let url = format!("https://{}/roots/0", authority.management());
         let trusted = tls.file().display().to_string();
         let got = lab

@@ -4,7 +4,7 @@
 use crate::source::real_router::detect;
 use crate::support::program::dynflare;
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -39,7 +39,11 @@ struct Posing {
 impl Posing {
     /// Listens at the router's port and sends the responses that `answers` returns for each
     /// request.
-    fn new(lab: &Lab, port: u16, answers: impl Fn(&[u8]) -> Answers + Send + 'static) -> Self {
+    fn new(
+        lab: &NetworkLab,
+        port: u16,
+        answers: impl Fn(&[u8]) -> Answers + Send + 'static,
+    ) -> Self {
         // SSDP searches are also sent to a multicast group. These sockets do not receive them, but
         // the unicast search is enough.
         let router = lab.udp(LabHost::ROUTER, &format!("{ROUTER}:{port}"));
@@ -82,8 +86,8 @@ fn send(from: From, [router, neighbour, stranger]: [&UdpSocket; 3], octets: &[u8
 
 /// A lab with the neighbour's address, in which packets of the stranger arrive without address
 /// translation.
-fn lab() -> Option<Lab> {
-    let lab = Lab::new(LabTopology::Plain)?;
+fn lab() -> Option<NetworkLab> {
+    let lab = NetworkLab::new(LabTopology::Plain)?;
     lab.ip(LabHost::ROUTER, &format!("addr add {NEIGHBOUR}/32 dev lan0"));
     lab.ip(LabHost::INTERNET, "route add 192.168.77.0/24 via 203.0.113.5");
     Some(lab)
@@ -288,7 +292,7 @@ fn page(path: &str) -> Option<(&'static str, String)> {
 }
 
 /// Starts this web server.
-fn web(lab: &Lab, address: &str) -> TestHttpServer {
+fn web(lab: &NetworkLab, address: &str) -> TestHttpServer {
     TestHttpServer::with_connection_handler(
         "http",
         lab.listen(LabHost::ROUTER, address),

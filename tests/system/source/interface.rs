@@ -3,7 +3,7 @@
 use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::{TestProcess, wait_for_blocking};
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::skipped::{MachineLimit, skip};
 use std::path::Path;
@@ -19,14 +19,14 @@ esac
 "#;
 
 /// Updates the AAAA record, and returns what the provider has stored.
-fn updated(lab: &Lab, folder: &Path, config: &str) -> String {
+fn updated(lab: &NetworkLab, folder: &Path, config: &str) -> String {
     lab.run(LabHost::HOME, dynflare(["update", "--config", config])).exits(0);
     std::fs::read_to_string(folder.join("set")).expect("the provider has stored the record")
 }
 
 #[test]
 fn renewals_do_not_change_which_of_two_addresses_is_published() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let folder = Folder::new();
     let provider = folder.file("provider.sh", PROVIDER).display().to_string();
     let config = folder
@@ -72,7 +72,7 @@ fn renewals_do_not_change_which_of_two_addresses_is_published() {
 
 /// Starts a router that advertises a prefix and this preference (RFC 4191 §2.1).
 fn advertise(
-    lab: &Lab,
+    lab: &NetworkLab,
     folder: &Folder,
     host: LabHost,
     device: &str,
@@ -89,7 +89,7 @@ fn advertise(
 
 #[test]
 fn uses_the_interface_of_the_router_with_the_highest_preference() {
-    let Some(mut lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(mut lab) = NetworkLab::new(LabTopology::Plain) else { return };
     if !installed(&["radvd"]) {
         return;
     }

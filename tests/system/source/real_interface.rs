@@ -4,12 +4,12 @@
 use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::wait_for_blocking;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use dynflare_testkit::requirements::installed;
 use serde_json::Value;
 
 /// The result of detecting one address family with this source, as JSON.
-fn detected(lab: &Lab, family: &str, spec: &str) -> Value {
+fn detected(lab: &NetworkLab, family: &str, spec: &str) -> Value {
     let arguments = [
         "detect",
         "--json",
@@ -37,7 +37,7 @@ fn notes(detection: &Value) -> String {
 
 #[test]
 fn selects_the_stable_global_address_among_addresses_of_all_kinds() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.ip(
         LabHost::HOME,
         "addr add fd5e::50/64 dev lan0 nodad
@@ -67,7 +67,7 @@ fn selects_the_stable_global_address_among_addresses_of_all_kinds() {
 
 #[test]
 fn returns_all_addresses_of_an_interface_if_configured() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.ip(
         LabHost::HOME,
         "addr add fd5e::50/64 dev lan0 nodad
@@ -83,7 +83,7 @@ fn returns_all_addresses_of_an_interface_if_configured() {
 
 #[test]
 fn rejects_a_private_address_behind_nat_and_accepts_a_public_one() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let v4 = detected(&lab, "IPv4", "interface");
     let what = v4["asked"][0]["fault"]["what"].as_str().unwrap_or_default();
     assert!(what.contains("192.168.77.50: private use"), "{v4:#}");
@@ -102,7 +102,7 @@ const ADVERTISING: &str = "interface lan0 {
 
 #[test]
 fn selects_the_stable_address_in_the_advertised_preferred_prefix() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     if !installed(&["radvd"]) {
         return;
     }

@@ -6,7 +6,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology, Miniupnpd, PacketAction};
+use dynflare_testkit::lab::{LabHost, LabTopology, Miniupnpd, NetworkLab, PacketAction};
 
 /// An address that miniupnpd considers public. No packet can leave the lab, so its real owner is
 /// never contacted.
@@ -15,13 +15,13 @@ const WAN: &str = "11.22.33.44";
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
 /// The output of `dynflare detect` at home with a single source.
-pub(crate) fn detect(lab: &Lab, source: &str) -> String {
+pub(crate) fn detect(lab: &NetworkLab, source: &str) -> String {
     lab.run(LabHost::HOME, dynflare(["detect", "-v", "--panel", "1", "-s", source])).text()
 }
 
 #[test]
 fn reads_the_address_of_a_real_router_with_every_protocol() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.set_wan(WAN.parse().expect("an address"));
     let Some(_router) = Miniupnpd::start(&lab) else { return };
     let described = "upnp:http://192.168.77.1:5000/rootDesc.xml";
@@ -40,7 +40,7 @@ fn reads_the_address_of_a_real_router_with_every_protocol() {
 
 #[test]
 fn deletes_a_port_mapping_that_was_created_to_read_the_address() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.set_wan(WAN.parse().expect("an address"));
     let Some(router) = Miniupnpd::start(&lab) else { return };
     for source in ["pcp", "router"] {
@@ -57,7 +57,7 @@ fn deletes_a_port_mapping_that_was_created_to_read_the_address() {
 
 #[test]
 fn explains_why_a_router_behind_carrier_grade_nat_is_not_reachable() {
-    let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::CarrierGrade) else { return };
     let Some(_router) = Miniupnpd::start(&lab) else { return };
     let behind = "the router's external address 100.64.9.2 is not public: shared address space of \
                   carrier-grade NAT";
@@ -74,7 +74,7 @@ fn explains_why_a_router_behind_carrier_grade_nat_is_not_reachable() {
 
 #[test]
 fn detect_distinguishes_carrier_grade_nat_from_nat_at_home() {
-    let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::CarrierGrade) else { return };
     let Some(_router) = Miniupnpd::start(&lab) else { return };
     let public = "static:198.51.100.200";
     let arguments =
@@ -83,7 +83,7 @@ fn detect_distinguishes_carrier_grade_nat_from_nat_at_home() {
     assert!(behind_carrier.contains("carrier-grade NAT"), "{behind_carrier}");
     assert!(behind_carrier.contains("cannot be reached from outside"), "{behind_carrier}");
 
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.set_wan(WAN.parse().expect("an address"));
     let Some(_router) = Miniupnpd::start(&lab) else { return };
     let arguments = ["detect", "--quorum", "1", "-s", &format!("static:{WAN}"), "-s", "router"];
@@ -94,7 +94,7 @@ fn detect_distinguishes_carrier_grade_nat_from_nat_at_home() {
 
 #[test]
 fn queries_the_router_for_the_nat_report_only_if_requested() {
-    let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::CarrierGrade) else { return };
     let public = ["--quorum", "1", "--allow", "198.51.100.0/24", "-s", "static:198.51.100.200"];
     let run = |more: &[&str]| {
         lab.run(LabHost::HOME, dynflare([&["detect"], more, &public].concat())).text()
@@ -117,7 +117,7 @@ fn queries_the_router_for_the_nat_report_only_if_requested() {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn a_router_decides_alone_only_if_the_user_gives_it_a_vote() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.set_wan(WAN.parse().expect("an address"));
     let Some(_router) = Miniupnpd::start(&lab) else { return };
     let fake = FakeCloudflare::new();
@@ -153,12 +153,12 @@ async fn a_router_decides_alone_only_if_the_user_gives_it_a_vote() {
 }
 
 /// The output of `dynflare doctor -v --router`.
-fn doctor(lab: &Lab, seen: &str) -> String {
+fn doctor(lab: &NetworkLab, seen: &str) -> String {
     run_doctor(lab, seen, "", &["-v", "--router"]).text()
 }
 
 /// Runs `dynflare doctor` at home for a record whose provider is a script.
-fn run_doctor(lab: &Lab, seen: &str, setting: &str, arguments: &[&str]) -> TestOutput {
+fn run_doctor(lab: &NetworkLab, seen: &str, setting: &str, arguments: &[&str]) -> TestOutput {
     let folder = Folder::new();
     let (script, config) = (folder.path().join("provider"), folder.path().join("dynflare.toml"));
     let answers = "#!/bin/sh\n\
@@ -191,7 +191,7 @@ const NO_PUBLIC_ADDRESS: &str = "the router has no public IPv4 address";
 
 #[test]
 fn doctor_notes_a_shared_address_unless_it_must_not_ask_the_router() {
-    let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::CarrierGrade) else { return };
     let Some(router) = Miniupnpd::start(&lab) else { return };
 
     let unasked = run_doctor(&lab, "198.51.100.200", "router_events = 'off'", &[]);
@@ -210,7 +210,7 @@ fn doctor_notes_a_shared_address_unless_it_must_not_ask_the_router() {
 
 #[test]
 fn the_option_router_understands_an_empty_answer() {
-    let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::CarrierGrade) else { return };
     let Some(_router) = Miniupnpd::start(&lab) else { return };
     lab.block(LabHost::ROUTER, "udp dport 5351", PacketAction::Reject);
 
@@ -233,7 +233,7 @@ fn the_option_router_understands_an_empty_answer() {
 
 #[test]
 fn doctor_with_router_reports_nat_between_this_machine_and_the_internet() {
-    let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::CarrierGrade) else { return };
     let silent = doctor(&lab, "198.51.100.200");
     assert!(silent.contains("behind a router (NAT)"), "{silent}");
     let Some(_router) = Miniupnpd::start(&lab) else { return };
@@ -251,7 +251,7 @@ fn doctor_with_router_reports_nat_between_this_machine_and_the_internet() {
 
 #[test]
 fn reports_a_router_that_supports_none_of_the_protocols() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     for (source, words) in [
         ("pcp", "192.168.77.1 does not support PCP"),
         ("nat-pmp", "192.168.77.1 does not support NAT-PMP"),

@@ -7,8 +7,8 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{
-    Lab, LabHost, LabLocaltunnelServer, LabServer, LabSshServer, LabTopology, Miniupnpd, PemFiles,
-    echo, echo_tls,
+    LabHost, LabLocaltunnelServer, LabServer, LabSshServer, LabTopology, Miniupnpd, NetworkLab,
+    PemFiles, echo, echo_tls,
 };
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use serde_json::Value;
@@ -57,7 +57,7 @@ const AT_HOME: [&str; 5] = ["interface", "router", "pcp", "nat-pmp", "upnp"];
 
 /// A lab with servers for all sources.
 struct SourceServers {
-    lab: Lab,
+    lab: NetworkLab,
     config: String,
     faketime: PathBuf,
     _authority: CertificateAuthority,
@@ -76,7 +76,7 @@ impl SourceServers {
     fn new(shape: LabTopology) -> Option<Self> {
         let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
         let faketime = clock::library()?;
-        let lab = Lab::new(shape)?;
+        let lab = NetworkLab::new(shape)?;
         let hosts = NAMES.map(|(name, number)| {
             [(name, format!("198.51.100.{number}")), (name, format!("2001:db8:cafe::{number}"))]
         });
@@ -219,7 +219,7 @@ fn edges(pem: &PemFiles) -> String {
 
 /// Starts `dynflare serve --echo` with a signing key on the simulated Internet. Also returns the
 /// client's setting for the key.
-fn own_server(lab: &Lab, pem: &PemFiles, folder: &Path) -> (TestProcess, String) {
+fn own_server(lab: &NetworkLab, pem: &PemFiles, folder: &Path) -> (TestProcess, String) {
     let made = lab.run(LabHost::INTERNET, dynflare(["serve", "--echo", "--new-key", "ed25519"]));
     let text = made.text();
     let lines: Vec<&str> = text.lines().collect();

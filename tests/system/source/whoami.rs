@@ -10,7 +10,7 @@ use dynflare_source::interception::{
 use dynflare_source::{AddressFilters, SourceQuestion};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestProcess;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use dynflare_testkit::requirements::installed;
 use std::fs;
 use std::path::Path;
@@ -22,7 +22,7 @@ const NAME_SERVERS: [&str; 2] = ["198.51.100.50", "2001:db8:cafe::50"];
 const STUN_SERVERS: [&str; 2] = ["198.51.100.30", "2001:db8:cafe::30"];
 
 /// Starts Knot on port 53 with a zone that returns the client's address.
-fn knot(lab: &Lab, folder: &Path) -> TestProcess {
+fn knot(lab: &NetworkLab, folder: &Path) -> TestProcess {
     let path = folder.display();
     fs::write(
         folder.join(format!("{ZONE}.zone")),
@@ -50,7 +50,7 @@ fn knot(lab: &Lab, folder: &Path) -> TestProcess {
 }
 
 /// Starts coturn on its default port.
-fn coturn(lab: &Lab, folder: &Path) -> TestProcess {
+fn coturn(lab: &NetworkLab, folder: &Path) -> TestProcess {
     let file = |name: &str| folder.join(name).to_string_lossy().into_owned();
     let [v4, v6] = STUN_SERVERS;
     let fixed =
@@ -64,7 +64,7 @@ fn coturn(lab: &Lab, folder: &Path) -> TestProcess {
 
 /// The output of `dynflare detect` at home for a source without a vote. Another source has the
 /// vote.
-fn seen(lab: &Lab, source: &str) -> String {
+fn seen(lab: &NetworkLab, source: &str) -> String {
     let voter = "static:203.0.113.99,2001:db8::99";
     let allow = ["--allow", "203.0.113.0/24", "--allow", "2001:db8::/32"];
     let arguments = ["detect", "-v", "--panel", "1", "-s", voter, "-s", source];
@@ -80,7 +80,7 @@ fn dns_and_stun_servers_return_the_routers_address_and_follow_a_change() {
     if !installed(&["knotd"]) || !installed(&["turnserver"]) {
         return;
     }
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let folder = Folder::new();
     let _servers = (knot(&lab, folder.path()), coturn(&lab, folder.path()));
     for address in ["203.0.113.5", "203.0.113.77"] {
@@ -105,7 +105,7 @@ fn detects_a_router_that_intercepts_dns_queries() {
     if !installed(&["knotd"]) {
         return;
     }
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let folder = Folder::new();
     let _knot = knot(&lab, folder.path());
     let wan = lab.wan();

@@ -2,11 +2,11 @@
 
 use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, LabUnbound};
+use dynflare_testkit::lab::{LabBind, LabHost, LabTopology, LabUnbound, NetworkLab};
 
 #[test]
 fn the_zone_comes_from_dns_and_an_assumed_one_gets_a_note() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let (Some(bind), Some(_resolver)) = (LabBind::start(&lab), LabUnbound::start(&lab)) else {
         return;
     };

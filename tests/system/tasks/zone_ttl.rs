@@ -3,7 +3,7 @@
 use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{Handler, TestHttpServer, handler, reply};
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, LabUnbound, echo};
+use dynflare_testkit::lab::{LabBind, LabHost, LabTopology, LabUnbound, NetworkLab, echo};
 use serde_json::json;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -36,7 +36,7 @@ fn netcup() -> Handler {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn add_and_doctor_note_the_long_ttl_of_a_zone() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let (Some(bind), Some(_resolver)) = (LabBind::start(&lab), LabUnbound::start(&lab)) else {
         return;
     };

@@ -8,7 +8,7 @@ use dynflare::daemon::trigger::{
     RouterEventMode, Trigger, TriggerKind, TriggerWatchers, WatchTargets,
 };
 use dynflare_net::{Network, NetworkSettings};
-use dynflare_testkit::lab::{Lab, LabHost};
+use dynflare_testkit::lab::{LabHost, NetworkLab};
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -57,7 +57,7 @@ impl Watched {
 }
 
 /// Runs a future on a host of the lab with its own runtime.
-fn at<F: Future>(lab: &Lab, place: LabHost, test: impl FnOnce() -> F + Send) -> F::Output
+fn at<F: Future>(lab: &NetworkLab, place: LabHost, test: impl FnOnce() -> F + Send) -> F::Output
 where
     F::Output: Send,
 {

@@ -8,7 +8,7 @@ use dynflare_testkit::cloudflare::{
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{Handler, TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{
-    Lab, LabBind, LabHost, LabTopology, LabUnbound, PacketAction, PublicServices,
+    LabBind, LabHost, LabTopology, LabUnbound, NetworkLab, PacketAction, PublicServices,
 };
 use dynflare_testkit::nameserver::ZONE;
 use dynflare_testkit::requirements::installed;
@@ -59,12 +59,12 @@ struct Setup {
     /// Replaces the machine's `/etc`.
     etc: Folder,
     _servers: (PublicServices, [TestHttpServer; 2], LabBind, LabUnbound),
-    lab: Lab,
+    lab: NetworkLab,
 }
 
 impl Setup {
     fn new() -> Option<Self> {
-        let lab = Lab::new(LabTopology::Plain)?;
+        let lab = NetworkLab::new(LabTopology::Plain)?;
         if !installed(&["mount", "sh", "unshare"]) {
             return None;
         }

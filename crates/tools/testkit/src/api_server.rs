@@ -4,7 +4,7 @@
 //! `cargo xtask test` downloads both programs, and the `kubectl` with which tests change objects.
 
 use crate::folder::Folder;
-use crate::lab::{Lab, LabHost};
+use crate::lab::{LabHost, NetworkLab};
 use crate::process::{capture_output, start_with_retries};
 use crate::requirements::installed;
 use crate::signal::{Signal, send_signal};
@@ -69,7 +69,7 @@ impl TestCluster {
 
     /// Starts a cluster on the home machine of a lab, where pods reach the server without a proxy
     /// for Services. Its clients must run there, too.
-    pub(crate) fn start_for_pods(lab: &Lab) -> Option<Self> {
+    pub(crate) fn start_for_pods(lab: &NetworkLab) -> Option<Self> {
         lab.ip(LabHost::HOME, &format!("addr add {SERVICE_ADDRESS} dev lo"));
         lab.enter(LabHost::HOME, || Self::start_at(|| Ok((SERVICE_ADDRESS, 443).into())))
     }

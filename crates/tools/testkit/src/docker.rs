@@ -1,7 +1,7 @@
 //! A real Docker engine with Compose, on the home machine of a lab. No registry is needed.
 
 use crate::folder::Folder;
-use crate::lab::{Lab, LabHost};
+use crate::lab::{LabHost, NetworkLab};
 use crate::process::command;
 use crate::requirements::{downloaded, installed};
 use std::fs::{self, File};
@@ -26,7 +26,7 @@ pub struct DockerEngine {
 
 impl DockerEngine {
     /// Starts it. Returns `None` if something is not installed.
-    pub fn start(lab: &Lab) -> Option<Self> {
+    pub fn start(lab: &NetworkLab) -> Option<Self> {
         if !installed(&["busybox", "iptables", "ldd", "strip", "unshare"]) {
             return None;
         }

@@ -2,15 +2,15 @@
 //! carrier-grade NAT, and servers anywhere.
 //!
 //! The namespaces have no connection to the machine's network, so no packet can leave them.
-//! Programs run inside with [`Lab::run_in`] and [`Lab::spawn_in`], and parts of a test with
-//! [`Lab::enter`]. Everything is removed when the lab is dropped. This needs root, `ip` and `nft`.
+//! Programs run inside with [`NetworkLab::run_in`] and [`NetworkLab::spawn_in`], and parts of a test with
+//! [`NetworkLab::enter`]. Everything is removed when the lab is dropped. This needs root, `ip` and `nft`.
 //! Without them, a test is skipped, or fails in CI.
 //!
 //! At `lan0`, the home machine has `192.168.77.50` and `2001:db8:1:100::50`, the router
 //! `192.168.77.1` and `2001:db8:1:100::1`. The address at `wan0` and the public address depend on
 //! the [`LabTopology`]. Servers at [`LabHost::INTERNET`] can use `198.51.100.10`, 20 and so on up
 //! to 90, and `2001:db8:cafe::10`, 20 and so on up to
-//! 90. [`LabBind`] uses 60, [`DnsHierarchy`] uses 60 and 70. [`Lab::set_wan`] changes the public
+//! 90. [`LabBind`] uses 60, [`DnsHierarchy`] uses 60 and 70. [`NetworkLab::set_wan`] changes the public
 //!     addresses.
 
 mod bind;
@@ -88,14 +88,14 @@ pub enum PacketAction {
 }
 
 /// The simulated network. It is removed when the value is dropped.
-pub struct Lab {
+pub struct NetworkLab {
     number: u32,
     namespaces: Vec<(LabHost, Namespace)>,
     edge: (LabHost, &'static str),
     wan: Mutex<wan::PublicAddresses>,
 }
 
-impl Lab {
+impl NetworkLab {
     /// Creates a lab. Returns `None` if that is not possible on this machine, which is an error in
     /// CI.
     pub fn new(topology: LabTopology) -> Option<Self> {
@@ -296,7 +296,7 @@ impl Lab {
         self.resolv_conf(host, &format!("nameserver {address}\noptions timeout:1 attempts:2\n"));
     }
 
-    /// Like [`Lab::resolver`], with the complete text of `/etc/resolv.conf`.
+    /// Like [`NetworkLab::resolver`], with the complete text of `/etc/resolv.conf`.
     #[track_caller]
     pub fn resolv_conf(&self, host: LabHost, text: &str) {
         self.etc(host, "resolv.conf", text);

@@ -7,7 +7,7 @@
 
 use crate::folder::Folder;
 use crate::harness::TestOutput;
-use crate::lab::{Lab, LabHost};
+use crate::lab::{LabHost, NetworkLab};
 use crate::process::command;
 use crate::requirements::installed;
 use crate::signal::{Signal, try_signal};
@@ -127,7 +127,7 @@ impl MachineBuilder {
 
     /// Starts the machine with this program at [`PROGRAM`] and waits until it is up. Returns `None`
     /// if the test must be skipped.
-    pub fn start(self, lab: &Lab, host: LabHost, program: &str) -> Option<SystemdMachine> {
+    pub fn start(self, lab: &NetworkLab, host: LabHost, program: &str) -> Option<SystemdMachine> {
         self.write("opt/dynflare", "");
         let root = self.root();
         let group = lab.name(host).to_owned();

@@ -12,7 +12,7 @@ pub use image::DYNFLARE_IMAGE;
 use crate::api_server::{TestCluster, pause_after};
 use crate::folder::Folder;
 use crate::harness::{TestCommand, TestOutput};
-use crate::lab::{Lab, LabHost};
+use crate::lab::{LabHost, NetworkLab};
 use crate::process::{command, run};
 use crate::requirements::{downloaded, installed};
 use crate::skipped::note_optional;
@@ -53,7 +53,7 @@ impl KubernetesNode {
 
     /// Starts the cluster with the image [`DYNFLARE_IMAGE`], which contains this program and the
     /// certificate of this authority. Returns `None` if the test is skipped.
-    pub fn start(lab: &Lab, program: &Path, authority: &Path) -> Option<Self> {
+    pub fn start(lab: &NetworkLab, program: &Path, authority: &Path) -> Option<Self> {
         if let Some(reason) = obstacle() {
             note_optional(reason);
             return None;

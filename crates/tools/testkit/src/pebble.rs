@@ -3,7 +3,7 @@
 //! All names resolve to loopback. The state is in memory, so a restarted authority has no accounts.
 
 use crate::folder::Folder;
-use crate::lab::{Lab, LabHost};
+use crate::lab::{LabHost, NetworkLab};
 use crate::port;
 use crate::process::{capture_output, command};
 use crate::requirements::{find, installed, ipv6_loopback};
@@ -79,28 +79,30 @@ pub struct Pebble {
 #[derive(Clone, Copy)]
 enum Site<'s> {
     Loopback,
-    Lab(&'s Lab, &'s str),
+    NetworkLab(&'s NetworkLab, &'s str),
 }
 
 impl Site<'_> {
     fn host(self) -> IpAddr {
         match self {
             Self::Loopback => Ipv4Addr::LOCALHOST.into(),
-            Self::Lab(..) => LAB_ADDRESS.into(),
+            Self::NetworkLab(..) => LAB_ADDRESS.into(),
         }
     }
 
     fn command(self, program: &str) -> Command {
         match self {
             Self::Loopback => command(program),
-            Self::Lab(lab, _) => lab.command_in(LabHost::INTERNET, program),
+            Self::NetworkLab(lab, _) => lab.command_in(LabHost::INTERNET, program),
         }
     }
 
     fn listens(self, address: SocketAddr) -> io::Result<TcpStream> {
         match self {
             Self::Loopback => TcpStream::connect(address),
-            Self::Lab(lab, _) => lab.enter(LabHost::INTERNET, || TcpStream::connect(address)),
+            Self::NetworkLab(lab, _) => {
+                lab.enter(LabHost::INTERNET, || TcpStream::connect(address))
+            }
         }
     }
 }
@@ -120,7 +122,7 @@ impl Pebble {
     /// Starts an authority on the Internet of a lab, at 198.51.100.80. It resolves names with this
     /// resolver, like a public authority.
     pub fn start_in(
-        lab: &Lab,
+        lab: &NetworkLab,
         resolver: &str,
         options: &PebbleOptions,
         tls: &CertificateAuthority,
@@ -129,7 +131,7 @@ impl Pebble {
             return None;
         }
         let started = port::free()
-            .and_then(|port| Self::try_start(options, tls, port, Site::Lab(lab, resolver)));
+            .and_then(|port| Self::try_start(options, tls, port, Site::NetworkLab(lab, resolver)));
         Some(started.unwrap_or_else(|error| panic!("pebble does not start: {error}")))
     }
 
@@ -154,7 +156,7 @@ impl Pebble {
         let host = site.host();
         let own = match site {
             Site::Loopback => tls.loopback(),
-            Site::Lab(..) => tls.issue(&[&host.to_string()], CertificateValidity::Current),
+            Site::NetworkLab(..) => tls.issue(&[&host.to_string()], CertificateValidity::Current),
         };
         let pem = own.pem().clone();
         let (management, dns) = (port::free()?, port::free()?);
@@ -176,7 +178,7 @@ impl Pebble {
         let config = directory.file("config.json", &(config + " } }")).display().to_string();
         let mut children = Vec::new();
         let resolver = match site {
-            Site::Lab(_, resolver) => format!("{resolver}:53"),
+            Site::NetworkLab(_, resolver) => format!("{resolver}:53"),
             Site::Loopback => {
                 children.push(names(options, dns)?);
                 format!("127.0.0.1:{dns}")

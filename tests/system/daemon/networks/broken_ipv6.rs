@@ -1,12 +1,12 @@
 //! The machine has an IPv6 address, but packets over IPv6 are lost.
 
 use super::{DaemonNetwork, PROVIDER, SOURCES, v4, v6};
-use dynflare_testkit::lab::{Lab, LabHost, PacketAction};
+use dynflare_testkit::lab::{LabHost, NetworkLab, PacketAction};
 
 const API: &str = "api.example.com";
 
 /// The number of IPv6 packets from home to the provider.
-fn sent(lab: &Lab) -> u32 {
+fn sent(lab: &NetworkLab) -> u32 {
     let rules = lab.run_in(LabHost::HOME, &["nft", "list", "table", "inet", "lab"]).stdout;
     let count = rules
         .split("counter packets ")

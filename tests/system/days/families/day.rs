@@ -17,7 +17,7 @@ use crate::days::timeline::DayOutcome;
 use crate::days::transcript::write_transcript;
 use dynflare_core::address::Family;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost};
+use dynflare_testkit::lab::{LabHost, NetworkLab};
 use serde_json::Value;
 use std::net::{IpAddr, Ipv4Addr};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -34,7 +34,7 @@ const IPV6_SERVICE: &str = "2001:db8:cafe::6";
 
 pub(super) struct DayOptions<'a> {
     pub(super) program: &'a TestedProgram,
-    pub(super) lab: &'a Lab,
+    pub(super) lab: &'a NetworkLab,
     pub(super) seed: u64,
     pub(super) operation: Operation,
     /// For the transcript.

@@ -10,7 +10,7 @@ use crate::days::servers::{ServerEvent, Servers, WebService};
 use crate::days::transcript::write_transcript;
 use dynflare_core::address::Family;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost};
+use dynflare_testkit::lab::{LabHost, NetworkLab};
 use serde_json::Value;
 use std::net::Ipv4Addr;
 use std::rc::Rc;
@@ -82,7 +82,7 @@ fn target_of(message: &Value) -> &str {
 
 pub(super) struct IncidentHome<'a> {
     program: &'a TestedProgram,
-    lab: &'a Lab,
+    lab: &'a NetworkLab,
     operation: Operation,
     installation: Rc<Installation>,
     processes: DayProcesses<ReceivedMessages>,
@@ -90,7 +90,11 @@ pub(super) struct IncidentHome<'a> {
 
 impl<'a> IncidentHome<'a> {
     /// Must be called on the lab's home machine.
-    pub(super) fn new(program: &'a TestedProgram, lab: &'a Lab, operation: Operation) -> Self {
+    pub(super) fn new(
+        program: &'a TestedProgram,
+        lab: &'a NetworkLab,
+        operation: Operation,
+    ) -> Self {
         let mut providers = Providers::new(Vec::new());
         for name in Account::Cloudflare.names() {
             let comment = Some("dynflare".to_owned());

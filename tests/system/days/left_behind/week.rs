@@ -10,7 +10,7 @@ use crate::days::servers::{ServerEvent, Servers, WebService};
 use dynflare_core::address::Family;
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost};
+use dynflare_testkit::lab::{LabHost, NetworkLab};
 use serde_json::Value;
 use std::net::IpAddr;
 use std::rc::Rc;
@@ -52,7 +52,7 @@ impl ServerObserver for Phone {
 }
 
 pub(super) struct Week<'a> {
-    pub(super) lab: &'a Lab,
+    pub(super) lab: &'a NetworkLab,
     program: &'a TestedProgram,
     operation: Operation,
     installation: Rc<Installation>,
@@ -60,7 +60,7 @@ pub(super) struct Week<'a> {
 }
 
 impl<'a> Week<'a> {
-    fn new(program: &'a TestedProgram, lab: &'a Lab, operation: Operation) -> Self {
+    fn new(program: &'a TestedProgram, lab: &'a NetworkLab, operation: Operation) -> Self {
         lab.nft(
             LabHost::HOME,
             &format!(

@@ -10,7 +10,7 @@ use crate::days::providers::Providers;
 use crate::days::seeds;
 use crate::days::servers::Servers;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost};
+use dynflare_testkit::lab::{LabHost, NetworkLab};
 use std::io::Read as _;
 use std::rc::Rc;
 
@@ -22,7 +22,7 @@ const FIRST_STATUS_PORT: usize = 9153;
 /// Returns the summary of each period. `periods` has their ends.
 pub(super) fn run_day(
     program: &TestedProgram,
-    lab: &Lab,
+    lab: &NetworkLab,
     setup: &WantedSetup,
     operation: Operation,
     periods: &[Time],
@@ -60,7 +60,7 @@ struct JobState<'a> {
 
 struct Day<'a> {
     program: &'a TestedProgram,
-    lab: &'a Lab,
+    lab: &'a NetworkLab,
     setup: &'a WantedSetup,
     last_event: Time,
     jobs: Vec<JobState<'a>>,
@@ -71,7 +71,7 @@ struct Day<'a> {
 impl<'a> Day<'a> {
     fn new(
         program: &'a TestedProgram,
-        lab: &'a Lab,
+        lab: &'a NetworkLab,
         setup: &'a WantedSetup,
         operation: Operation,
     ) -> Self {

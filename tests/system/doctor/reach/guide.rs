@@ -3,7 +3,7 @@
 use super::site::{HOME6, KEY, Site, WAN};
 use crate::support::program::{BINARY, dynflare};
 use dynflare_testkit::harness::TestProcess;
-use dynflare_testkit::lab::{Lab, LabHost, LabSshServer, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabSshServer, LabTopology, NetworkLab};
 use dynflare_testkit::requirements::installed;
 use std::net::TcpListener;
 use std::time::Duration;
@@ -34,7 +34,7 @@ fn recipes(heading: &str) -> Vec<&'static str> {
 }
 
 #[track_caller]
-fn run(lab: &Lab, host: LabHost, script: &str) -> String {
+fn run(lab: &NetworkLab, host: LabHost, script: &str) -> String {
     let output = lab.run_in(host, &["sh", "-ec", &format!("PATH=$PATH:/usr/sbin\n{script}")]);
     assert_eq!(output.code, 0, "{script}: {}", output.text());
     output.text().trim().to_owned()
@@ -99,7 +99,7 @@ fn the_guide_shows_the_real_answer_to_a_missing_port_forwarding() {
 
 #[test]
 fn the_tunnel_leads_visitors_through_carrier_grade_nat() {
-    let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::CarrierGrade) else { return };
     let Some(server) = LabSshServer::start(&lab, "198.51.100.10:22") else { return };
     let service =
         lab.enter(LabHost::HOME, || TcpListener::bind("[::]:443")).expect("the port is free");
@@ -121,7 +121,7 @@ fn the_tunnel_leads_visitors_through_carrier_grade_nat() {
 
 #[test]
 fn the_wireguard_peer_follows_the_name() {
-    let Some(lab) = Lab::new(LabTopology::Direct) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Direct) else { return };
     if !installed(&["wg", "wireguard-go"]) {
         return;
     }

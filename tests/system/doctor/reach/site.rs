@@ -3,7 +3,7 @@
 use crate::support::program::dynflare;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestProcess;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, Miniupnpd};
+use dynflare_testkit::lab::{LabBind, LabHost, LabTopology, Miniupnpd, NetworkLab};
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
 
@@ -33,7 +33,7 @@ pub(super) struct Site {
     name_server: LabBind,
     _resolver: TestProcess,
     folder: Folder,
-    pub(super) lab: Lab,
+    pub(super) lab: NetworkLab,
 }
 
 /// The result of the command.
@@ -44,7 +44,7 @@ pub(super) struct Diagnosis {
 
 impl Site {
     pub(super) fn new(topology: LabTopology) -> Option<Self> {
-        let lab = Lab::new(topology)?;
+        let lab = NetworkLab::new(topology)?;
         lab.set_wan(WAN.parse().expect("an address"));
         let (router, name_server) = (Miniupnpd::start(&lab)?, LabBind::start(&lab)?);
         let resolver = name_server.start_resolver(&lab);

@@ -7,7 +7,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::harness::{TestProcess, wait_for_blocking};
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{
-    Lab, LabBind, LabHost, LabTopology, LabUnbound, PublicServices, ServiceAnswer,
+    LabBind, LabHost, LabTopology, LabUnbound, NetworkLab, PublicServices, ServiceAnswer,
 };
 use dynflare_testkit::node::KubernetesNode;
 use dynflare_testkit::requirements::installed;
@@ -33,13 +33,14 @@ pub(super) struct ClusterHome {
     pub(super) node: KubernetesNode,
     pub(super) cloudflare: FakeCloudflare,
     _servers: (PublicServices, LabUnbound, TestProcess, TestHttpServer),
-    pub(super) lab: Lab,
+    pub(super) lab: NetworkLab,
 }
 
 impl ClusterHome {
     /// Starts the node, in whose folder the user has a clone of the repository.
     pub(super) fn start() -> Option<Self> {
-        let lab = Lab::new(LabTopology::Plain).filter(|_| installed(&["curl", "dnsmasq"]))?;
+        let lab =
+            NetworkLab::new(LabTopology::Plain).filter(|_| installed(&["curl", "dnsmasq"]))?;
         lab.set_wan([11, 22, 33, 1].into());
 
         let cloudflare = FakeCloudflare::new();
@@ -86,7 +87,7 @@ impl ClusterHome {
 }
 
 /// The name server of the pods. It knows no name servers for the zones.
-fn start_cluster_dns(lab: &Lab) -> TestProcess {
+fn start_cluster_dns(lab: &NetworkLab) -> TestProcess {
     let node = KubernetesNode::ADDRESS;
     let command = format!(
         "dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --server={} \

@@ -2,7 +2,7 @@
 
 use super::{Watched, at};
 use dynflare::daemon::trigger::{RouterEventMode, Trigger, TriggerKind};
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 
 /// Arguments of `ip` that change an address or a default route. Each must cause one event.
 const CHANGES: &[&str] = &[
@@ -33,7 +33,7 @@ const CHATTER: &str = "addr change 2001:db8:1:100::50/64 dev lan0 valid_lft 7200
 
 #[test]
 fn each_change_of_an_address_or_default_route_causes_one_event() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     at(&lab, LabHost::HOME, async || {
         let mut watched = Watched::start(RouterEventMode::Off);
         watched.watches(TriggerKind::Interfaces).await;
@@ -47,7 +47,7 @@ fn each_change_of_an_address_or_default_route_causes_one_event() {
 
 #[test]
 fn a_vpn_that_only_changes_other_routes_or_rules_causes_an_event() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     let through_vpn = "via 192.168.77.1 src 192.168.77.51";
     lab.ip(
         LabHost::HOME,
@@ -69,7 +69,7 @@ fn a_vpn_that_only_changes_other_routes_or_rules_causes_an_event() {
 
 #[test]
 fn ignores_irrelevant_changes() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     at(&lab, LabHost::HOME, async || {
         let mut watched = Watched::start(RouterEventMode::Off);
         watched.watches(TriggerKind::Interfaces).await;
@@ -85,7 +85,7 @@ const BOOTING: LabHost = LabHost("booting");
 
 #[test]
 fn reports_a_network_that_becomes_available_after_boot() {
-    let Some(mut lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(mut lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.add(BOOTING);
     at(&lab, BOOTING, async || {
         let mut watched = Watched::start(RouterEventMode::Off);
@@ -104,7 +104,7 @@ fn reports_a_network_that_becomes_available_after_boot() {
 
 #[test]
 fn reports_an_event_after_the_kernels_queue_overflowed() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     at(&lab, LabHost::HOME, async || {
         let mut watched = Watched::start(RouterEventMode::Off);
         watched.watches(TriggerKind::Interfaces).await;

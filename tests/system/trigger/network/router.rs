@@ -4,7 +4,7 @@ use super::{PATIENCE, Watched, at};
 use dynflare::daemon::trigger::{RouterEventMode, Trigger, TriggerKind};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::harness::wait_until_blocking;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology, Miniupnpd, PacketAction};
+use dynflare_testkit::lab::{LabHost, LabTopology, Miniupnpd, NetworkLab, PacketAction};
 use socket2::SockRef;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
@@ -40,7 +40,7 @@ impl Watched {
 
 /// Waits for the answer to a NAT-PMP request. miniupnpd reports its start before it watches its
 /// interfaces, so it can miss an earlier change.
-fn wait_until_router_answers(lab: &Lab) {
+fn wait_until_router_answers(lab: &NetworkLab) {
     let socket = lab.udp(LabHost::HOME, "0.0.0.0:0");
     socket.set_nonblocking(true).expect("the option is supported");
     wait_until_blocking("the router answers", || {
@@ -51,7 +51,7 @@ fn wait_until_router_answers(lab: &Lab) {
 
 #[test]
 fn receives_the_announcements_of_a_real_router() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.set_wan(wan(0));
     let Some(_router) = Miniupnpd::start(&lab) else { return };
     wait_until_router_answers(&lab);
@@ -68,7 +68,7 @@ fn receives_the_announcements_of_a_real_router() {
 
 #[test]
 fn accepts_only_multicast_announcements_of_the_gateway() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.ip(LabHost::ROUTER, "addr add 192.168.77.9/24 dev lan0");
     at(&lab, LabHost::HOME, async || {
         let mut watched = Watched::start(RouterEventMode::Listen);
@@ -95,7 +95,7 @@ fn accepts_only_multicast_announcements_of_the_gateway() {
 
 /// Changes the address until the router reports a change. miniupnpd ignores a change while it is
 /// sending a report, so a single one may not be enough.
-async fn reports(lab: &Lab, watched: &mut Watched, first: u8) {
+async fn reports(lab: &NetworkLab, watched: &mut Watched, first: u8) {
     const SOON: Duration = Duration::from_secs(5);
     for last in first..first + 8 {
         let address = IpAddr::from([11, 22, 33, last]);
@@ -109,7 +109,7 @@ async fn reports(lab: &Lab, watched: &mut Watched, first: u8) {
 
 #[test]
 fn receives_upnp_events_and_subscribes_again_after_the_router_restarted() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.set_wan(wan(0));
     let Some(router) = Miniupnpd::start(&lab) else { return };
     // Blocks announcements, so that every event comes from UPnP.
@@ -143,7 +143,7 @@ fn receives_upnp_events_and_subscribes_again_after_the_router_restarted() {
 
 #[test]
 fn sends_no_packet_to_the_router_if_it_only_listens() {
-    let Some(lab) = Lab::new(LabTopology::Plain) else { return };
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
     lab.nft(
         LabHost::HOME,
         "add rule inet lab leaving ip daddr { 192.168.77.1, 239.255.255.250 } counter comment \"to \

@@ -8,7 +8,7 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{
-    DnsHierarchy, Lab, LabBind, LabHost, LabTopology, LabUnbound, PublicServices,
+    DnsHierarchy, LabBind, LabHost, LabTopology, LabUnbound, NetworkLab, PublicServices,
 };
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity, TestCertificate};
@@ -165,7 +165,7 @@ fn wan(number: u8) -> IpAddr {
 struct Home<'r> {
     _services: PublicServices,
     bind: LabBind,
-    lab: Lab,
+    lab: NetworkLab,
     program: &'r Path,
     folder: Folder,
     authority: CertificateAuthority,
@@ -176,7 +176,7 @@ struct Home<'r> {
 impl<'r> Home<'r> {
     fn new(runtime: &'r tokio::runtime::Runtime, program: &'r Path) -> Result<Self, String> {
         let inside = runtime.enter();
-        let lab = Lab::new(LabTopology::Plain)
+        let lab = NetworkLab::new(LabTopology::Plain)
             .ok_or("cannot create network namespaces on this machine")?;
         lab.set_wan(wan(0));
         lab.ip(LabHost::HOME, "route del ::/0\naddr flush dev lan0 to ::/0");

@@ -1,7 +1,7 @@
 //! The built-in IP lookup services for single runs, so that the program uses its default pool.
 
 use dynflare_source::SOURCES;
-use dynflare_testkit::lab::{Lab, LabHost, PublicServices, ServiceAnswer};
+use dynflare_testkit::lab::{LabHost, NetworkLab, PublicServices, ServiceAnswer};
 use dynflare_testkit::slow::Latency;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::net::IpAddr;
@@ -20,7 +20,7 @@ fn hostnames() -> Vec<&'static str> {
 }
 
 /// Gives the host of the measurement the names and addresses of the services.
-pub(super) fn prepare_host(lab: &Lab) {
+pub(super) fn prepare_host(lab: &NetworkLab) {
     for address in [WEB_SERVER, OPENDNS] {
         lab.ip(LabHost::HOME, &format!("addr add {address}/32 dev lo"));
     }

@@ -9,7 +9,7 @@ use domain::base::iana::Rcode;
 use domain::base::{Message, MessageBuilder, Name, Rtype};
 use domain::rdata::{A, Ns};
 use dynflare_testkit::cloudflare::FakeCloudflare;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -24,8 +24,8 @@ const TTL: u32 = 60;
 
 /// Runs a task of this program on a host that has the addresses of the servers.
 pub(super) fn run_in_lab(arguments: &[&str]) -> Result<(), String> {
-    let lab =
-        Lab::new(LabTopology::Plain).ok_or("cannot create network namespaces on this machine")?;
+    let lab = NetworkLab::new(LabTopology::Plain)
+        .ok_or("cannot create network namespaces on this machine")?;
     lab.resolver(LabHost::HOME, &RESOLVER.to_string());
     for (_, address) in SERVERS {
         lab.ip(LabHost::HOME, &format!("addr add {address}/32 dev lo"));

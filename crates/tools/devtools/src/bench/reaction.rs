@@ -6,7 +6,7 @@ use crate::bench::page::PageRow;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, Miniupnpd, echo_tls};
+use dynflare_testkit::lab::{LabBind, LabHost, LabTopology, Miniupnpd, NetworkLab, echo_tls};
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::fmt::Write as _;
@@ -150,7 +150,8 @@ pub(super) fn measure(program: &Path) -> Result<Vec<Reaction>, String> {
 }
 
 fn measure_case(case: &BenchCase, program: &Path) -> Result<Reaction, String> {
-    let lab = Lab::new(case.shape).ok_or("cannot create network namespaces on this machine")?;
+    let lab =
+        NetworkLab::new(case.shape).ok_or("cannot create network namespaces on this machine")?;
     lab.set_wan(wan(0));
     let _router = if case.announces {
         Some(Miniupnpd::start(&lab).ok_or("miniupnpd is not installed")?)
@@ -197,7 +198,7 @@ struct HomeDaemon {
 }
 
 impl HomeDaemon {
-    fn start(lab: &Lab, case: &BenchCase, program: &Path) -> Self {
+    fn start(lab: &NetworkLab, case: &BenchCase, program: &Path) -> Self {
         let folder = Folder::new();
         std::fs::create_dir_all(folder.path().join("state")).expect("the folder can be created");
         let authority = CertificateAuthority::new();
@@ -249,14 +250,19 @@ impl HomeDaemon {
         home
     }
 
-    fn start_again(&mut self, lab: &Lab) {
+    fn start_again(&mut self, lab: &NetworkLab) {
         self.daemon = None;
         let command = self.command.each_ref().map(String::as_str);
         self.daemon = Some(lab.spawn_in(LabHost::HOME, &command));
     }
 
     /// Queries the server until it returns this address and no other.
-    fn wait_for_address(&self, lab: &Lab, bind: &LabBind, address: IpAddr) -> Result<(), String> {
+    fn wait_for_address(
+        &self,
+        lab: &NetworkLab,
+        bind: &LabBind,
+        address: IpAddr,
+    ) -> Result<(), String> {
         let end = Instant::now() + TIMEOUT;
         let right = [address.to_string()];
         while bind.read(lab, LabHost::INTERNET, (&format!("home.{ZONE}"), "A")) != right {

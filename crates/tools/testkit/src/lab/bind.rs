@@ -2,7 +2,7 @@
 
 use crate::folder::Folder;
 use crate::harness::TestProcess;
-use crate::lab::{Lab, LabHost, start_process};
+use crate::lab::{LabHost, NetworkLab, start_process};
 use crate::nameserver::{KEYS, TestTsigKey, ZONE, bind, client};
 use crate::requirements::installed;
 use crate::signal::{Signal, send_signal};
@@ -27,7 +27,7 @@ impl LabBind {
     pub const RESOLVER: &str = "198.51.100.70";
 
     /// Starts the server and waits until it answers. Returns `None` if BIND is not installed.
-    pub fn start(lab: &Lab) -> Option<Self> {
+    pub fn start(lab: &NetworkLab) -> Option<Self> {
         if !client::installed() || !installed(bind::PROGRAMS) {
             return None;
         }
@@ -43,7 +43,7 @@ impl LabBind {
 
     /// Starts a second BIND, which caches the answers of this one for their whole TTL. The NS
     /// record of the zone then leads to this server.
-    pub fn start_resolver(&self, lab: &Lab) -> TestProcess {
+    pub fn start_resolver(&self, lab: &NetworkLab) -> TestProcess {
         let (server, resolver, path) = (Self::V4, Self::RESOLVER, self.directory.path().display());
         self.change(
             lab,
@@ -65,7 +65,12 @@ impl LabBind {
     }
 
     /// The sorted data of the records with this name and type, queried with `dig` from a host.
-    pub fn read(&self, lab: &Lab, host: LabHost, (name, rtype): (&str, &str)) -> Vec<String> {
+    pub fn read(
+        &self,
+        lab: &NetworkLab,
+        host: LabHost,
+        (name, rtype): (&str, &str),
+    ) -> Vec<String> {
         let dig = lab.command_in(host, "dig");
         client::read_by(dig, address(), name, rtype).into_iter().map(|(_, data)| data).collect()
     }
@@ -73,7 +78,7 @@ impl LabBind {
     /// Changes the zone like another client. `commands` are lines for `nsupdate` without `server`
     /// and `send`.
     #[track_caller]
-    pub fn change(&self, lab: &Lab, commands: &str) {
+    pub fn change(&self, lab: &NetworkLab, commands: &str) {
         let nsupdate = lab.command_in(LabHost::INTERNET, "nsupdate");
         let commands = format!("zone {ZONE}\n{commands}");
         let output = client::nsupdate_by(nsupdate, address(), Some(KEYS[0]), &commands);
@@ -101,7 +106,7 @@ impl LabBind {
     }
 }
 
-impl Lab {
+impl NetworkLab {
     /// Runs `dig` without recursion on a host against port 53 of a server, and returns the output.
     #[track_caller]
     pub fn dig(&self, host: LabHost, server: &str, arguments: &[&str]) -> String {

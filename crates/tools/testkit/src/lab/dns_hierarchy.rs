@@ -3,7 +3,7 @@
 
 use crate::folder::Folder;
 use crate::harness::TestProcess;
-use crate::lab::{Lab, LabHost};
+use crate::lab::{LabHost, NetworkLab};
 use crate::nameserver::{ZONE, bind, client};
 use crate::requirements::installed;
 
@@ -24,7 +24,7 @@ impl DnsHierarchy {
 
     /// Starts both servers and adds these lines to the zone `example.org`. Returns `None` if BIND
     /// is not installed.
-    pub fn start(lab: &Lab, lines: &[String]) -> Option<Self> {
+    pub fn start(lab: &NetworkLab, lines: &[String]) -> Option<Self> {
         if !client::installed() || !installed(bind::PROGRAMS) {
             return None;
         }
@@ -90,7 +90,7 @@ impl DnsHierarchy {
     }
 
     /// The sorted data of a name's records, queried by a host through the resolver.
-    pub fn resolve(lab: &Lab, host: LabHost, (name, rtype): (&str, &str)) -> Vec<String> {
+    pub fn resolve(lab: &NetworkLab, host: LabHost, (name, rtype): (&str, &str)) -> Vec<String> {
         let resolver = format!("@{}", Self::RESOLVER);
         let output =
             lab.run_in(host, &["dig", &resolver, "+short", "+tries=1", "+timeout=3", name, rtype]);

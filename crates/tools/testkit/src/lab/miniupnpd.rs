@@ -2,7 +2,7 @@
 
 use crate::folder::Folder;
 use crate::harness::TestProcess;
-use crate::lab::{Lab, LabHost};
+use crate::lab::{LabHost, NetworkLab};
 use crate::requirements::installed;
 
 /// The firewall chains that miniupnpd requires.
@@ -30,7 +30,7 @@ impl Miniupnpd {
     ///
     /// It considers documentation addresses as "not connected", like those of carrier-grade NAT. So
     /// it reports an address only if `wan0` has a different one.
-    pub fn start(lab: &Lab) -> Option<Self> {
+    pub fn start(lab: &NetworkLab) -> Option<Self> {
         if !installed(&["miniupnpd"]) {
             return None;
         }

@@ -3,7 +3,7 @@
 use crate::folder::Folder;
 use crate::harness::TestProcess;
 use crate::http_server::{TestHttpServer, handler, reply, serve_http};
-use crate::lab::{Lab, LabBind, LabHost};
+use crate::lab::{LabBind, LabHost, NetworkLab};
 use crate::nameserver::ZONE;
 use crate::requirements::installed;
 use crate::slow::{self, Latency};
@@ -53,7 +53,7 @@ pub struct PublicServices {
 impl PublicServices {
     /// Starts them with a certificate for all of their names. Must be called inside a tokio
     /// runtime.
-    pub fn start(lab: &Lab, identity: &TestCertificate) -> Self {
+    pub fn start(lab: &NetworkLab, identity: &TestCertificate) -> Self {
         let honest = |_: &str, address| ServiceAnswer { address, delay: Duration::ZERO };
         Self::with_script(lab, identity, Arc::new(honest))
     }
@@ -74,7 +74,11 @@ impl PublicServices {
     }
 
     /// Like [`Self::start`], with other answers over TLS. Those over UDP stay correct.
-    pub fn with_script(lab: &Lab, identity: &TestCertificate, script: ServiceScript) -> Self {
+    pub fn with_script(
+        lab: &NetworkLab,
+        identity: &TestCertificate,
+        script: ServiceScript,
+    ) -> Self {
         let behaviour = Behaviour { script, latency: None };
         lab.ip(
             LabHost::INTERNET,
@@ -123,12 +127,12 @@ impl LabUnbound {
     pub const V6: &str = "2001:db8:cafe::70";
 
     /// Starts it for IPv4, with its default caching. Returns `None` if it is not installed.
-    pub fn start(lab: &Lab) -> Option<Self> {
+    pub fn start(lab: &NetworkLab) -> Option<Self> {
         Self::with_settings(lab, "do-ip6: no")
     }
 
     /// Starts it for both families, so that it always returns what a new visitor gets.
-    pub fn without_cache(lab: &Lab) -> Option<Self> {
+    pub fn without_cache(lab: &NetworkLab) -> Option<Self> {
         let settings = format!(
             "cache-max-ttl: 0\n cache-max-negative-ttl: 0\n interface: {}\n access-control: ::/0 \
              allow\n\
@@ -139,7 +143,7 @@ impl LabUnbound {
         Self::with_settings(lab, &settings)
     }
 
-    fn with_settings(lab: &Lab, more: &str) -> Option<Self> {
+    fn with_settings(lab: &NetworkLab, more: &str) -> Option<Self> {
         if !installed(&["unbound"]) {
             return None;
         }

@@ -3,7 +3,7 @@
 
 use crate::folder::Folder;
 use crate::harness::TestProcess;
-use crate::lab::{Lab, LabHost};
+use crate::lab::{LabHost, NetworkLab};
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::net::{SocketAddr, TcpStream};
@@ -54,7 +54,7 @@ impl LabServer {
     /// Starts nginx with these `server` blocks, and waits until `ready` accepts connections.
     /// Returns `None` if it is not installed.
     #[track_caller]
-    pub fn nginx(lab: &Lab, host: LabHost, servers: &str, ready: &str) -> Option<Self> {
+    pub fn nginx(lab: &NetworkLab, host: LabHost, servers: &str, ready: &str) -> Option<Self> {
         if !installed(&["nginx"]) {
             return None;
         }
@@ -77,7 +77,7 @@ impl LabServer {
     /// Starts haproxy with these sections after its `defaults`. Returns `None` if it is not
     /// installed.
     #[track_caller]
-    pub fn haproxy(lab: &Lab, host: LabHost, sections: &str, ready: &str) -> Option<Self> {
+    pub fn haproxy(lab: &NetworkLab, host: LabHost, sections: &str, ready: &str) -> Option<Self> {
         if !installed(&["haproxy"]) {
             return None;
         }
@@ -95,7 +95,7 @@ impl LabServer {
     /// TCP, TLS (port 853) and HTTPS (`/dns-query`), and refuses all others. Returns `None` if it
     /// is not installed.
     #[track_caller]
-    pub fn dnsdist(lab: &Lab, [v4, v6]: [&str; 2], pem: &PemFiles) -> Option<Self> {
+    pub fn dnsdist(lab: &NetworkLab, [v4, v6]: [&str; 2], pem: &PemFiles) -> Option<Self> {
         if !installed(&["dnsdist"]) {
             return None;
         }
@@ -126,7 +126,7 @@ impl LabServer {
     /// Starts coturn at these addresses on the Internet, with STUN over UDP and TCP (port 3478) and
     /// TLS (port 5349). Returns `None` if it is not installed.
     #[track_caller]
-    pub fn coturn(lab: &Lab, [v4, v6]: [&str; 2], pem: &PemFiles) -> Option<Self> {
+    pub fn coturn(lab: &NetworkLab, [v4, v6]: [&str; 2], pem: &PemFiles) -> Option<Self> {
         if !installed(&["turnserver"]) {
             return None;
         }
@@ -143,7 +143,7 @@ impl LabServer {
 
     #[track_caller]
     pub(super) fn start(
-        lab: &Lab,
+        lab: &NetworkLab,
         (host, ready): (LabHost, &str),
         argv: &[&str],
         directory: Folder,
@@ -154,7 +154,7 @@ impl LabServer {
     }
 }
 
-impl Lab {
+impl NetworkLab {
     /// Waits until a server accepts connections at this address of its own host.
     #[track_caller]
     pub fn wait_until_listening(&self, host: LabHost, address: &str, process: &TestProcess) {

@@ -1,7 +1,7 @@
 //! Runs tunnel servers on the Internet of a lab: OpenSSH for `ssh -R`, and localtunnel.
 
 use crate::harness::TestProcess;
-use crate::lab::{Lab, LabHost, start_process};
+use crate::lab::{LabHost, NetworkLab, start_process};
 use crate::proxy::{localtunnel, ssh};
 use crate::requirements::installed;
 use std::net::SocketAddr;
@@ -15,7 +15,7 @@ pub struct LabSshServer {
 impl LabSshServer {
     /// Starts the server at an address and port. Returns `None` if it is not installed.
     #[track_caller]
-    pub fn start(lab: &Lab, listen: &str) -> Option<Self> {
+    pub fn start(lab: &NetworkLab, listen: &str) -> Option<Self> {
         if !installed(&["sshd", "ssh", "ssh-keygen"]) {
             return None;
         }
@@ -45,7 +45,7 @@ pub struct LabLocaltunnelServer {
 impl LabLocaltunnelServer {
     /// Starts the server at an address and port. Returns `None` if it is not installed.
     #[track_caller]
-    pub fn start(lab: &Lab, listen: &str) -> Option<Self> {
+    pub fn start(lab: &NetworkLab, listen: &str) -> Option<Self> {
         let programs = localtunnel::LocaltunnelPrograms::find()?;
         let mut command = lab.command_in(LabHost::INTERNET, "node");
         programs.configure_server(&mut command, listen.parse().expect("a socket address"));

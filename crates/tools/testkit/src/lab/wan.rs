@@ -1,6 +1,6 @@
 //! The public addresses of the home machine, and how a test changes them.
 
-use crate::lab::{Lab, LabHost};
+use crate::lab::{LabHost, NetworkLab};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::PoisonError;
 
@@ -11,7 +11,7 @@ pub(super) struct PublicAddresses {
     pub(super) v6: Ipv6Addr,
 }
 
-impl Lab {
+impl NetworkLab {
     /// The public IPv4 address. It is not meaningful with
     /// [`LabTopology::PoolNat`](crate::lab::LabTopology::PoolNat).
     pub fn wan(&self) -> IpAddr {
