@@ -97,7 +97,7 @@ impl Home {
 }
 
 fn zone_of(hostname: &str) -> &'static str {
-    if hostname.ends_with(".org") { "example.org" } else { "example.net" }
+    if hostname.ends_with("example.org") { "example.org" } else { "example.net" }
 }
 
 fn say(lab: &Lab, address: &str) {

@@ -121,7 +121,7 @@ impl Week {
             }
         }
         week.check();
-        week.is_calm = seed % 3 == 0;
+        week.is_calm = seed.is_multiple_of(3);
         week
     }
 
