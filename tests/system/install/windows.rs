@@ -322,10 +322,11 @@ async fn install_for_an_earlier_user(pc: &WindowsPc, lab: &Lab) {
     assert_contains(&installed, "delete the original");
 
     // Commands still find the user's file first, and say how to change that of the service.
-    let added = pc.dynflare(&["add", "own.example.org", "--type", "A"]).await.exits(0).text();
+    let add = format!(r#""{DOWNLOAD}" add own.example.org --type A"#);
+    let added = pc.cmd(&add).await.exits(0).text();
     let hint = added.split('`').find(|part| part.contains(" add HOSTNAME ")).expect(&added);
     pc.cmd(&hint.replace("HOSTNAME", "later.example.org --type A")).await.exits(0);
-    assert!(fs::read_to_string(pc.path(CONFIG)).is_ok_and(|text| text.contains("later.")));
+    assert!(fs::read_to_string(pc.path(CONFIG)).is_ok_and(|text| text.contains("later")));
 
     // A command that runs the service's binary does not keep the secrets from being deleted.
     let log = pc.spawn(&[PROGRAM, "service", "logs", "--follow"]);

@@ -18,10 +18,18 @@ static BOOL has_mode(DWORD flag)
     return (mode & flag) != 0;
 }
 
+/* `printf` would write each character separately, and mix them with the command's output. */
+static void print(const char *text)
+{
+    DWORD written;
+    WriteFile(GetStdHandle(STD_OUTPUT_HANDLE), text, strlen(text), &written, NULL);
+}
+
 static void print_mode(const char *moment)
 {
-    printf("\n%s:pasting=%d,echo=%d;\n", moment, has_mode(ENABLE_PROCESSED_INPUT), has_mode(ENABLE_ECHO_INPUT));
-    fflush(stdout);
+    char line[64];
+    snprintf(line, sizeof line, "\r\n%s:pasting=%d,echo=%d;\r\n", moment, has_mode(ENABLE_PROCESSED_INPUT), has_mode(ENABLE_ECHO_INPUT));
+    print(line);
 }
 
 int main(void)
@@ -32,6 +40,7 @@ int main(void)
     PROCESS_INFORMATION child;
     BOOL was_hidden = FALSE;
     DWORD code = 0;
+    char line[32];
 
     SetConsoleCtrlHandler(ignore_ctrl_c, TRUE);
     if (!CreateProcessA(NULL, command, NULL, NULL, TRUE, 0, NULL, NULL, &startup, &child)) {
@@ -47,6 +56,7 @@ int main(void)
 
     print_mode("ended");
     GetExitCodeProcess(child.hProcess, &code);
-    printf("code=%lu;\n", code);
+    snprintf(line, sizeof line, "code=%lu;\r\n", code);
+    print(line);
     return 0;
 }

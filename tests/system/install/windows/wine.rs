@@ -23,9 +23,16 @@ pub(super) const CONSOLE_WATCHER: &str = r"C:\console.exe";
 const ENTER: &str = r#"mount --bind "$0" /etc && umask 077 && exec "$@""#;
 
 /// Starts a command in a raw terminal. Wine only switches to that mode when the binary first reads,
-/// and would not understand an answer that has arrived earlier.
-const IN_RAW_MODE: &str =
-    "import os, sys, tty; tty.setraw(0); os.execvp(sys.argv[1], sys.argv[1:])";
+/// and would not understand an answer that has arrived earlier. It gets Ctrl-C as the
+/// terminal's signal.
+const IN_RAW_MODE: &str = "
+import os, sys, termios, tty
+tty.setraw(0)
+mode = termios.tcgetattr(0)
+mode[tty.LFLAG] |= termios.ISIG
+termios.tcsetattr(0, termios.TCSANOW, mode)
+os.execvp(sys.argv[1], sys.argv[1:])
+";
 
 /// Builds the binary for Windows. `None` if the test is skipped.
 pub(super) fn build() -> Option<PathBuf> {
