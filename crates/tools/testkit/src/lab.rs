@@ -2,16 +2,15 @@
 //! carrier-grade NAT, and servers anywhere.
 //!
 //! The namespaces have no connection to the machine's network, so no packet can leave them.
-//! Programs run inside with [`NetworkLab::run_in`] and [`NetworkLab::spawn_in`], and parts of a test with
-//! [`NetworkLab::enter`]. Everything is removed when the lab is dropped. This needs root, `ip` and `nft`.
-//! Without them, a test is skipped, or fails in CI.
+//! Programs run inside with [`NetworkLab::run_in`] and [`NetworkLab::spawn_in`], and parts of a
+//! test with [`NetworkLab::enter`]. Everything is removed when the lab is dropped. This needs root,
+//! `ip` and `nft`. Without them, a test is skipped, or fails in CI.
 //!
 //! At `lan0`, the home machine has `192.168.77.50` and `2001:db8:1:100::50`, the router
 //! `192.168.77.1` and `2001:db8:1:100::1`. The address at `wan0` and the public address depend on
 //! the [`LabTopology`]. Servers at [`LabHost::INTERNET`] can use `198.51.100.10`, 20 and so on up
-//! to 90, and `2001:db8:cafe::10`, 20 and so on up to
-//! 90. [`LabBind`] uses 60, [`DnsHierarchy`] uses 60 and 70. [`NetworkLab::set_wan`] changes the public
-//!     addresses.
+//! to 90, and `2001:db8:cafe::10`, 20 and so on up to 90. [`LabBind`] uses 60, [`DnsHierarchy`]
+//! uses 60 and 70. [`NetworkLab::set_wan`] changes the public     addresses.
 
 mod bind;
 mod dns_hierarchy;

@@ -8,7 +8,8 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
-/// Starts a service over HTTP on a listener from [`NetworkLab::listen`](crate::lab::NetworkLab::listen).
+/// Starts a service over HTTP on a listener from
+/// [`NetworkLab::listen`](crate::lab::NetworkLab::listen).
 pub fn echo(listener: TcpListener) -> TestHttpServer {
     TestHttpServer::with_connection_handler("http", listener, |tcp| async move {
         if let Ok(peer) = tcp.peer_addr() {
