@@ -7,7 +7,8 @@ mod provider;
 pub use dns::DnsKnowledge;
 pub use entry::EntryFacts;
 pub use provider::{
-    AppFinding, ProviderFacts, ReadableFacts, RepeatObstacle, SideEffect, WriteOnlyFacts,
+    AppFinding, ProviderFacts, ReadableFacts, RepeatObstacle, RevealedAddress, SideEffect,
+    WriteOnlyFacts,
 };
 
 use crate::detection::DetectionReport;

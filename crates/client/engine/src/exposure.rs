@@ -10,7 +10,7 @@
 //! * A wildcard has led the hostname to the proxy so far. The first record of a name hides the
 //!   wildcard (RFC 4592 §2.2.1).
 
-use crate::event::{RecordEvent, RecordOutcome};
+use crate::event::{RecordEvent, RecordOutcome, RevealedAddress};
 use crate::zone_listing::{ZoneListing, has_proxy};
 use dynflare_core::dns_finding::is_local_address;
 use dynflare_core::name::DomainName;
@@ -20,7 +20,7 @@ use std::net::IpAddr;
 
 /// What an update does with the A or AAAA record of a hostname.
 #[derive(Clone, Debug)]
-pub struct PlannedRecord {
+pub struct PlannedAddresses {
     /// The hostname.
     pub name: DomainName,
     /// The addresses that it has afterwards. There are none if the update is not possible.
@@ -46,16 +46,7 @@ pub enum Exposure {
     Absent,
 }
 
-/// The facts for the warning about a new direct record.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RevealedAddress {
-    /// A proxied hostname or wildcard that has hidden the address.
-    pub proxied_name: DomainName,
-    /// Whether the record's hostname also has a LAN address, which Cloudflare cannot proxy.
-    pub has_local_address: bool,
-}
-
-impl PlannedRecord {
+impl PlannedAddresses {
     /// The planned or completed update of a record. Those of other types have no addresses.
     pub fn of(event: &RecordEvent) -> Self {
         let (addresses, changes, removed): (&[String], &[RecordChange], &[String]) =
@@ -93,7 +84,7 @@ impl PlannedRecord {
 /// new records yet. If it is that of another zone, the result says what that zone has shown.
 pub fn find_exposures<'p>(
     listing: &ZoneListing,
-    planned: &'p [PlannedRecord],
+    planned: &'p [PlannedAddresses],
 ) -> BTreeMap<&'p DomainName, Exposure> {
     let mut hostnames: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for record in planned.iter().filter(|record| !record.addresses.is_empty()) {
@@ -125,7 +116,7 @@ struct ZoneAddresses<'z> {
 impl<'z> ZoneAddresses<'z> {
     fn new(
         listing: &'z ZoneListing,
-        planned: &BTreeMap<&'z DomainName, Vec<&PlannedRecord>>,
+        planned: &BTreeMap<&'z DomainName, Vec<&PlannedAddresses>>,
     ) -> Self {
         let mut zone = Self {
             listing,
@@ -169,7 +160,7 @@ impl<'z> ZoneAddresses<'z> {
         }
     }
 
-    fn exposure(&self, name: &DomainName, records: &[&PlannedRecord]) -> Exposure {
+    fn exposure(&self, name: &DomainName, records: &[&PlannedAddresses]) -> Exposure {
         let mut connection = BTreeSet::new();
         for address in records.iter().flat_map(|record| public(&record.addresses)) {
             connection.insert(address);

@@ -19,7 +19,7 @@ pub mod text;
 use crate::address_notes::advice::{DeletionMethod, RemovedRecords};
 use crate::event::ExistingValues;
 use crate::left_behind::will_follow;
-use crate::unlisted_names::ClaimedNames;
+use crate::unlisted_names::{ClaimedNames, is_from_configuration_tab};
 use crate::words;
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::dns_finding::DnsFinding;
@@ -30,7 +30,6 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_provider::push::OmittedFamily;
 use dynflare_provider::update_url;
 use itertools::Itertools as _;
-pub(crate) use jobs::is_from_configuration_tab;
 pub use jobs::may_have_other_job;
 use serde::{Deserialize, Serialize};
 use std::cell::LazyCell;
@@ -207,7 +206,7 @@ impl<'a> ConfiguredKeys<'a> {
     /// Whether a command has only named some records, and other commands may update the others.
     fn has_arguments(&self) -> bool {
         matches!(self.settings.records_origin, Origin::Argument(_))
-            && !jobs::is_from_configuration_tab(self.settings)
+            && !is_from_configuration_tab(self.settings)
     }
 
     /// Whether neither the configuration, nor another job, nor a choice of the user covers a

@@ -4,7 +4,6 @@
 //! This module finds the names of a zone that have this machine's address, or a previous one, but
 //! that Dynflare does not update. The setup, `doctor` and the watch all use it.
 
-use crate::address_notes::is_from_configuration_tab;
 use crate::words::{join_and, pluralize};
 use dynflare_config::record::{complete_notation, parse_typed, with_options};
 use dynflare_config::{DiscoverySettings, Origin, RecordSettings, Settings};
@@ -14,6 +13,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordType};
 use dynflare_core::saved_state::{RecordListKind, SavedState};
 use dynflare_engine::zone_listing::{ZoneListing, has_proxy};
+use dynflare_messages::container;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
 use itertools::Itertools as _;
@@ -269,6 +269,11 @@ pub fn dismissal_hint(count: usize, marked: usize, settings: Option<&Settings>) 
              others, their note ends when that one runs"
         ),
     }
+}
+
+/// Whether the hostnames on Home Assistant's Configuration tab replace those of the web UI.
+pub(crate) fn is_from_configuration_tab(settings: &Settings) -> bool {
+    container::is_home_assistant() && matches!(settings.records_origin, Origin::Argument(_))
 }
 
 /// Where the user adds a hostname to these settings.

@@ -12,7 +12,7 @@ use dynflare_core::record::RecordAttributes;
 use dynflare_core::record_notation::split_options;
 use dynflare_core::safety;
 use dynflare_core::saved_state::{PastChange, RecordWarning};
-use dynflare_engine::exposure::RevealedAddress;
+use dynflare_engine::event::RevealedAddress;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};

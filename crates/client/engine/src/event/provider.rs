@@ -3,7 +3,6 @@
 //! A provider that can be read shows what is in the zone, and whether its proxy answers. A
 //! write-only provider shows nothing, but its requests have side effects and strict limits.
 
-use crate::exposure::RevealedAddress;
 use dynflare_core::name::DomainName;
 
 /// What the kind of provider adds to an event.
@@ -13,6 +12,15 @@ pub enum ProviderFacts {
     Readable(ReadableFacts),
     /// The provider only accepts updates.
     WriteOnly(WriteOnlyFacts),
+}
+
+/// The facts for the warning about a new direct record.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RevealedAddress {
+    /// A proxied hostname or wildcard that has hidden the address.
+    pub proxied_name: DomainName,
+    /// Whether the record's hostname also has a LAN address, which Cloudflare cannot proxy.
+    pub has_local_address: bool,
 }
 
 /// What the listing of a provider has shown.

@@ -1,6 +1,6 @@
 //! The hints of the notes. Each says how to delete the address, and how to keep it.
 
-use crate::address_notes::jobs::is_from_configuration_tab;
+use crate::unlisted_names::is_from_configuration_tab;
 use dynflare_config::{Origin, RecordSettings, Settings, StrandedRecord};
 use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::record::RecordType;

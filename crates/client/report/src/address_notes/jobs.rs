@@ -32,11 +32,6 @@ fn of_settings(settings: &Settings) -> RecordJob {
     }
 }
 
-/// Whether the hostnames on Home Assistant's Configuration tab replace those of the web UI.
-pub(crate) fn is_from_configuration_tab(settings: &Settings) -> bool {
-    container::is_home_assistant() && matches!(settings.records_origin, Origin::Argument(_))
-}
-
 /// A path as the state has it.
 pub(super) fn absolute_text(path: &Path) -> Option<String> {
     Some(std::path::absolute(path).ok()?.display().to_string())

@@ -20,7 +20,7 @@ use crate::add::questions::{AddAnswers, AddQuestions};
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_engine::exposure::RevealedAddress;
+use dynflare_engine::event::RevealedAddress;
 use dynflare_report::nat::NatReport;
 use std::collections::{BTreeMap, BTreeSet};
 pub(super) use types::TypeLimit;

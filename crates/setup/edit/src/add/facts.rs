@@ -10,7 +10,7 @@ use crate::unlisted_names::UnlistedName;
 use crate::zone_listing::ZoneListing;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-use dynflare_engine::exposure::PlannedRecord;
+use dynflare_engine::exposure::PlannedAddresses;
 use dynflare_engine::zone_listing::has_proxy;
 use dynflare_report::nat::{NatReport, Reachability};
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,7 +82,7 @@ pub(super) struct NewRecordFacts {
     /// Whether its first update would fail, because the IP lookup services do not answer or do not
     /// agree.
     pub(super) finds_no_address: bool,
-    pub(super) first_update: PlannedRecord,
+    pub(super) first_update: PlannedAddresses,
 }
 
 /// What a record contains now.

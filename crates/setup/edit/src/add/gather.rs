@@ -22,7 +22,7 @@ use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
 use dynflare_engine::event::{ExistingValues, RecordEvent};
-use dynflare_engine::exposure::{PlannedRecord, parse_addresses};
+use dynflare_engine::exposure::{PlannedAddresses, parse_addresses};
 use dynflare_messages::explanation::fault_cause;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -246,7 +246,7 @@ fn record_facts(event: &RecordEvent, in_dns: &DnsAnswers) -> NewRecordFacts {
         desired: parse_addresses(event.desired_values()),
         has_public_address: has_public_address(event),
         finds_no_address: event.outcome.is_not_agreed(),
-        first_update: PlannedRecord::of(event),
+        first_update: PlannedAddresses::of(event),
     }
 }
 

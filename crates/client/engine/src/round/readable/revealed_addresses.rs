@@ -4,7 +4,7 @@
 //! a failure is ignored. The wildcards of apps are read earlier, in `apps.rs`.
 
 use crate::event::{ProviderFacts, RecordEvent};
-use crate::exposure::{Exposure, PlannedRecord, find_exposures};
+use crate::exposure::{Exposure, PlannedAddresses, find_exposures};
 use crate::round::isolation::isolate;
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone, plain_record};
 use crate::round::record::{RecordEvents, RoundRecord};
@@ -49,8 +49,8 @@ pub(super) async fn note_revealed_addresses(
 }
 
 /// A record that only returns, such as an AAAA record after an outage of IPv6, is not new.
-fn planned(record: RoundRecord, event: &RecordEvent) -> PlannedRecord {
-    let mut planned = PlannedRecord::of(event);
+fn planned(record: RoundRecord, event: &RecordEvent) -> PlannedAddresses {
+    let mut planned = PlannedAddresses::of(event);
     planned.is_new = planned.is_new && !was_just_deleted(record);
     planned
 }
@@ -64,7 +64,7 @@ fn was_just_deleted(record: RoundRecord) -> bool {
 /// Lists the zone, and takes back what the round has written to its new records.
 async fn list_before_new_records(
     zone: &ReadableZone<'_>,
-    planned: &[PlannedRecord],
+    planned: &[PlannedAddresses],
 ) -> Option<ZoneListing> {
     let ReadableAdapter::Records(adapter) = zone.adapter else { return None };
     let request = async { adapter.list_records(&zone.identity, RecordFilter::All).await };

@@ -11,7 +11,8 @@ use crate::zone_listing::ZoneListing;
 use dynflare_core::dns_finding::is_local_address;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_engine::exposure::{Exposure, RevealedAddress, find_exposures};
+use dynflare_engine::event::RevealedAddress;
+use dynflare_engine::exposure::{Exposure, find_exposures};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 

@@ -1,7 +1,6 @@
 //! Stores the decision about an app's record in the saved state and in its event.
 
-use crate::event::{AppFinding, ProviderFacts, RecordEvent};
-use crate::exposure::RevealedAddress;
+use crate::event::{AppFinding, ProviderFacts, RecordEvent, RevealedAddress};
 use crate::round::readable::saved_results;
 use crate::round::record::RoundRecord;
 use dynflare_core::app_names::{AppAddress, AppDecision, AppRules, AppTreatment, WildcardProxy};

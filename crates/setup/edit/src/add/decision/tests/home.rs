@@ -15,7 +15,7 @@ use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
-use dynflare_engine::exposure::PlannedRecord;
+use dynflare_engine::exposure::PlannedAddresses;
 use dynflare_report::nat::{NatObservation, NatReport};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::home_zones::{self, ZONES, full_name, value, zone_of};
@@ -147,7 +147,7 @@ impl Home {
         };
         let is_created = existing.is_empty() && !desired.is_empty();
         let replaced = if desired.is_empty() { BTreeSet::new() } else { &existing - &desired };
-        let first_update = PlannedRecord {
+        let first_update = PlannedAddresses {
             name: parse_name(name),
             addresses: desired.clone(),
             is_new: is_created || replaced.contains(&parse_address(value("LAN"))),

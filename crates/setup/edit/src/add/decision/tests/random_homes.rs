@@ -6,7 +6,7 @@ use crate::add::decision::{AddDecision, AddNote, ProxyDecision, decide};
 use crate::add::facts::AddFacts;
 use crate::add::questions::{AddAnswers, OfferDefault};
 use dynflare_core::random::Random;
-use dynflare_engine::exposure::{Exposure, PlannedRecord, find_exposures};
+use dynflare_engine::exposure::{Exposure, PlannedAddresses, find_exposures};
 use dynflare_testkit::home_zones::{describe, full_name};
 use dynflare_testkit::ordinary_homes::{LAN_LABEL, OrdinaryHome};
 use std::collections::BTreeSet;
@@ -41,7 +41,7 @@ fn warned_by_update(decision: &AddDecision<'_>, facts: &AddFacts) -> BTreeSet<St
             let is_saved = entry.proxy != ProxyDecision::AsTyped;
             let option = is_saved.then_some(entry.proxy == ProxyDecision::On);
             for update in entry.records().map(|record| &record.first_update) {
-                planned.push(PlannedRecord { proxy: option.or(update.proxy), ..update.clone() });
+                planned.push(PlannedAddresses { proxy: option.or(update.proxy), ..update.clone() });
             }
         }
 
