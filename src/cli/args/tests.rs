@@ -295,6 +295,7 @@ fn the_examples_in_the_help_are_valid() {
     let commands = std::iter::once(&clap_command).chain(clap_command.get_subcommands());
     let texts: Vec<String> =
         commands.filter_map(clap::Command::get_after_help).map(ToString::to_string).collect();
+    let texts: Vec<String> = texts.iter().map(|text| text.replace("\\\n    ", "")).collect();
     let lines = texts.iter().flat_map(|text| text.lines());
     let examples: Vec<&str> =
         lines.filter_map(|line| Some(line.split_once("dynflare ")?.1)).collect();

@@ -186,7 +186,7 @@ async fn a_hostname_that_is_taken_out_of_the_list_follows_unless_it_had_its_own_
     let home = Home::with(&["early.example.org", "late.example.org"]).await;
     let late =
         format!("{HOME},cloudflare:example.org:A:late,cloudflare:example.org:A:vps?source={VPS}");
-    let command = |name: &str, records: &str| {
+    let run = |name: &str, records: &str| {
         let command = home.lab.command(&home.lab.config("update_unlisted = true"), &[name]);
         command.env("RECORDS", records).run()
     };
@@ -194,17 +194,17 @@ async fn a_hostname_that_is_taken_out_of_the_list_follows_unless_it_had_its_own_
     // The user shortens the list and turns the setting on in one step.
     let all = format!("{late},cloudflare:example.org:A:early");
     home.lab.command(&home.lab.config(""), &["update"]).env("RECORDS", all).run().await.exits(0);
-    let plan = command("plan", &late).await.text();
+    let plan = run("plan", &late).await.text();
     assert!(!plan.contains("no longer updated"), "{plan}");
-    command("update", &late).await.exits(0);
+    run("update", &late).await.exits(0);
 
     say(&home.lab, VPS);
-    command("update", &late).await.exits(0);
-    let doctor = command("doctor", HOME).await.text();
+    run("update", &late).await.exits(0);
+    let doctor = run("doctor", HOME).await.text();
     assert!(doctor.contains(" early.example.org and late.example.org will follow"), "{doctor}");
 
     say(&home.lab, NEW);
-    command("update", HOME).await.exits(0);
+    run("update", HOME).await.exits(0);
     let hostnames = ["early.example.org", "late.example.org", "vps.example.org"];
     assert_eq!(home.addresses(hostnames), [NEW, NEW, VPS]);
 }

@@ -32,7 +32,7 @@ mod tests {
 
         let program = std::env::current_exe().expect("the path of the tests");
         let child = Command::new(program)
-            .args(["--exact", "worker::tests::a_panic_ends_the_process", CHILD])
+            .args(["--exact", "system::worker::tests::a_panic_ends_the_process", CHILD])
             .output();
         assert_eq!(child.expect("the tests start").status.code(), Some(1));
     }
