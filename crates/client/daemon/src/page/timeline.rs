@@ -15,6 +15,7 @@ use crate::page::incidents::{HistoryIncident, IncidentState, ONE_CHECK, find_inc
 use crate::page::{PageContent, PageRoute, capitalize, prose, section, text, time, value};
 use bars::{TimelineAddress, TimelinePart, TimelineProblem, TimelineScale};
 use dynflare_core::quantity::pluralize;
+use dynflare_report::status::{FailureImpact, RecordStatus};
 use itertools::Itertools as _;
 use maud::{Markup, html};
 
@@ -49,7 +50,7 @@ pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
             }
             p.axis aria-hidden="true" { span { (scale.label) " ago" } span { "now" } }
             ul.legend {
-                @if !periods.is_empty() { li { (summarize_changes(&periods, scale)) } }
+                @if !periods.is_empty() { li { (summarize_changes(page, &periods, scale)) } }
                 li.failed[!incidents.is_empty()].none[incidents.is_empty()] {
                     (summarize_incidents(&incidents))
                 }
@@ -181,12 +182,22 @@ fn render_main_cause(incident: &HistoryIncident<'_>) -> Markup {
 }
 
 /// `The IP address has changed 3 times`, or the same for both IP versions.
-fn summarize_changes(periods: &[AddressPeriod<'_>], scale: TimelineScale) -> String {
+fn summarize_changes(
+    page: PageContent<'_>,
+    periods: &[AddressPeriod<'_>],
+    scale: TimelineScale,
+) -> String {
     let (ipv6, ipv4): (Vec<_>, Vec<_>) = periods.iter().partition(|one| is_ipv6(one.address));
     let has_both_versions = !ipv4.is_empty() && !ipv6.is_empty();
     let times = |count| if count == 1 { "once".to_owned() } else { format!("{count} times") };
 
+    // The periods only show the addresses that records have received.
+    let has_wrong_address =
+        |record: &RecordStatus| matches!(record.impact, Some(FailureImpact::WrongAddress { .. }));
+    let is_update_pending = page.status.records.iter().any(has_wrong_address);
+
     match (count_changes(&ipv4, scale), count_changes(&ipv6, scale)) {
+        (0, 0) if is_update_pending => "No new IP address has been published".to_owned(),
         (0, 0) if has_both_versions => "The IP addresses have not changed".to_owned(),
         (0, 0) => "The IP address has not changed".to_owned(),
         (count, 0) | (0, count) if !has_both_versions => {

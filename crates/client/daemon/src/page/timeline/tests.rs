@@ -109,6 +109,15 @@ fn a_new_installation_shows_its_address_in_the_last_hour() {
 }
 
 #[test]
+fn an_address_that_cannot_be_published_is_not_called_unchanged() {
+    let mut status = started_at(NOW - 300);
+    status.records[0].impact = Some(FailureImpact::WrongAddress { since: NOW, or_earlier: false });
+
+    let timeline = timeline_of(&status, &[]);
+    assert!(timeline.contains("No new IP address has been published"), "{timeline}");
+}
+
+#[test]
 fn a_restart_does_not_shorten_a_quiet_month() {
     let records = vec![record().record];
     let task = HistoryEventDetails::Task { summary: "added".into(), records, removed: vec![] };
