@@ -62,7 +62,9 @@ impl ImportDraft {
             _ => "turn off IPv6",
         };
         let next_step = match self.purpose {
-            ImportPurpose::NewFile => " and import it again, or give each hostname `type=A`",
+            ImportPurpose::NewFile => {
+                " and import it again, or use the command `set` with `type=A` for each hostname"
+            }
             ImportPurpose::DirectUse => "",
         };
         format!(
