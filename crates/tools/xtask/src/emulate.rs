@@ -19,7 +19,7 @@ const TESTS: [&str; 11] = [
     "--skip",
     "::lives::",
     "--skip",
-    "worker::tests::a_panic_ends_the_process",
+    "system::worker::tests::a_panic_ends_the_process",
 ];
 
 /// The demo detects an address, decides, and updates a record at its own name server.
