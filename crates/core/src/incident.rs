@@ -4,6 +4,7 @@
 //! such as successive cron runs or a daemon. The user is therefore notified once per incident,
 //! regardless of which process detects its start or end.
 
+use crate::failure_impact::FailureImpact;
 use crate::record::AccountRrSetKey;
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, null_as_default, rows};
@@ -113,6 +114,9 @@ pub(crate) struct SavedIncident {
     /// The cause of the incident, if only the last attempt has failed for another reason.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     main_cause: Option<String>,
+    /// What the last check has found out about an A or AAAA record.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    impact: Option<FailureImpact>,
 }
 
 /// The part of a cause that stays the same while a problem lasts. Numbers and the details in
@@ -186,7 +190,23 @@ impl Incidents {
             if is_new_cause && !needs_user { self.main_cause(key).map(String::from) } else { None };
 
         let entry = IncidentEntry { incident, last: now, cause: cause.into() };
-        self.0.insert(key.clone(), SavedIncident { entry, is_known_as_temporary, main_cause });
+        let impact = self.impact(key);
+        let saved = SavedIncident { entry, is_known_as_temporary, main_cause, impact };
+        self.0.insert(key.clone(), saved);
+    }
+
+    /// Whether a failing record had the right address at its last check.
+    #[doc(hidden)]
+    pub fn impact(&self, key: &AccountRrSetKey) -> Option<FailureImpact> {
+        self.0.get(key)?.impact
+    }
+
+    /// Replaces that, if the record has an incident.
+    #[doc(hidden)]
+    pub fn note_impact(&mut self, key: &AccountRrSetKey, impact: Option<FailureImpact>) {
+        if let Some(saved) = self.0.get_mut(key) {
+            saved.impact = impact;
+        }
     }
 
     /// Removes the incident of a record.
@@ -210,6 +230,14 @@ impl Incidents {
         own.eq(others)
     }
 
+    /// The records that are known to lack their address, each with the time since when.
+    pub(crate) fn wrong_addresses(
+        &self,
+    ) -> impl Iterator<Item = (&AccountRrSetKey, FailureImpact)> {
+        let impacts = self.0.iter().filter_map(|(key, saved)| Some((key, saved.impact?)));
+        impacts.filter(|(_, impact)| impact.is_wrong_address())
+    }
+
     /// All incidents in order, for saving.
     pub fn all(&self) -> impl Iterator<Item = (&AccountRrSetKey, &IncidentEntry)> {
         self.0.iter().map(|(key, saved)| (key, &saved.entry))
@@ -217,8 +245,12 @@ impl Incidents {
 
     /// Restores a saved incident.
     pub fn put(&mut self, key: AccountRrSetKey, incident: IncidentEntry) {
-        let saved =
-            SavedIncident { entry: incident, is_known_as_temporary: false, main_cause: None };
+        let saved = SavedIncident {
+            entry: incident,
+            is_known_as_temporary: false,
+            main_cause: None,
+            impact: None,
+        };
         self.0.insert(key, saved);
     }
 }

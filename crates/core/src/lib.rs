@@ -81,6 +81,8 @@ pub mod dns_rule;
 #[doc(hidden)]
 pub mod dns_state;
 pub mod encoding;
+#[doc(hidden)]
+pub mod failure_impact;
 pub mod fault;
 pub mod incident;
 pub mod known_zones;

@@ -3,10 +3,14 @@
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::scripted_status::{Played, ask, now};
+use crate::support::state::pass_time;
 use dynflare::daemon::trigger::Trigger;
 use dynflare::report::status::DaemonStatus;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::wait_for;
+use dynflare_testkit::signal::Signal;
+use std::fs;
 use std::sync::Arc;
 
 /// The line of the record in the short list.
@@ -128,6 +132,27 @@ async fn a_revoked_token_only_affects_visitors_once_the_address_changes() {
     assert_eq!(history.matches("\"is_correction\":true").count(), 1, "{history}");
     let short_cause = "\"short_cause\":\"your Cloudflare token has expired or is invalid\"";
     assert!(history.contains(short_cause), "{history}");
+}
+
+#[dynflare_testkit::test]
+async fn a_restart_keeps_the_time_since_when_the_address_is_wrong() {
+    let mut daemon = Daemon::start(&[]).await;
+    daemon.says("created").await;
+    daemon.lab.cloudflare.remove_token(TOKEN);
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+    daemon.asked(&["kick"]).await.exits(0);
+
+    let file = daemon.state.join("memory.json");
+    let is_saved = |state: &String| state.contains("wrong-address");
+    wait_for(async || fs::read_to_string(&file).unwrap_or_default(), is_saved).await;
+    daemon.signal(Signal::TERM);
+    daemon.process.finish().await.exits(0);
+
+    pass_time(&daemon.state, 3 * 60 * 60);
+    daemon.again(&[]);
+    daemon.shows("IPv4 203.0.113.8").await;
+    let shown = daemon.shows("\nvisitors may not reach home.example.org: ").await;
+    assert!(shown.contains("its IP address has been wrong for 3 hours\n"), "{shown}");
 }
 
 #[dynflare_testkit::test]

@@ -4,6 +4,7 @@
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::program::dynflare;
+use crate::support::state::pass_time;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
@@ -173,6 +174,38 @@ async fn history_shows_each_answer_that_led_to_an_incident() {
 }
 
 #[dynflare_testkit::test]
+async fn status_says_whether_failed_runs_affect_visitors() {
+    let world = CronJob::new().await;
+    let impact_after_run = async || {
+        world.run("", REVOKED, &[]).await.exits(1);
+        let shown = world.run("", TOKEN, &["status"]).await.exits(0);
+        shown.stdout.lines().nth(1).expect("a second line").to_owned()
+    };
+    world.run("", TOKEN, &[]).await.exits(0);
+
+    // After the notification, runs that fail in the same way no longer replace the state file.
+    for _ in 0..3 {
+        assert_eq!(
+            impact_after_run().await,
+            "home.example.org still has the right IP address, so its visitors are not affected"
+        );
+    }
+
+    world.says("203.0.113.8");
+    assert!(impact_after_run().await.starts_with("visitors may not reach home.example.org: "));
+
+    pass_time(&world.lab.folder.path().join("state"), 3 * 60 * 60);
+    assert_eq!(
+        impact_after_run().await,
+        "visitors may not reach home.example.org: its IP address has been wrong for at least \
+         3 hours"
+    );
+    let json = world.run("", TOKEN, &["status", "--json"]).await.exits(0);
+    let status: serde_json::Value = serde_json::from_str(&json.stdout).expect("one object");
+    assert_eq!(status["records"][0]["impact"]["result"], "wrong-address");
+}
+
+#[dynflare_testkit::test]
 async fn history_and_status_show_failed_runs_until_one_succeeds() {
     let world = CronJob::new().await;
     world.run("", TOKEN, &[]).await.exits(0);
@@ -182,7 +215,7 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
     let lines: Vec<&str> = shown.stdout.lines().collect();
     assert!(lines[0].starts_with("1 hostname failing · last run "), "{shown:?}");
-    assert_eq!(lines[1], "cannot tell whether home.example.org still has the right IP address");
+    assert!(lines[1].starts_with("visitors may not reach home.example.org: "), "{shown:?}");
     assert_eq!(lines[2], "error: cannot update home.example.org A at cloudflare");
     assert!(lines[3].starts_with("  cause: your Cloudflare token has expired"), "{shown:?}");
     assert!(lines[4].starts_with("  hint: replace the credentials"), "{shown:?}");

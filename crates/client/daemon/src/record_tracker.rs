@@ -261,6 +261,7 @@ impl RecordTracker {
             // The saved values count until the provider has been read.
             self.status.values = state.published(&record_key).map(<[String]>::to_vec);
         }
+        self.impact.resume(state.troubles.impact(&record_key));
         self.saved = SavedWrite::of(state, &record_key);
         let was_read =
             event.knowledge_origin == KnowledgeOrigin::Provider && event.desired.is_some();

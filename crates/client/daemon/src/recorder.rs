@@ -249,9 +249,15 @@ impl Recorder {
     pub(super) fn update_saved_incidents(&self, incidents: &mut Incidents, now: u64) {
         incidents.prune(now);
         for (record_key, index) in &self.positions {
-            let cause = self.records[*index].status.cause.as_deref().unwrap_or_default();
+            let record = &self.records[*index];
+            let cause = record.status.cause.as_deref().unwrap_or_default();
             match self.scheduler.tracked_incident(*index) {
-                Some(incident) => incidents.note_tracked(record_key, incident, cause, now),
+                Some(incident) => {
+                    incidents.note_tracked(record_key, incident, cause, now);
+                    if record.status.state != RecordState::New {
+                        incidents.note_impact(record_key, record.complete_status().impact);
+                    }
+                }
                 None if self.scheduler.is_up_to_date(*index) == Some(true) => {
                     incidents.end(record_key);
                 }

@@ -36,8 +36,9 @@ mod tests;
 pub mod text;
 
 pub use condition::RecordCondition;
+pub use dynflare_core::failure_impact::FailureImpact;
 pub use dynflare_engine::confirm::{Confirmation, ConfirmationState};
-pub use impact::{FailureImpact, ImpactGroup};
+pub use impact::{ImpactGroup, hostname_impact, impact_label};
 pub use problem::DaemonProblem;
 pub use states::{AddressVerdict, RecordState, ReplicaRole};
 
@@ -490,8 +491,7 @@ pub struct RecordStatus {
     /// The same without less likely causes, if it has any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub short_hint: Option<String>,
-    /// Whether an A or AAAA record still has the right address. Only set while it fails, and only
-    /// by the daemon.
+    /// Whether an A or AAAA record still has the right address. Only set while it fails.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub impact: Option<FailureImpact>,
     /// The number of consecutive failures.

@@ -16,7 +16,8 @@ const PROXY_KEPT_FOR: u64 = 90 * 24 * 60 * 60;
 
 impl SavedState {
     /// Whether later processes would make the same decisions and notifications with both states.
-    /// The history of sources is ignored, as are failures without a notification.
+    /// The history of sources is ignored, as are failures without a notification, unless a record
+    /// lacks its address.
     pub fn is_equivalent_to(&self, other: &Self) -> bool {
         let Self {
             places,
@@ -72,6 +73,7 @@ impl SavedState {
             && *left_alone == other.left_alone
             && *watch == other.watch
             && troubles.has_same_notifications(&other.troubles)
+            && troubles.wrong_addresses().eq(other.troubles.wrong_addresses())
     }
 
     /// What another machine needs to continue the work: the state of the records, of their

@@ -8,8 +8,8 @@ use dynflare_net::idn::to_unicode;
 use dynflare_provider::zone_guess::guess_zone;
 use dynflare_report::status::text::{listed_evidence, proxy_footnote};
 use dynflare_report::status::{
-    DaemonStatus, FailureImpact, ImpactGroup, RecordCondition, RecordStatus, UNLISTED_FOLLOW,
-    confirmation_text,
+    DaemonStatus, ImpactGroup, RecordCondition, RecordStatus, UNLISTED_FOLLOW, confirmation_text,
+    hostname_impact, impact_label,
 };
 use dynflare_report::words::{self, group};
 use itertools::Itertools as _;
@@ -206,7 +206,7 @@ impl<'a> NameRow<'a> {
     fn render(&self, page: PageContent<'_>, layout: TableLayout) -> Markup {
         let RecordStatus { record, service, .. } = self.worst();
         let name = text(&to_unicode(&record.name));
-        let impact = FailureImpact::of_hostname(&self.0).filter(|_| layout.has_impacts);
+        let impact = hostname_impact(&self.0).filter(|_| layout.has_impacts);
         // Only the provider can verify a proxied record, so it is normal that this was a while ago.
         let visible_in_dns =
             self.0.iter().copied().filter(|record| !record.is_hidden_by_proxy()).collect_vec();
@@ -229,7 +229,7 @@ impl<'a> NameRow<'a> {
                 @if layout.has_accounts { td.account role="cell" { (text(&record.account)) } }
                 td.status role="cell" {
                     (self.render_state(page))
-                    @if let Some(impact) = impact { (render_note(&impact.label(page.now))) }
+                    @if let Some(impact) = impact { (render_note(&impact_label(impact, page.now))) }
                     (render_evidence(page, &visible_in_dns))
                 }
                 td.changed role="cell" { (self.render_last_change(page)) }

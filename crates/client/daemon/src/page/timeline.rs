@@ -193,7 +193,7 @@ fn summarize_changes(
 
     // The periods only show the addresses that records have received.
     let has_wrong_address =
-        |record: &RecordStatus| matches!(record.impact, Some(FailureImpact::WrongAddress { .. }));
+        |record: &RecordStatus| record.impact.is_some_and(FailureImpact::is_wrong_address);
     let is_update_pending = page.status.records.iter().any(has_wrong_address);
 
     match (count_changes(&ipv4, scale), count_changes(&ipv6, scale)) {

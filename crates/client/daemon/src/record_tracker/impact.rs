@@ -15,6 +15,11 @@ pub(crate) struct ImpactTracker {
 }
 
 impl ImpactTracker {
+    /// Continues with what an earlier process has saved, unless this one has a result of its own.
+    pub(super) fn resume(&mut self, saved: Option<FailureImpact>) {
+        self.last_known = self.last_known.or(saved);
+    }
+
     /// Notes a result. `known_values` count if the record could not be read.
     pub(super) fn note(&mut self, event: &RecordEvent, known_values: &[String], now: u64) {
         let has_address = has_right_address(event, known_values);

@@ -68,8 +68,10 @@ fn has_same_incidents(saved: &SavedState, current: &SavedState) -> bool {
         state.troubles.all().map(|(key, IncidentEntry { incident, cause, .. })| {
             // The number of failures only decides when the user is notified.
             let times = (incident.known == SentNotification::Nothing).then_some(incident.times);
+            let cause = cause_without_details(cause);
             let main_cause = state.troubles.main_cause(key).map(cause_without_details);
-            (key, incident.since, incident.known, times, cause_without_details(cause), main_cause)
+            let impact = state.troubles.impact(key);
+            (key, incident.since, incident.known, times, cause, main_cause, impact)
         })
     });
     saved.eq(current)

@@ -6,80 +6,72 @@
 
 use crate::status::{DaemonStatus, RecordCondition, RecordStatus};
 use crate::words::{group, pluralize};
+use dynflare_core::failure_impact::FailureImpact;
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_net::idn::to_unicode;
-use serde::{Deserialize, Serialize};
 use std::mem::discriminant;
 
 #[cfg(test)]
 mod tests;
 
-/// What a failing A or AAAA record contains. Times are in seconds since 1970-01-01 UTC.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "result", rename_all = "kebab-case")]
-pub enum FailureImpact {
-    /// It lacks the address that it should have.
-    WrongAddress {
-        /// When that was first seen.
-        since: u64,
-        /// Whether it may have begun earlier, for example before a restart.
-        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-        or_earlier: bool,
-    },
-    /// Its last known values are the right ones.
-    RightAddress,
-    /// The right address is unknown, or the values of the record are.
-    #[serde(other)]
-    Unknown,
+/// How many seconds the results of one check can be apart.
+const ONE_CHECK: u64 = 60;
+
+/// The impact for the row of a hostname: `wrong IP address for 25 minutes`.
+pub fn impact_label(impact: FailureImpact, now: u64) -> String {
+    match (impact, duration(impact, now)) {
+        (_, Some(duration)) => format!("wrong IP address {duration}"),
+        (FailureImpact::WrongAddress { .. }, None) => "wrong IP address".to_owned(),
+        (FailureImpact::RightAddress, None) => "IP address is still right".to_owned(),
+        (FailureImpact::Unknown, None) => "IP address may be wrong".to_owned(),
+    }
 }
 
-impl FailureImpact {
-    /// The impact for the row of a hostname: `wrong IP address for 25 minutes`.
-    pub fn label(self, now: u64) -> String {
-        match self {
-            Self::WrongAddress { .. } => format!("wrong IP address {}", self.duration(now)),
-            Self::RightAddress => "IP address is still right".to_owned(),
-            Self::Unknown => "IP address may be wrong".to_owned(),
-        }
+/// For how long an address has been wrong. `None` if it is not, or if the check that has just ended
+/// only found it that way.
+fn duration(impact: FailureImpact, now: u64) -> Option<String> {
+    let FailureImpact::WrongAddress { since, or_earlier } = impact else { return None };
+    let seconds = now.saturating_sub(since);
+    if or_earlier && seconds < ONE_CHECK {
+        return None;
     }
 
-    fn duration(self, now: u64) -> String {
-        let Self::WrongAddress { since, or_earlier } = self else { return String::new() };
-        let at_least = if or_earlier { "at least " } else { "" };
-        format!("for {at_least}{}", format_rounded_duration(now.saturating_sub(since)))
+    let at_least = if or_earlier { "at least " } else { "" };
+    Some(format!("for {at_least}{}", format_rounded_duration(seconds)))
+}
+
+/// Sorts the worst first: the address that has been wrong for longest.
+fn rank(impact: FailureImpact) -> (u8, u64) {
+    match impact {
+        FailureImpact::WrongAddress { since, .. } => (0, since),
+        FailureImpact::Unknown => (1, 0),
+        FailureImpact::RightAddress => (2, 0),
     }
+}
 
-    /// Sorts the worst first: the address that has been wrong for longest.
-    fn rank(self) -> (u8, u64) {
-        match self {
-            Self::WrongAddress { since, .. } => (0, since),
-            Self::Unknown => (1, 0),
-            Self::RightAddress => (2, 0),
-        }
+/// The impact of all records of a hostname. `None` unless the update of an address fails.
+pub fn hostname_impact(records: &[&RecordStatus]) -> Option<FailureImpact> {
+    let addresses = records.iter().filter(|record| record.is_address());
+    if !addresses.clone().any(|record| record.condition() == RecordCondition::Failing) {
+        return None;
     }
+    addresses.filter_map(|record| record_impact(record)).min_by_key(|impact| rank(*impact))
+}
 
-    /// The impact of all records of a hostname. `None` unless the update of an address fails.
-    pub fn of_hostname(records: &[&RecordStatus]) -> Option<Self> {
-        let addresses = records.iter().filter(|record| record.is_address());
-        if !addresses.clone().any(|record| record.condition() == RecordCondition::Failing) {
-            return None;
+fn record_impact(record: &RecordStatus) -> Option<FailureImpact> {
+    let difference = record.dns.as_ref().and_then(|finding| finding.difference());
+    let in_dns =
+        difference.map(|one| FailureImpact::WrongAddress { since: one.since, or_earlier: true });
+
+    match (record.condition(), record.impact) {
+        // It does not help visitors that the provider has the right address.
+        (RecordCondition::Failing, Some(FailureImpact::RightAddress)) => in_dns.or(record.impact),
+        (RecordCondition::Failing, impact) => Some(impact.unwrap_or(FailureImpact::Unknown)),
+        (RecordCondition::WrongInDns, _) => in_dns,
+        (RecordCondition::Outdated | RecordCondition::AddressGone, _) => {
+            Some(FailureImpact::Unknown)
         }
-        addresses.filter_map(|record| Self::of_record(record)).min_by_key(|impact| impact.rank())
-    }
-
-    fn of_record(record: &RecordStatus) -> Option<Self> {
-        let difference = record.dns.as_ref().and_then(|finding| finding.difference());
-        let in_dns =
-            difference.map(|one| Self::WrongAddress { since: one.since, or_earlier: true });
-
-        match (record.condition(), record.impact) {
-            // It does not help visitors that the provider has the right address.
-            (RecordCondition::Failing, Some(Self::RightAddress)) => in_dns.or(record.impact),
-            (RecordCondition::Failing, impact) => Some(impact.unwrap_or(Self::Unknown)),
-            (RecordCondition::WrongInDns, _) => in_dns,
-            (RecordCondition::Outdated | RecordCondition::AddressGone, _) => Some(Self::Unknown),
-            _ => None,
-        }
+        _ => None,
     }
 }
 
@@ -97,9 +89,9 @@ impl<'a> ImpactGroup<'a> {
         let by_name = group(status.records.iter().map(|one| (one.record.name.as_str(), one)));
         let mut impacts = Vec::new();
         for (name, records) in by_name {
-            impacts.extend(FailureImpact::of_hostname(&records).map(|impact| (impact, name)));
+            impacts.extend(hostname_impact(&records).map(|impact| (impact, name)));
         }
-        impacts.sort_by_key(|(impact, _)| impact.rank());
+        impacts.sort_by_key(|(impact, _)| rank(*impact));
 
         let kinds =
             impacts.chunk_by(|(one, _), (other, _)| discriminant(one) == discriminant(other));
@@ -108,9 +100,6 @@ impl<'a> ImpactGroup<'a> {
 
     /// `members` are sorted, and there is at least one.
     fn new(members: &[(FailureImpact, &'a str)]) -> Self {
-        /// How many seconds the results of one check can be apart.
-        const ONE_CHECK: u64 = 60;
-
         let (first, _) = members[0];
         let (mut impact, _) = members[members.len() - 1];
         if let FailureImpact::WrongAddress { since, or_earlier } = &mut impact
@@ -129,10 +118,13 @@ impl<'a> ImpactGroup<'a> {
         };
 
         match self.impact {
-            FailureImpact::WrongAddress { .. } => format!(
-                "visitors may not reach {subject}: {its} IP address has been wrong {}",
-                self.impact.duration(now)
-            ),
+            FailureImpact::WrongAddress { .. } => {
+                let is_wrong = match duration(self.impact, now) {
+                    Some(duration) => format!("has been wrong {duration}"),
+                    None => "is wrong".to_owned(),
+                };
+                format!("visitors may not reach {subject}: {its} IP address {is_wrong}")
+            }
             FailureImpact::RightAddress => format!(
                 "{subject} still {has} the right IP address, so {its} visitors are not affected"
             ),

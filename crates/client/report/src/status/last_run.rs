@@ -3,7 +3,7 @@
 use crate::existing_names::reason_of_hostname;
 use crate::history::TaskRemovals;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::status::{DaemonStatus, RecordState, RecordStatus, RoundStatus};
+use crate::status::{DaemonStatus, FailureImpact, RecordState, RecordStatus, RoundStatus};
 use dynflare_core::app_names::LeftName;
 use dynflare_core::dns_state::DnsState;
 use dynflare_core::incident::IncidentEntry;
@@ -47,6 +47,7 @@ struct KnownRecord {
     left_over: bool,
     last: Option<HistoryEvent>,
     incident: Option<IncidentEntry>,
+    impact: Option<FailureImpact>,
     wait: Option<ReportedWait>,
     details: RecordDetails,
     dns: DnsState,
@@ -85,6 +86,7 @@ impl LastRunRecords {
         for (record_key, incident) in saved_state.troubles.all() {
             let known = records.entry(record_key.into()).or_default();
             known.incident = Some(incident.clone());
+            known.impact = saved_state.troubles.impact(record_key);
             known.wait = saved_state.reported_wait(record_key);
         }
         for (record_key, details) in saved_state.all_details() {
@@ -191,6 +193,7 @@ impl KnownRecord {
             right: cause.is_none(),
             since: incident.map_or(0, |incident| incident.incident.since),
             cause,
+            impact: incident.and(self.impact),
             next_try: wait.and_then(|wait| wait.until),
             waits_for_user: wait.is_some_and(|wait| wait.until.is_none()),
             changed: self.written,
@@ -232,7 +235,15 @@ impl KnownRecord {
             })
         });
         let RecordStatus {
-            state, right, dns, warnings, next_try, waits_for_user, left_alone, ..
+            state,
+            right,
+            dns,
+            warnings,
+            impact,
+            next_try,
+            waits_for_user,
+            left_alone,
+            ..
         } = self.status(record);
         // The status leaves out the warnings of a record that has another problem.
         let warnings = if warnings.is_empty() { &self.details.warnings } else { &warnings };
@@ -247,6 +258,9 @@ impl KnownRecord {
         });
         if let Some(reason) = left_alone {
             value["left_alone"] = json!(reason);
+        }
+        if let Some(impact) = impact {
+            value["impact"] = json!(impact);
         }
         value
     }

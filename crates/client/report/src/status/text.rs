@@ -12,7 +12,7 @@ use crate::status::name_rows::name_rows;
 use crate::status::{
     AddressStatus, AddressVerdict, ConfirmationState, DaemonProblem, DaemonStatus, FailureImpact,
     ImpactGroup, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus, UNLISTED_FOLLOW,
-    confirmation_text, describe_confirmation,
+    confirmation_text, describe_confirmation, hostname_impact, impact_label,
 };
 use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
@@ -382,8 +382,8 @@ fn record_list(status: &DaemonStatus, now: u64) -> Vec<Block> {
     let mut rows = Vec::new();
     for record in &records {
         let mut state = listed_state(status, record, now);
-        if has_several_impacts && let Some(impact) = FailureImpact::of_hostname(&[record]) {
-            state = format!("{state} · {}", impact.label(now));
+        if has_several_impacts && let Some(impact) = hostname_impact(&[record]) {
+            state = format!("{state} · {}", impact_label(impact, now));
         }
         let state = with_service(state, record);
         rows.push((&record.record, clean(values_text(record)), state));

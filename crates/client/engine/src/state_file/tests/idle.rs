@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::state_file::{last_run, load_read_only};
+use dynflare_core::failure_impact::FailureImpact;
 use dynflare_core::incident::SentNotification;
 
 const START: u64 = 1_800_000_000;
@@ -64,6 +65,19 @@ fn another_cause_and_a_recovery_are_saved_at_once() {
         _ => state.troubles.end(&home()),
     });
     assert_eq!(minutes, [0, 5, 10, 30, 45, 105]);
+}
+
+#[test]
+fn a_failing_record_that_loses_its_address_is_saved_at_once() {
+    let minutes = saved_minutes(|state, now| {
+        let impact = match (now - START) / 60 {
+            0..30 => FailureImpact::RightAddress,
+            _ => FailureImpact::WrongAddress { since: START + 30 * 60, or_earlier: true },
+        };
+        fail(state, "the token was rejected", now);
+        state.troubles.note_impact(&home(), Some(impact));
+    });
+    assert_eq!(minutes, [0, 5, 10, 30, 90]);
 }
 
 #[test]

@@ -59,6 +59,18 @@ fn the_duration_of_several_hostnames_is_true_for_each() {
 }
 
 #[test]
+fn an_address_that_was_just_found_to_be_wrong_has_no_duration() {
+    let found = FailureImpact::WrongAddress { since: 1_000, or_earlier: true };
+
+    assert_eq!(
+        sentences(vec![failing("a", "A", found)]),
+        ["visitors may not reach a.example.org: its IP address is wrong"]
+    );
+    assert_eq!(impact_label(found, 1_059), "wrong IP address");
+    assert_eq!(impact_label(found, 1_060), "wrong IP address for at least 60 seconds");
+}
+
+#[test]
 fn the_right_address_at_the_provider_is_not_enough() {
     let difference = DnsDifference { values: Vec::new(), since: 400, is_sent_again: false };
     let dns = Some(DnsFinding::Differs(difference));
