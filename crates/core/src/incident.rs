@@ -117,6 +117,22 @@ pub(crate) struct SavedIncident {
     /// What the last check has found out about an A or AAAA record.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     impact: Option<FailureImpact>,
+    /// Whether a task has updated the record since. A task sends no notifications, so the incident
+    /// stays until the next check has reported its end.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    is_repaired: bool,
+}
+
+impl From<IncidentEntry> for SavedIncident {
+    fn from(entry: IncidentEntry) -> Self {
+        Self {
+            entry,
+            is_known_as_temporary: false,
+            main_cause: None,
+            impact: None,
+            is_repaired: false,
+        }
+    }
 }
 
 /// The part of a cause that stays the same while a problem lasts. Numbers and the details in
@@ -191,7 +207,7 @@ impl Incidents {
 
         let entry = IncidentEntry { incident, last: now, cause: cause.into() };
         let impact = self.impact(key);
-        let saved = SavedIncident { entry, is_known_as_temporary, main_cause, impact };
+        let saved = SavedIncident { is_known_as_temporary, main_cause, impact, ..entry.into() };
         self.0.insert(key.clone(), saved);
     }
 
@@ -201,11 +217,27 @@ impl Incidents {
         self.0.get(key)?.impact
     }
 
-    /// Replaces that, if the record has an incident.
+    /// Notes what a check has found out about a record that still fails.
     #[doc(hidden)]
     pub fn note_impact(&mut self, key: &AccountRrSetKey, impact: Option<FailureImpact>) {
         if let Some(saved) = self.0.get_mut(key) {
             saved.impact = impact;
+            saved.is_repaired = false;
+        }
+    }
+
+    /// Whether a task has updated a record since its last failure.
+    #[doc(hidden)]
+    pub fn is_repaired(&self, key: &AccountRrSetKey) -> bool {
+        self.0.get(key).is_some_and(|saved| saved.is_repaired)
+    }
+
+    /// Notes that a task has updated a record, which may have an incident.
+    #[doc(hidden)]
+    pub fn note_repaired(&mut self, key: &AccountRrSetKey) {
+        if let Some(saved) = self.0.get_mut(key) {
+            saved.impact = None;
+            saved.is_repaired = true;
         }
     }
 
@@ -245,13 +277,7 @@ impl Incidents {
 
     /// Restores a saved incident.
     pub fn put(&mut self, key: AccountRrSetKey, incident: IncidentEntry) {
-        let saved = SavedIncident {
-            entry: incident,
-            is_known_as_temporary: false,
-            main_cause: None,
-            impact: None,
-        };
-        self.0.insert(key, saved);
+        self.0.insert(key, incident.into());
     }
 }
 

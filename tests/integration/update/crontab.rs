@@ -187,7 +187,7 @@ async fn status_says_whether_failed_runs_affect_visitors() {
     for _ in 0..3 {
         assert_eq!(
             impact_after_run().await,
-            "home.example.org still has the right IP address, so its visitors are not affected"
+            "home.example.org still had the right IP address at its last check"
         );
     }
 
@@ -203,6 +203,32 @@ async fn status_says_whether_failed_runs_affect_visitors() {
     let json = world.run("", TOKEN, &["status", "--json"]).await.exits(0);
     let status: serde_json::Value = serde_json::from_str(&json.stdout).expect("one object");
     assert_eq!(status["records"][0]["impact"]["result"], "wrong-address");
+}
+
+#[dynflare_testkit::test]
+async fn status_shows_no_failure_once_a_new_token_has_updated_the_record() {
+    let world = CronJob::new().await;
+    let token_file = world.lab.folder.file("token", TOKEN).display().to_string();
+    let login = ["login", "cloudflare", "--token-file", &token_file, "--yes"];
+    let status = async || world.run("", TOKEN, &["status"]).await.exits(0).stdout;
+    world.run("", TOKEN, &[]).await.exits(0);
+    world.says("203.0.113.8");
+    for _ in 0..3 {
+        world.run("", REVOKED, &[]).await.exits(1);
+    }
+
+    world.run("", "", &login).await.exits(0);
+    let shown = status().await;
+    assert!(shown.starts_with("up to date: 1 hostname"), "{shown}");
+
+    // The same failure can return before a run has reported the recovery.
+    world.run("", REVOKED, &[]).await.exits(1);
+    let shown = status().await;
+    assert!(shown.starts_with("1 hostname failing"), "{shown}");
+
+    world.run("", "", &login).await.exits(0);
+    let next = world.run("", TOKEN, &[]).await.exits(0);
+    assert!(next.stdout.contains("home.example.org A: up to date again after "), "{next:?}");
 }
 
 #[dynflare_testkit::test]

@@ -110,12 +110,28 @@ impl<'a> ImpactGroup<'a> {
         Self { impact, names: members.iter().map(|(_, name)| *name).collect() }
     }
 
-    /// What visitors notice, as a sentence without a final period.
-    pub fn sentence(&self, now: u64) -> String {
-        let (subject, has, its) = match self.names.as_slice() {
+    /// The subject of a sentence, with the verb and the pronoun that agree with it.
+    fn subject(&self) -> (String, &'static str, &'static str) {
+        match self.names.as_slice() {
             [name] => (to_unicode(name).into_owned(), "has", "its"),
             names => (pluralize(names.len(), "hostname"), "have", "their"),
-        };
+        }
+    }
+
+    /// Like [`Self::sentence`], for a saved result. Without a daemon, nothing watches the address,
+    /// so it may have changed since.
+    pub fn saved_sentence(&self, now: u64) -> String {
+        if self.impact != FailureImpact::RightAddress {
+            return self.sentence(now);
+        }
+
+        let (subject, _, its) = self.subject();
+        format!("{subject} still had the right IP address at {its} last check")
+    }
+
+    /// What visitors notice, as a sentence without a final period.
+    pub fn sentence(&self, now: u64) -> String {
+        let (subject, has, its) = self.subject();
 
         match self.impact {
             FailureImpact::WrongAddress { .. } => {

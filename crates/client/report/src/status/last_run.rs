@@ -83,7 +83,10 @@ impl LastRunRecords {
             known.written = entry.changes.last().map(|change| change.at);
             known.left_over = entry.left_over.is_some();
         }
-        for (record_key, incident) in saved_state.troubles.all() {
+        let incidents = saved_state.troubles.all();
+        for (record_key, incident) in
+            incidents.filter(|(key, _)| !saved_state.troubles.is_repaired(key))
+        {
             let known = records.entry(record_key.into()).or_default();
             known.incident = Some(incident.clone());
             known.impact = saved_state.troubles.impact(record_key);

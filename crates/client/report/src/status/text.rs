@@ -33,7 +33,7 @@ use std::collections::BTreeMap;
 /// 1970-01-01 UTC.
 pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<Block> {
     let mut blocks = vec![Block::Text(headline(status, now))];
-    blocks.extend(impact_lines(status, now));
+    blocks.extend(impact_lines(status, |group| group.sentence(now)));
     if let Some(lease) = &status.lease
         && lease.cause.is_none()
     {
@@ -100,7 +100,7 @@ pub fn last_run_blocks(
     let last =
         status.round.as_ref().map(|round| format!(" · last run {}", format_ago(round.at, now)));
     blocks.push(Block::Text(state + &last.unwrap_or_default()));
-    blocks.extend(impact_lines(status, now));
+    blocks.extend(impact_lines(status, |group| group.saved_sentence(now)));
     blocks.extend(problem_block(status, problems, now, detail));
     blocks.extend(record_list(status, now));
     blocks.extend(unlisted_line(status));
@@ -123,9 +123,12 @@ pub fn last_run_blocks(
 }
 
 /// Whether the failing hostnames still have the right address.
-fn impact_lines(status: &DaemonStatus, now: u64) -> Vec<Block> {
+fn impact_lines(
+    status: &DaemonStatus,
+    describe: impl Fn(&ImpactGroup<'_>) -> String,
+) -> Vec<Block> {
     let line = |group: &ImpactGroup<'_>| {
-        let sentence = clean(group.sentence(now));
+        let sentence = clean(describe(group));
         Block::Text(match group.impact {
             FailureImpact::WrongAddress { .. } => Style::Bad.paint(sentence),
             FailureImpact::RightAddress | FailureImpact::Unknown => sentence,

@@ -106,8 +106,8 @@ impl Transaction<'_> {
 
     /// Saves only what `dynflare status` shows, such as warnings.
     ///
-    /// A task sends no notifications. It therefore leaves changes and the news about DNS for the
-    /// next check to report.
+    /// A task sends no notifications. It therefore leaves changes, recoveries and the news about
+    /// DNS for the next check to report.
     fn save_status_details(&self, mut evaluated: SavedState) {
         let current = self.state.lock().clone();
         for result in &self.events {
@@ -115,6 +115,10 @@ impl Transaction<'_> {
             let mut dns = evaluated.dns_state(&key);
             dns.restore_news(&current.dns_state(&key));
             evaluated.note_dns_state(&key, dns);
+
+            if evaluated.troubles.of(&key).is_none() {
+                self.state.lock().troubles.note_repaired(&key);
+            }
         }
 
         self.state.lock().merge_details(&current, &evaluated);
