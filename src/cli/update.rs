@@ -26,7 +26,7 @@ use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::status::DaemonProblem;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
-use dynflare_watch::{WatchContext, WatchOutcome};
+use dynflare_unlisted::{UnlistedContext, UnlistedOutcome};
 use std::borrow::Cow;
 use std::fmt::Display;
 
@@ -188,7 +188,7 @@ async fn save_and_notify(
     let has_news = saving::has_news_for_daemon(run, &outcome.round.records);
     outcome.notes.extend(replicas::note_about_change(settings, &outcome.round.records));
 
-    let warnings = run_watch(run, outcome).await;
+    let warnings = handle_unlisted(run, outcome).await;
     let mut evaluation = saving::save(outcome, warnings, settings, setup, state, output);
     let events = evaluation.events.iter().chain(&evaluation.remembered_events);
     outcome.recovered = events.filter(|event| event.details.is_recovered()).cloned().collect();
@@ -203,13 +203,15 @@ async fn save_and_notify(
 
 /// Looks after the hostnames that the configuration does not list. Returns the warnings about those
 /// that were left behind.
-async fn run_watch(run: &SingleRun<'_>, outcome: &mut CommandOutcome) -> Vec<HistoryEvent> {
+async fn handle_unlisted(run: &SingleRun<'_>, outcome: &mut CommandOutcome) -> Vec<HistoryEvent> {
     let SingleRun { settings, setup, state, output, .. } = run;
-    let watch =
-        dynflare_watch::after_single_run(WatchContext { settings, setup, state }, &outcome.round);
+    let work = dynflare_unlisted::after_single_run(
+        UnlistedContext { settings, setup, state },
+        &outcome.round,
+    );
     let message = "looking for hostnames with your old IP address";
-    let WatchOutcome { changes, failures, announcement } =
-        progress::show_while(message, output, Box::pin(watch)).await;
+    let UnlistedOutcome { changes, failures, announcement } =
+        progress::show_while(message, output, Box::pin(work)).await;
 
     outcome.followed = changes;
     // Cron would mail each attempt. It gets one note if the hostnames are still outdated later.

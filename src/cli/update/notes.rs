@@ -11,7 +11,7 @@ use dynflare_report::address_notes::{self, AddressNote, LookedUpRecords};
 use dynflare_report::forwarded_https;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::status::UNLISTED_FOLLOW;
-use dynflare_watch::follow;
+use dynflare_unlisted::follow;
 use itertools::Itertools;
 use std::io::{self, IsTerminal};
 

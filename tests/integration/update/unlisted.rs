@@ -24,7 +24,7 @@ const NEW: &str = "203.0.113.8";
 const THIRD: &str = "203.0.113.9";
 const VPS: &str = "198.51.100.80";
 
-/// The seconds after a change at which the watch reports hostnames.
+/// The seconds after a change at which hostnames are reported.
 const WAIT: u64 = 65 * 60;
 
 const REFUSAL: &str = r#"{"success":false,"errors":[{"code":10000,"message":"Forbidden"}]}"#;

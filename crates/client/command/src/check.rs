@@ -13,7 +13,7 @@ use dynflare_config::{
 use dynflare_daemon::trigger::sentinel;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::words::{join_and, pluralize};
-use dynflare_watch::follow;
+use dynflare_unlisted::follow;
 use itertools::Itertools;
 use serde_json::json;
 

@@ -48,7 +48,7 @@ use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
 use dynflare_report::words::pluralize;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
-use dynflare_watch::DaemonWatch;
+use dynflare_unlisted::UnlistedWorker;
 use futures_util::future::OptionFuture;
 use services::ServiceReports;
 use std::collections::{BTreeMap, BTreeSet};
@@ -170,7 +170,7 @@ pub(super) struct Daemon {
     /// The records that were being written when their round was cancelled.
     unconfirmed: Vec<ManagedRecord>,
     background: JoinSet<BackgroundOutcome>,
-    watch: DaemonWatch,
+    unlisted: UnlistedWorker,
     confirmations: Confirmations,
     /// For the rounds. It remembers the servers of each zone.
     name_servers: Confirmer,
@@ -231,7 +231,7 @@ impl Daemon {
             withdrawing: Vec::new(),
             unconfirmed: Vec::new(),
             background: JoinSet::new(),
-            watch: DaemonWatch::default(),
+            unlisted: UnlistedWorker::default(),
             confirmations,
             name_servers,
             snapshot,
@@ -345,8 +345,8 @@ impl Daemon {
                     Some(DaemonEvent::RoundEnded(self.round_ended(result)))
                 }
                 Some(events) = self.late_results.recv() => Some(self.store_late_results(events)),
-                event = self.watch.next() => {
-                    self.handle_watch_event(event);
+                event = self.unlisted.next() => {
+                    self.handle_unlisted_event(event);
                     None
                 }
                 Ok(()) = self.dependencies.watcher_states.changed() => {

@@ -1,5 +1,5 @@
 //! What the reports say about the hostnames that Dynflare's configuration does not list. The crate
-//! `dynflare-watch` finds and updates them, and this module only reads what it has saved.
+//! `dynflare-unlisted` finds and updates them, and this module only reads what it has saved.
 
 mod note;
 

@@ -2,7 +2,7 @@
 //! A record of its own, it keeps the old address.
 //!
 //! This module finds the names of a zone that have this machine's address, or a previous one, but
-//! that Dynflare does not update. The setup, `doctor` and the watch all use it.
+//! that Dynflare does not update. The setup, `doctor` and the search after a change all use it.
 
 use crate::words::{join_and, pluralize};
 use dynflare_config::record::{complete_notation, parse_typed, with_options};

@@ -1,5 +1,5 @@
 //! What is stored so that hostnames which are not configured can follow this machine's address. The
-//! rules that change it are in the crate `dynflare-watch`.
+//! rules that change it are in the crate `dynflare-unlisted`.
 //!
 //! All times are in seconds since 1970-01-01 UTC.
 

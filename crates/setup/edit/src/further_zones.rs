@@ -1,4 +1,4 @@
-//! Lists the [further zones](dynflare_watch::further_zones) of accounts for the setup and for
+//! Lists the [further zones](dynflare_unlisted::further_zones) of accounts for the setup and for
 //! `doctor`. A person is waiting, so the search is short, and its failure only leads to a note.
 
 use crate::own_addresses::has_public_address;
@@ -10,7 +10,8 @@ use dynflare_provider::Adapter;
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::zone_listing::{ListableZone, listing_adapter};
-use dynflare_watch::further_zones::{self, SearchOutcome, is_refusal, is_searchable};
+pub(crate) use dynflare_unlisted::further_zones::MAX_ZONES;
+use dynflare_unlisted::further_zones::{self, SearchOutcome, is_refusal, is_searchable};
 use futures_util::future::join_all;
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -14,7 +14,7 @@ use dynflare_report::history_event::HistoryEvent;
 pub(crate) use dynflare_report::unlisted_names::MAX_OFFERED;
 use dynflare_report::unlisted_names::{self, ClaimedNames, SearchedAddresses, UnlistedHostname};
 use dynflare_round_setup::open_adapters::OpenAdapters;
-use dynflare_watch::follow::{self, FollowingHostnames};
+use dynflare_unlisted::follow::{self, FollowingHostnames};
 use itertools::Itertools as _;
 pub use notes::UnlistedNote;
 use std::collections::BTreeSet;

@@ -112,7 +112,7 @@ impl Daemon {
     pub(super) fn store_late_results(&mut self, events: Vec<RecordEvent>) -> DaemonEvent {
         self.round_report_due = true;
         let now = self.clock.now().wall;
-        self.with_watch(|watch, context| watch.note_late_results(context, &events, now));
+        self.with_unlisted(|unlisted, context| unlisted.note_late_results(context, &events, now));
 
         // If a round has skipped a record while its provider was busy, another round follows now.
         let endings = self.store_results(events, Scheduler::has_been_skipped);
@@ -124,7 +124,7 @@ impl Daemon {
             }
         }
 
-        self.start_watch(now);
+        self.start_unlisted_work(now);
         DaemonEvent::Answered(endings.into_iter().collect())
     }
 

@@ -104,13 +104,13 @@ impl Daemon {
         let Ok(round) = result else { return RoundReport::default() };
 
         let mut report = self.store_detections(&round, now);
-        self.with_watch(|watch, context| watch.note_round(context, &round, now));
+        self.with_unlisted(|unlisted, context| unlisted.note_round(context, &round, now));
         let was_interrupted = running.interrupt.is_set();
         let mut endings = self.store_results(round.records, |_, _| was_interrupted);
         self.add_unanswered(&mut endings, &running.records, now);
         self.forget_deleted_services(&endings);
         self.report_stranded_records(&round.detections);
-        self.start_watch(now);
+        self.start_unlisted_work(now);
 
         let lacks_address = endings.values().any(|outcome| *outcome == AttemptOutcome::NotAgreed);
         if was_interrupted && lacks_address {

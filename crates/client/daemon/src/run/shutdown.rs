@@ -16,7 +16,7 @@ use futures_util::future::OptionFuture;
 impl Daemon {
     /// Saves the state, and closes the sessions at the providers.
     pub(super) async fn finish(&mut self) {
-        let has_open_writes = self.report_unfinished() || self.watch.is_updating();
+        let has_open_writes = self.report_unfinished() || self.unlisted.is_updating();
         self.save_with_lease();
         self.write_state_file();
         self.leave(has_open_writes).await;

@@ -1,4 +1,4 @@
-//! Connects the loop with the [watch](dynflare_watch), which looks after the hostnames that the
+//! Connects the loop with the [`UnlistedWorker`], which looks after the hostnames that the
 //! configuration does not list. Only the writer runs it, and other replicas get its results with
 //! the writer's state.
 
@@ -8,24 +8,27 @@ use dynflare_report::event::LogEvent;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::left_behind;
 use dynflare_report::status::RecordCondition;
-use dynflare_watch::follow::FollowNews;
-use dynflare_watch::{DaemonWatch, DueListings, WatchContext, WatchEvent};
+use dynflare_unlisted::follow::FollowNews;
+use dynflare_unlisted::{DueListings, UnlistedContext, UnlistedEvent, UnlistedWorker};
 use itertools::Itertools as _;
 
 impl Daemon {
-    /// Calls the watch, unless another replica may write.
-    pub(super) fn with_watch(&mut self, call: impl FnOnce(&mut DaemonWatch, WatchContext<'_>)) {
+    /// Calls the worker, unless another replica may write.
+    pub(super) fn with_unlisted(
+        &mut self,
+        call: impl FnOnce(&mut UnlistedWorker, UnlistedContext<'_>),
+    ) {
         if self.role() == LeaseRole::Writer {
             let state = &self.guarded_state();
             call(
-                &mut self.watch,
-                WatchContext { settings: &self.settings, setup: &self.setup, state },
+                &mut self.unlisted,
+                UnlistedContext { settings: &self.settings, setup: &self.setup, state },
             );
         }
     }
 
-    /// Starts the requests of the watch that are due after new results.
-    pub(super) fn start_watch(&mut self, now: u64) {
+    /// Starts the requests for unlisted hostnames that are due after new results.
+    pub(super) fn start_unlisted_work(&mut self, now: u64) {
         if self.role() == LeaseRole::Writer {
             let zones = self.recorder.records.iter().map(|record| {
                 let is_failing = record.status.condition() == RecordCondition::Failing;
@@ -33,24 +36,26 @@ impl Daemon {
             });
 
             let state = &self.guarded_state();
-            let context = WatchContext { settings: &self.settings, setup: &self.setup, state };
-            self.watch.start_due_work(context, &zones.collect_vec(), now);
+            let context = UnlistedContext { settings: &self.settings, setup: &self.setup, state };
+            self.unlisted.start_due_work(context, &zones.collect_vec(), now);
         }
-        self.recorder.daemon.awaits_unlisted = self.watch.is_updating();
+        self.recorder.daemon.awaits_unlisted = self.unlisted.is_updating();
     }
 
-    pub(super) fn handle_watch_event(&mut self, event: WatchEvent) {
+    pub(super) fn handle_unlisted_event(&mut self, event: UnlistedEvent) {
         match event {
-            WatchEvent::Following(FollowNews::Changed(changes)) => self.report_followers(changes),
-            WatchEvent::Following(FollowNews::Failed(text)) => self.log_notice(text),
-            WatchEvent::FollowingEnded => {
-                self.start_watch(self.clock.now().wall);
+            UnlistedEvent::Following(FollowNews::Changed(changes)) => {
+                self.report_followers(changes);
+            }
+            UnlistedEvent::Following(FollowNews::Failed(text)) => self.log_notice(text),
+            UnlistedEvent::FollowingEnded => {
+                self.start_unlisted_work(self.clock.now().wall);
                 self.save_state_if_changed();
                 self.report_other_addresses();
                 self.share_results();
                 self.publish_status();
             }
-            WatchEvent::Listed(listings) => self.report_left_behind(listings),
+            UnlistedEvent::Listed(listings) => self.report_left_behind(listings),
         }
     }
 
@@ -85,7 +90,7 @@ impl Daemon {
     pub(super) fn show_unlisted_hostnames(&mut self) {
         let Self { settings, setup, state, recorder, .. } = self;
         recorder.daemon.updates_unlisted =
-            WatchContext { settings, setup, state }.updates_unlisted();
+            UnlistedContext { settings, setup, state }.updates_unlisted();
         recorder.daemon.left_behind = left_behind::find(&state.lock(), Some(settings));
     }
 }

@@ -3,7 +3,7 @@
 use crate::add::decision::{AddDecision, AddNote, TypeLimit};
 use crate::add::facts::NewHostname;
 use crate::entries::list_names;
-use crate::further_zones::FurtherZones;
+use crate::further_zones::{FurtherZones, MAX_ZONES};
 use crate::long_ttl::{LongTtl, MAX_USUAL_TTL};
 use crate::prepared::PreparedEdit;
 use crate::unlisted_names::{self, UnlistedName};
@@ -18,7 +18,6 @@ use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::quote;
 use dynflare_provider::NEW_RECORD_TTL;
 use dynflare_report::warning::{OptionPlace, explain_revealed, record_warning};
-use dynflare_watch::further_zones::MAX_ZONES;
 use itertools::Itertools as _;
 
 /// Adds them to the edit. The user sees the warnings before the change, and the notes afterwards.

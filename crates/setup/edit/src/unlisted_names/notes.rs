@@ -6,8 +6,8 @@ use dynflare_config::Settings;
 use dynflare_messages::hint::Hint;
 use dynflare_report::unlisted_names;
 use dynflare_report::words::join_and;
-use dynflare_watch::follow::FollowingHostnames;
-use dynflare_watch::further_zones::MAX_ZONES;
+use dynflare_unlisted::follow::FollowingHostnames;
+use dynflare_unlisted::further_zones::MAX_ZONES;
 use itertools::Itertools as _;
 
 const MAX_SHOWN: usize = 5;

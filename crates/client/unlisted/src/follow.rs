@@ -2,7 +2,7 @@
 //! that have the old address get the new one.
 //!
 //! The module `rules` decides, and `update` sends the requests. A failure changes no exit code,
-//! health check or ping, because the watch later reports each hostname that has not followed.
+//! health check or ping, because each hostname that has not followed is reported later.
 
 mod forecast;
 mod update;

@@ -1,5 +1,5 @@
-//! The zones that the watch lists: those of the configured records, and the further ones of their
-//! accounts.
+//! The zones that are searched for unlisted hostnames: those of the configured records, and the
+//! further ones of their accounts.
 
 use crate::further_zones::{self, SearchOutcome};
 use dynflare_config::{RecordSettings, Settings};
@@ -15,7 +15,7 @@ use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// How long the watch starts further listings after one round.
+/// How long further listings are started after one round.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(30);
 
 /// How many zones are listed at the same time. That includes all further zones of an account, so
@@ -26,9 +26,9 @@ pub(crate) const PARALLEL_LISTINGS: usize = further_zones::MAX_ZONES;
 /// most of Cloudflare's 1,200 requests in five minutes remain for updates.
 pub(crate) const MAX_USED_ZONES: usize = 100;
 
-/// What the watch shares with the rounds.
+/// What this crate shares with the rounds.
 #[derive(Clone, Copy)]
-pub struct WatchContext<'a> {
+pub struct UnlistedContext<'a> {
     /// The settings, including the records of apps.
     pub settings: &'a Settings,
     /// The adapters.
@@ -58,7 +58,7 @@ impl FurtherSearch {
     }
 }
 
-impl WatchContext<'_> {
+impl UnlistedContext<'_> {
     /// The zones in use that can be listed, as far as they are due.
     pub(crate) fn used_zones(
         self,

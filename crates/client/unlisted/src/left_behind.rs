@@ -5,7 +5,7 @@
 //! corrected or added.
 
 use crate::zones::{
-    FurtherSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, WatchContext,
+    FurtherSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext,
 };
 use dynflare_config::Settings;
 use dynflare_core::known_zones::ZoneQuery;
@@ -52,7 +52,7 @@ pub struct DueListings {
 impl DueZones {
     /// `None` if no zone is due.
     pub(crate) fn find(
-        context: WatchContext<'_>,
+        context: UnlistedContext<'_>,
         zones: &RecordZones<'_>,
         now: u64,
     ) -> Option<Self> {

@@ -35,7 +35,7 @@ use std::net::IpAddr;
 
 const DAY: u64 = 24 * 60 * 60;
 
-/// For how many seconds after a change a zone is tried again. Then the watch reports its hostnames.
+/// For how many seconds after a change a zone is tried again. Then its hostnames are reported.
 const RETRY_TIME: u64 = HostnameWatch::WAIT;
 
 /// After how many seconds without a check a job no longer counts as having the setting.

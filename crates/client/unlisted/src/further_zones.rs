@@ -1,5 +1,5 @@
 //! People often have several domains that all lead to their home, and only think of one of them.
-//! This module finds the zones of an account that have no configured hostname. The watch, the setup
+//! This module finds the zones of an account that have no configured hostname. The updates, the setup
 //! and `doctor` all use it.
 
 use dynflare_config::Settings;

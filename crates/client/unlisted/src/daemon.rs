@@ -1,10 +1,10 @@
-//! The watch in the daemon. All its requests are sent in the background, so no update of a
-//! configured record waits for them.
+//! Looks after the unlisted hostnames in the daemon. All requests are sent in the background, so no
+//! update of a configured record waits for them.
 
 use crate::follow::{FollowNews, FollowUp};
 use crate::left_behind::{DueListings, DueZones};
 use crate::own_addresses::{self, desired_address, is_default_route};
-use crate::zones::WatchContext;
+use crate::zones::UnlistedContext;
 use dynflare_core::address::Family;
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
@@ -17,18 +17,18 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 /// A result of the work in the background.
-pub enum WatchEvent {
+pub enum UnlistedEvent {
     /// Hostnames have followed the address, or have failed to.
     Following(FollowNews),
     /// No more hostnames follow for now. The daemon saves the state, and
-    /// [starts what is due](DaemonWatch::start_due_work).
+    /// [starts what is due](UnlistedWorker::start_due_work).
     FollowingEnded,
     /// The zones in which hostnames may have been left behind are listed.
     Listed(DueListings),
 }
 
-/// The state of the watch between rounds. Dropping it cancels its requests.
-pub struct DaemonWatch {
+/// The work that continues between rounds. Dropping it cancels its requests.
+pub struct UnlistedWorker {
     /// The latest detection of each family on the default route, even if it has no result.
     detections: BTreeMap<Family, Arc<DetectionReport>>,
     /// Whether a record has confirmed an address since due zones were last looked for.
@@ -44,7 +44,7 @@ pub struct DaemonWatch {
     news: mpsc::UnboundedReceiver<FollowNews>,
 }
 
-impl Default for DaemonWatch {
+impl Default for UnlistedWorker {
     fn default() -> Self {
         let (news_sender, news) = mpsc::unbounded_channel();
         Self {
@@ -60,9 +60,9 @@ impl Default for DaemonWatch {
     }
 }
 
-impl DaemonWatch {
+impl UnlistedWorker {
     /// Saves the addresses of a round that may write.
-    pub fn note_round(&mut self, context: WatchContext<'_>, round: &RoundOutcome, now: u64) {
+    pub fn note_round(&mut self, context: UnlistedContext<'_>, round: &RoundOutcome, now: u64) {
         for report in &round.detections {
             if report.named_source.is_none() && report.uplink.is_none() {
                 self.detections.insert(report.family(), Arc::clone(report));
@@ -75,7 +75,7 @@ impl DaemonWatch {
     /// The same for records whose provider has answered after the end of their round.
     pub fn note_late_results(
         &mut self,
-        context: WatchContext<'_>,
+        context: UnlistedContext<'_>,
         events: &[RecordEvent],
         now: u64,
     ) {
@@ -96,7 +96,7 @@ impl DaemonWatch {
 
     fn note_results<'a>(
         &mut self,
-        WatchContext { settings, setup, state }: WatchContext<'_>,
+        UnlistedContext { settings, setup, state }: UnlistedContext<'_>,
         detections: &[Arc<DetectionReport>],
         events: impl IntoIterator<Item = &'a RecordEvent>,
         now: u64,
@@ -113,7 +113,12 @@ impl DaemonWatch {
 
     /// Starts the requests that are due after the results so far. `zones` has the zone of each
     /// configured record, unless that record fails.
-    pub fn start_due_work(&mut self, context: WatchContext<'_>, zones: &[Option<&str>], now: u64) {
+    pub fn start_due_work(
+        &mut self,
+        context: UnlistedContext<'_>,
+        zones: &[Option<&str>],
+        now: u64,
+    ) {
         if self.following.is_empty() {
             let targets = self.targets.drain(..).unique().collect();
             if let Some(follow_up) = FollowUp::find(context, zones, targets, now) {
@@ -129,7 +134,7 @@ impl DaemonWatch {
         }
     }
 
-    fn start_following(&mut self, follow_up: FollowUp, context: WatchContext<'_>) {
+    fn start_following(&mut self, follow_up: FollowUp, context: UnlistedContext<'_>) {
         let settings = context.settings.clone();
         let setup = context.setup.clone();
         let state = context.state.clone();
@@ -137,7 +142,7 @@ impl DaemonWatch {
 
         self.may_write = follow_up.may_write;
         self.following.spawn(async move {
-            let context = WatchContext { settings: &settings, setup: &setup, state: &state };
+            let context = UnlistedContext { settings: &settings, setup: &setup, state: &state };
             // The receiver is only gone when the daemon stops.
             follow_up.run(context, |news| drop(sender.send(news))).await;
         });
@@ -149,13 +154,13 @@ impl DaemonWatch {
     }
 
     /// Waits for the next result. The future can be dropped without losing one.
-    pub async fn next(&mut self) -> WatchEvent {
+    pub async fn next(&mut self) -> UnlistedEvent {
         // The news of an update come before its end.
         tokio::select! {
             biased;
-            Some(news) = self.news.recv() => WatchEvent::Following(news),
-            Some(_) = self.following.join_next() => WatchEvent::FollowingEnded,
-            Some(Ok(listings)) = self.listing.join_next() => WatchEvent::Listed(listings),
+            Some(news) = self.news.recv() => UnlistedEvent::Following(news),
+            Some(_) = self.following.join_next() => UnlistedEvent::FollowingEnded,
+            Some(Ok(listings)) = self.listing.join_next() => UnlistedEvent::Listed(listings),
         }
     }
 }

@@ -3,7 +3,7 @@
 
 use crate::rules::{self, ConfigFacts, Replacement, ZonePlan};
 use crate::zones::{
-    FurtherSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, WatchContext,
+    FurtherSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext,
     is_public,
 };
 use dynflare_core::address::{DetectedAddress, Family};
@@ -58,7 +58,7 @@ pub(crate) struct FollowUp {
 impl FollowUp {
     /// `None` if no request is needed. `targets` are the addresses that a check has just confirmed.
     pub(crate) fn find(
-        context: WatchContext<'_>,
+        context: UnlistedContext<'_>,
         zones: &RecordZones<'_>,
         mut targets: Vec<IpAddr>,
         now: u64,
@@ -91,7 +91,7 @@ impl FollowUp {
     }
 
     /// Updates the zones. `report` gets the changes as soon as they are made.
-    pub(crate) async fn run(self, context: WatchContext<'_>, report: impl Fn(FollowNews)) {
+    pub(crate) async fn run(self, context: UnlistedContext<'_>, report: impl Fn(FollowNews)) {
         let claimed = ClaimedNames::decided(Some(context.settings), &context.state.lock());
 
         // The hostname of an app may lead to another machine, and is then left alone.
@@ -115,7 +115,7 @@ impl FollowUp {
     }
 }
 
-impl WatchContext<'_> {
+impl UnlistedContext<'_> {
     /// Whether `update_unlisted` is in effect. Without a saved state, a restart during a detour
     /// would look like a first start.
     pub fn updates_unlisted(self) -> bool {
@@ -127,7 +127,7 @@ impl WatchContext<'_> {
 
 /// What the updates of all zones share.
 struct ZoneUpdates<'a, R> {
-    context: WatchContext<'a>,
+    context: UnlistedContext<'a>,
     targets: &'a [IpAddr],
     claimed: ClaimedNames<'a>,
     /// The accounts and records that get the public address because the user has listed them.
@@ -211,7 +211,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
     }
 
     fn plan(&self, listing: &ZoneListing) -> ZonePlan {
-        let WatchContext { settings, state, .. } = self.context;
+        let UnlistedContext { settings, state, .. } = self.context;
         let config = ConfigFacts {
             is_claimed: &|name| self.claimed.contains(&listing.account, name),
             is_listed: &|key| self.listed.contains(&(listing.account.as_str(), key)),
@@ -260,7 +260,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
 
     /// The real state would call these records configured from now on, so the round gets its own.
     async fn run_round(&self, zone: &ListableZone, part: &[Replacement]) -> Vec<RecordEvent> {
-        let WatchContext { settings, setup, state } = self.context;
+        let UnlistedContext { settings, setup, state } = self.context;
 
         let mut known = SavedState::default();
         let mut records = Vec::with_capacity(part.len());

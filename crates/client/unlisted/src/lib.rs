@@ -1,7 +1,7 @@
 //! A user lists `example.org`, and months later adds `cloud.example.org` in Cloudflare's dashboard.
 //! When the address changes, that hostname stops working, although every update succeeds.
 //!
-//! The *watch* runs after a round, and changes nothing about that round:
+//! This crate runs after a round, and changes nothing about that round:
 //!
 //! 1. `own_addresses` saves which addresses this machine has published, and when others have
 //!    replaced them.
@@ -10,7 +10,7 @@
 //! 3. After 65 minutes, `left_behind` reports the hostnames that still have the old address.
 //!
 //! The last two steps list the zones of the configured records (`zones`), and the
-//! [further ones](further_zones) of their accounts. The daemon uses [`DaemonWatch`], and an update
+//! [further ones](further_zones) of their accounts. The daemon uses [`UnlistedWorker`], and an update
 //! from cron calls [`after_single_run`].
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
@@ -24,7 +24,7 @@ mod rules;
 mod single_run;
 mod zones;
 
-pub use daemon::{DaemonWatch, WatchEvent};
+pub use daemon::{UnlistedEvent, UnlistedWorker};
 pub use left_behind::{DueListings, LeftBehindAnnouncement};
-pub use single_run::{WatchOutcome, after_single_run};
-pub use zones::WatchContext;
+pub use single_run::{UnlistedOutcome, after_single_run};
+pub use zones::UnlistedContext;

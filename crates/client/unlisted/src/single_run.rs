@@ -1,9 +1,9 @@
-//! The watch after a single run, for example from cron.
+//! Looks after the unlisted hostnames at the end of a single run, for example from cron.
 
 use crate::follow::{FollowNews, FollowUp};
 use crate::left_behind::{DueZones, LeftBehindAnnouncement};
 use crate::own_addresses;
-use crate::zones::{RecordZones, WatchContext};
+use crate::zones::{RecordZones, UnlistedContext};
 use dynflare_engine::now;
 use dynflare_engine::round::RoundOutcome;
 use dynflare_report::history::History;
@@ -11,9 +11,9 @@ use dynflare_report::history_event::HistoryEvent;
 use itertools::Itertools as _;
 use std::sync::mpsc;
 
-/// What the watch has done after a single run.
+/// What has happened to the unlisted hostnames after a single run.
 #[derive(Default)]
-pub struct WatchOutcome {
+pub struct UnlistedOutcome {
     /// The records that have followed the address. They are in the history already.
     pub changes: Vec<HistoryEvent>,
     /// Why others have not, as sentences.
@@ -22,11 +22,14 @@ pub struct WatchOutcome {
     pub announcement: Option<LeftBehindAnnouncement>,
 }
 
-/// Runs the watch after a round that has updated all records. The state file must still be open,
+/// Call this after a round that has updated all records. The state file must still be open,
 /// and the caller saves it afterwards.
-pub async fn after_single_run(context: WatchContext<'_>, round: &RoundOutcome) -> WatchOutcome {
-    let WatchContext { settings, setup, state } = context;
-    let mut outcome = WatchOutcome::default();
+pub async fn after_single_run(
+    context: UnlistedContext<'_>,
+    round: &RoundOutcome,
+) -> UnlistedOutcome {
+    let UnlistedContext { settings, setup, state } = context;
+    let mut outcome = UnlistedOutcome::default();
     if !state.is_usable() || !setup.can_list_zones() {
         return outcome;
     }
@@ -52,7 +55,7 @@ pub async fn after_single_run(context: WatchContext<'_>, round: &RoundOutcome) -
     outcome
 }
 
-async fn follow(follow_up: FollowUp, context: WatchContext<'_>, outcome: &mut WatchOutcome) {
+async fn follow(follow_up: FollowUp, context: UnlistedContext<'_>, outcome: &mut UnlistedOutcome) {
     let (sender, receiver) = mpsc::channel();
     let report = |news: FollowNews| {
         // Only the history has the old values, and the process may be killed before it ends. If it
@@ -76,7 +79,10 @@ async fn follow(follow_up: FollowUp, context: WatchContext<'_>, outcome: &mut Wa
 
 /// Returns the zones that are due, once the state file says that this run lists them. Otherwise,
 /// each run would list them if that file is read-only, and so would another job in the same minute.
-async fn claim_due_zones(context: WatchContext<'_>, zones: &RecordZones<'_>) -> Option<DueZones> {
+async fn claim_due_zones(
+    context: UnlistedContext<'_>,
+    zones: &RecordZones<'_>,
+) -> Option<DueZones> {
     let state = context.state;
 
     // Most runs end here, and do not read the file again.
