@@ -10,6 +10,9 @@ use core::fmt;
 /// The word that marks a record.
 const MARKER: &str = "dynflare";
 
+/// The owner that users write by hand to keep Dynflare away from a record.
+const OTHER: &str = "other";
+
 /// The longest owner.
 const MAX_LENGTH: usize = 32;
 
@@ -77,8 +80,19 @@ impl OwnerMark {
     /// cannot come from an earlier installation of this instance.
     #[doc(hidden)]
     pub fn is_other_owner_named(&self, comment: &str) -> bool {
-        owners_in(comment).flatten().any(|owner| Some(owner) != self.0.as_deref())
+        let own = self.0.as_deref();
+        let is_called_other = own.is_some_and(|own| own.eq_ignore_ascii_case(OTHER));
+
+        owners_in(comment).flatten().any(|owner| Some(owner) != own)
+            || (!is_called_other && has_typed_other_mark(comment))
     }
+}
+
+/// Whether a comment has `dynflare:other` as people type it: a phone starts with a capital, and
+/// adds a space after the colon. With any other word, `dynflare: NAS` is the plain mark and a note.
+fn has_typed_other_mark(comment: &str) -> bool {
+    let comment = comment.to_ascii_lowercase().replace("dynflare: ", "dynflare:");
+    owners_in(&comment).any(|owner| owner == Some(OTHER))
 }
 
 /// The owner of each mark in a comment. `None` stands for the plain mark.

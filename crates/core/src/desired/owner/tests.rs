@@ -132,3 +132,15 @@ fn validates_the_characters_and_length_of_an_owner() {
     assert_eq!(OwnerMark::unnamed().to_string(), "dynflare");
     assert_eq!(OwnerMark::default(), OwnerMark::unnamed());
 }
+
+#[test]
+fn only_the_owner_other_may_be_typed_with_capitals_or_a_space() {
+    for comment in ["Dynflare:other", "dynflare: other", "VPS, Dynflare: Other."] {
+        assert!(OwnerMark::unnamed().is_other_owner_named(comment), "{comment}");
+        assert!(owner("nas").is_other_owner_named(comment), "{comment}");
+        assert!(!owner("other").is_other_owner_named(comment), "{comment}");
+    }
+    for comment in ["Dynflare:nas", "dynflare: NAS", "dynflare: others", "Dynflare", "other"] {
+        assert!(!OwnerMark::unnamed().is_other_owner_named(comment), "{comment}");
+    }
+}
