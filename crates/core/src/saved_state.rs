@@ -57,7 +57,7 @@ pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
 #[doc(hidden)]
 pub use release::ReleaseScope;
 #[doc(hidden)]
-pub use watch::{HostnameWatch, LeftBehindName, RecordListKind, ZoneFindings};
+pub use watch::{AddressDoubt, HostnameWatch, LeftBehindName, RecordListKind, ZoneFindings};
 #[doc(hidden)]
 pub use wide_votes::WideVoteResults;
 

@@ -18,8 +18,11 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::net::IpAddr;
 
+mod followers;
 #[cfg(test)]
 mod tests;
+
+pub use followers::AddressDoubt;
 
 const HOUR: u64 = 60 * 60;
 const DAY: u64 = 24 * HOUR;
@@ -51,6 +54,9 @@ pub struct HostnameWatch {
     /// When a listing has last shown each hostname that the user was told about.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     announced: BTreeMap<DomainName, u64>,
+    /// The previous addresses that each of them had then.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    announced_addresses: BTreeMap<DomainName, Vec<IpAddr>>,
     /// The searches for zones without a configured record. Jobs can have different credentials, so
     /// each one has its own, under the first of its hostnames in that account.
     #[cfg_attr(feature = "serde", serde(with = "rows", skip_serializing_if = "is_default"))]
@@ -72,12 +78,18 @@ struct ZoneSearch {
 }
 
 /// An address that this machine has detected, and that a record has had.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 struct OwnAddress {
     /// When another address has replaced it. `None` while it is current.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     replaced: Option<u64>,
+    /// Why the last check with `update_unlisted` would not have let hostnames follow to it.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    doubt: Option<AddressDoubt>,
+    /// If this is set, the lists of its stay are ignored until one of these addresses returns.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    ignores_lists_until: Option<BTreeSet<IpAddr>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -346,7 +358,7 @@ impl HostnameWatch {
         found.clear_if_solved();
 
         let mut news = found.clone();
-        news.hostnames.retain(|one| self.announced.insert(one.name.clone(), started).is_none());
+        news.hostnames.retain(|hostname| self.note_announced(zone, hostname, started));
         if !has_new_unsaved {
             news.unsaved = 0;
         }
@@ -355,6 +367,31 @@ impl HostnameWatch {
         watched.listed = Some(started);
         watched.found = found;
         news
+    }
+
+    /// Notes that a listing has shown a hostname, and returns whether that is news.
+    ///
+    /// A user with `update_unlisted` corrects a reported hostname by hand, and relies on it to
+    /// follow. If it breaks again, it has another address than before, and is announced again. A
+    /// record that nobody has changed is not, however often this machine's address changes.
+    fn note_announced(&mut self, zone: &ZoneQuery, hostname: &LeftBehindName, now: u64) -> bool {
+        let LeftBehindName { name, addresses, .. } = hostname;
+        let is_first_time = self.announced.insert(name.clone(), now).is_none();
+
+        // Version 0.12 has only saved the addresses with the findings.
+        let mut found = self.zones.get(zone).into_iter().flat_map(|zone| &zone.found.hostnames);
+        let earlier = self.announced_addresses.entry(name.clone()).or_insert_with(|| {
+            found.find(|one| one.name == *name).map(|one| one.addresses.clone()).unwrap_or_default()
+        });
+
+        let mut was_changed = false;
+        for &address in addresses {
+            match earlier.iter_mut().find(|old| Family::of(**old) == Family::of(address)) {
+                Some(old) => was_changed |= core::mem::replace(old, address) != address,
+                None => earlier.push(address),
+            }
+        }
+        is_first_time || (was_changed && self.following.is_on())
     }
 
     /// The zones with hostnames that were left behind, in order.
@@ -368,6 +405,7 @@ impl HostnameWatch {
         let is_recent = |at: u64| at.abs_diff(now) < MAX_AGE;
 
         self.announced.retain(|_, last_seen| last_seen.abs_diff(now) < QUIET_TIME);
+        self.announced_addresses.retain(|name, _| self.announced.contains_key(name));
         self.searches.retain(|_, search| is_recent(search.tried));
         self.zones.retain(|_, watched| is_recent(watched.tried));
         for watched in self.zones.values_mut() {
@@ -387,10 +425,11 @@ impl HostnameWatch {
 
     /// Applies the changes between `before` and `after`.
     pub(super) fn merge(&mut self, before: &Self, after: &Self) {
-        let Self { addresses, zones, announced, searches, following } = self;
+        let Self { addresses, zones, announced, announced_addresses, searches, following } = self;
         apply_changes(addresses, &before.addresses, &after.addresses);
         apply_changes(zones, &before.zones, &after.zones);
         apply_changes(announced, &before.announced, &after.announced);
+        apply_changes(announced_addresses, &before.announced_addresses, &after.announced_addresses);
         apply_changes(searches, &before.searches, &after.searches);
         following.merge(&before.following, &after.following);
     }

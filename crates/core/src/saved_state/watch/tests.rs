@@ -98,6 +98,35 @@ fn a_hostname_is_announced_again_after_30_days_without_being_found() {
 }
 
 #[test]
+fn with_the_setting_a_hostname_is_announced_again_if_its_record_has_changed() {
+    let org = zone("example.org");
+    let ipv6: IpAddr = "2001:db8::5".parse().expect("an address");
+
+    for is_on in [false, true] {
+        let mut watch = after_change();
+        if is_on {
+            watch.following_mut().jobs.insert(org.name.clone(), NOW);
+        }
+        let mut is_announced = |addresses: &[IpAddr]| {
+            let name = org.name.clone();
+            let hostname = LeftBehindName { name, types: vec![], addresses: addresses.to_vec() };
+            let found = ZoneFindings::new(vec![hostname], None, RecordListKind::File);
+            let count = watch.note_listing(&org, found, NOW + WAIT).count();
+
+            // The machine has the address again, as in each detour through a VPS.
+            watch.note_listing(&org, ZoneFindings::default(), NOW + WAIT);
+            count == 1
+        };
+
+        assert!(is_announced(&[OLD]));
+        assert!(!is_announced(&[OLD]));
+        assert!(!is_announced(&[OLD, ipv6]), "IPv6 has changed later");
+        assert_eq!(is_announced(&[NEWER]), is_on);
+        assert!(!is_announced(&[NEWER, ipv6]));
+    }
+}
+
+#[test]
 fn fifty_hostnames_are_saved_for_all_zones_and_the_others_follow_later() {
     let mut watch = after_change();
     assert_eq!(list(&mut watch, "example.org", 0..30, NOW + WAIT), (30, 0));

@@ -1,0 +1,88 @@
+//! What the saved state says about the hostnames that follow this machine's addresses. The crate
+//! `dynflare-unlisted` has the rules that change it, with an example.
+
+use crate::address::Family;
+use crate::known_zones::ZoneQuery;
+use crate::name::DomainName;
+use crate::saved_state::HostnameWatch;
+use alloc::collections::BTreeSet;
+use core::net::IpAddr;
+
+/// Why a current address may not be that of this machine's only Internet connection.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(
+    feature = "serde",
+    derive(serde::Serialize, serde::Deserialize),
+    serde(rename_all = "kebab-case")
+)]
+pub enum AddressDoubt {
+    /// It is from a `static:` source.
+    Static,
+    /// The machine has another one of the same family, or another job has.
+    OneOfSeveral,
+}
+
+impl HostnameWatch {
+    /// Whether this is the only current address of its family.
+    pub fn is_only_current(&self, address: IpAddr) -> bool {
+        let current = self.current_addresses().into_iter();
+        current.filter(|other| Family::of(*other) == Family::of(address)).eq([address])
+    }
+
+    /// Why no hostname follows a current address.
+    pub fn doubt(&self, address: IpAddr) -> Option<AddressDoubt> {
+        let own = self.addresses.get(&address).filter(|own| own.replaced.is_none())?;
+        own.doubt.or_else(|| (!self.is_only_current(address)).then_some(AddressDoubt::OneOfSeveral))
+    }
+
+    /// Notes what a check has found out about a current address.
+    pub fn note_doubt(&mut self, address: IpAddr, doubt: Option<AddressDoubt>) {
+        if let Some(own) = self.addresses.get_mut(&address) {
+            own.doubt = doubt;
+        }
+    }
+
+    /// If the lists of an address's stay are ignored, the addresses whose return ends that.
+    pub fn ignores_lists_until(&self, address: IpAddr) -> Option<&BTreeSet<IpAddr>> {
+        self.addresses.get(&address)?.ignores_lists_until.as_ref()
+    }
+
+    /// Sets these addresses. With `None`, the lists apply.
+    pub fn ignore_lists_until(&mut self, address: IpAddr, returning: Option<BTreeSet<IpAddr>>) {
+        if let Some(own) = self.addresses.get_mut(&address) {
+            own.ignores_lists_until = returning;
+        }
+    }
+
+    /// Whether any hostname of a zone may follow when the machine leaves an address.
+    pub fn is_zone_open(&self, from: IpAddr, zone: &ZoneQuery) -> bool {
+        let Some(stay) = self.following.stays.get(&from) else {
+            // If the user has just turned the setting on, the next check begins the first stay.
+            return !self.following.families.contains(&Family::of(from))
+                && self.is_only_current(from);
+        };
+
+        let needs_no_list = self.ignores_lists_until(from).is_some();
+        stay.is_open(zone) || (needs_no_list && !stay.zones.contains_key(zone))
+    }
+
+    /// The hostnames of each zone that had an address before this machine, and do not follow it.
+    pub fn held_back(
+        &self,
+        from: IpAddr,
+    ) -> impl Iterator<Item = (&ZoneQuery, &BTreeSet<DomainName>)> {
+        let stay = self.following.stays.get(&from);
+        let stay = stay.filter(|_| self.ignores_lists_until(from).is_none());
+        let zones = stay.into_iter().flat_map(|stay| &stay.zones);
+        zones.map(|(zone, progress)| (zone, &progress.earlier_hostnames))
+    }
+
+    /// Whether the saved lists let a hostname follow when the machine leaves an address.
+    pub fn lets_follow(&self, from: IpAddr, zone: &ZoneQuery, name: &DomainName) -> bool {
+        match self.following.stays.get(&from) {
+            Some(stay) if self.ignores_lists_until(from).is_none() => stay.lets_follow(zone, name),
+            Some(_) | None => self.is_zone_open(from, zone),
+        }
+    }
+}
