@@ -102,12 +102,22 @@ impl Scheduler {
                 until: now.at + timing::ROUND_LIMIT,
                 stopped_asking: false,
             });
-            self.plan_sentinel(now);
+            // While IPv6 is broken, the retries of an AAAA record say nothing about IPv4.
+            if cause != RoundCause::Retry || self.covers_all_paths(&records) {
+                self.plan_sentinel(now);
+            }
             actions.push(SchedulerAction::Round { records, cause });
         } else if self.sentinel.is_some_and(|due| due <= now.at) {
             self.plan_sentinel(now);
             actions.extend(self.detection.0.keys().cloned().map(SchedulerAction::Ask));
         }
+    }
+
+    /// Whether a round with these records detects every address that the sentinel asks for.
+    fn covers_all_paths(&self, records: &[(usize, ReadPolicy)]) -> bool {
+        let paths = records.iter().flat_map(|(record, _)| &self.settings.records[*record].lines);
+        let detected: BTreeSet<&DetectionPath> = paths.collect();
+        self.detection.0.keys().all(|path| detected.contains(path))
     }
 
     /// The records of a full round.

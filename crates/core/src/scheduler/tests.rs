@@ -15,6 +15,7 @@ use alloc::vec;
 use core::net::IpAddr;
 use core::time::Duration;
 
+mod broken_ipv6;
 mod passing_failures;
 mod recovery;
 mod replicas;
