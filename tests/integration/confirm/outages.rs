@@ -2,11 +2,13 @@
 
 use super::simulated::{a, delegation, right};
 use crate::support::scripted_dns::{
-    HOME, NEW, OLD, Place, answer, asked, question, server_failure,
+    HOME, NEW, OLD, Place, ZONE, answer, asked, name, question, server_failure,
 };
-use dynflare::confirm::{Confirmer, DnsQuestion, NameServers};
+use dynflare::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, NameServers, Resolvers};
 use dynflare::report::status::ConfirmationState;
 use dynflare_core::dns_finding::DnsObstacle;
+use dynflare_net::{Network, NetworkSettings};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -148,4 +150,71 @@ async fn sends_no_further_queries_if_everything_works() {
         2 + 18 + 3,
         "NS records, addresses, and the record"
     );
+}
+
+fn with_resolvers(place: &Place, resolvers: &[SocketAddr]) -> Confirmer {
+    let resolvers = Resolvers::Addresses(resolvers.to_vec());
+    let options = ConfirmationSettings { resolvers, port: place.port, ..Default::default() };
+    Confirmer::new(Network::new(NetworkSettings::default()), options)
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn the_next_resolver_finds_the_servers_in_time_if_the_first_ones_fail() {
+    for failure in [SERVER_FAILURE, SILENCE] {
+        let place = nine_servers(0, SILENCE).await;
+        let dead = place.resolver_with(move |query| Some(failure(query))).await;
+        let working = place.resolver().await;
+
+        for resolvers in [&[dead, working][..], &[dead, dead, working], &[working, dead]] {
+            let confirmer = with_resolvers(&place, resolvers);
+            assert_eq!(look_up(&confirmer, TIME_LIMIT).await, Ok(vec![OLD.to_owned(); 3]));
+        }
+    }
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn the_second_resolver_gets_no_query_while_the_first_one_works() {
+    let place = nine_servers(0, SILENCE).await;
+    let queries = Arc::new(AtomicUsize::new(0));
+    let counted = Arc::clone(&queries);
+    let second = place
+        .resolver_with(move |_| {
+            counted.fetch_add(1, Ordering::Relaxed);
+            None
+        })
+        .await;
+
+    let confirmer = with_resolvers(&place, &[place.resolver().await, second]);
+    assert_eq!(look_up(&confirmer, TIME_LIMIT).await, Ok(vec![OLD.to_owned(); 3]));
+    assert_eq!(queries.load(Ordering::Relaxed), 0);
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn an_empty_answer_waits_for_a_slow_first_resolver_that_has_a_local_zone() {
+    let place = nine_servers(0, SILENCE).await;
+    let without_zone = place.resolver_with(|query| Some(vec![answer(query, &[])])).await;
+
+    // It only answers when the first query is repeated, after one second.
+    let queries = AtomicUsize::new(0);
+    let is_first_query = move || queries.fetch_add(1, Ordering::Relaxed) == 0;
+    let slow = place.resolver_with(move |_| is_first_query().then(Vec::new)).await;
+
+    let found = with_resolvers(&place, &[slow, without_zone]).find_zone(name(ZONE)).await;
+    assert_eq!(found.map(|(zone, servers)| (zone, servers.len())), Some((name(ZONE), 9)));
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_name_is_resolved_at_a_slow_first_resolver_as_by_other_programs() {
+    let place = Place::anywhere();
+    let fast = place.resolver_with(|query| Some(vec![answer(query, &[a(NEW)])])).await;
+    let queries = AtomicUsize::new(0);
+    let slow = place
+        .resolver_with(move |query| {
+            let is_first = queries.fetch_add(1, Ordering::Relaxed) == 0;
+            Some(if is_first { Vec::new() } else { vec![answer(query, &[a(OLD)])] })
+        })
+        .await;
+
+    let resolved = with_resolvers(&place, &[slow, fast]).resolve(&question(&[], &[]).key).await;
+    assert_eq!(resolved.expect("an answer").addresses[0].to_string(), OLD);
 }

@@ -5,8 +5,9 @@ use super::home::{DAY, HOUR, INTERVAL, SimulatedHome};
 use super::name_servers::{Reaction, ScriptedServer};
 use super::network::HomeNetwork::OnlyIpv4;
 use super::provider::ProviderKind::{Direct, NameServer, WriteOnly};
-use super::provider::{API, NAME};
+use super::provider::{API, NAME, OTHER_ADDRESS};
 use domain::base::Rtype;
+use dynflare_testkit::lab::{LabBind, LabHost};
 use dynflare_testkit::nameserver::ZONE;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -110,4 +111,20 @@ async fn an_overwritten_address_is_restored_despite_failed_lookups_and_three_sil
     home.provider.publish_other_address(&home.lab);
     home.expect_run(INTERVAL, 0);
     assert_eq!(home.provider.updates_with(home.lab.wan()), 2, "{}", home.log());
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn a_wrong_record_is_noticed_while_the_first_resolver_is_dead() {
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, Direct, Cron) else { return };
+    home.add_name();
+
+    // It receives all queries, and answers none.
+    let dead = "198.51.100.50";
+    let _socket = home.lab.udp(LabHost::INTERNET, &format!("{dead}:53"));
+    let servers = format!("nameserver {dead}\nnameserver {}\n", LabBind::RESOLVER);
+    home.lab.resolv_conf(LabHost::HOME, &format!("{servers}options timeout:1\n"));
+
+    home.provider.publish_other_address(&home.lab);
+    let run = home.expect_run(INTERVAL, 75);
+    assert!(run.text().contains(OTHER_ADDRESS), "{}", run.text());
 }

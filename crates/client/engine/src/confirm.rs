@@ -1,9 +1,10 @@
 //! Confirms that a change has arrived: asks every authoritative server of the zone until all return
 //! the new values.
 //!
-//! The system's resolvers find the servers (`servers`, `resolvers`). They are not asked for the
-//! values, because they may have cached the old ones (`ask`). Secondary servers copy a change after
-//! the primary has notified them (RFC 1996), so each server is asked repeatedly until the deadline.
+//! The system's resolvers find the servers (`servers`, `resolvers`, `resolver_queries`). They are
+//! not asked for the values, because they may have cached the old ones (`ask`). Secondary servers
+//! copy a change after the primary has notified them (RFC 1996), so each server is asked repeatedly
+//! until the deadline.
 //!
 //! The result is logged and shown, and does not affect the health of the daemon. Records for which
 //! the provider answers with its own addresses (proxied ones) cannot be confirmed this way; see
@@ -16,6 +17,7 @@ mod confirmation;
 mod lookup;
 mod origin;
 mod resolution;
+mod resolver_queries;
 mod resolvers;
 mod servers;
 mod tally;

@@ -2,15 +2,13 @@
 //! the servers.
 
 use crate::confirm::Confirmer;
-use crate::confirm::ask::query_resolver;
-use domain::base::iana::Rcode;
+use crate::confirm::resolver_queries::ResolverError;
 use domain::base::name::{FlattenInto, ToName};
 use domain::base::{Message, RecordSection, Rtype};
 use domain::rdata::{A, Aaaa, Ns};
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_net::BoxFuture;
-use dynflare_net::dns::exchange::DnsTimeouts;
 use dynflare_net::dns::{EncodedName, encode_name};
 use dynflare_net::local_address::is_available;
 use futures_util::{StreamExt, stream};
@@ -22,13 +20,6 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout, timeout_at};
-
-/// Longer limits, because a resolver may have to ask many other servers first.
-const TIMEOUTS: DnsTimeouts = DnsTimeouts {
-    first: Duration::from_secs(1),
-    udp: Duration::from_secs(3),
-    tcp: Duration::from_secs(3),
-};
 
 /// The maximum number of servers that are asked. Ordinary zones have fewer. The limit prevents a
 /// zone from causing many queries.
@@ -69,21 +60,6 @@ pub(super) enum ServerSearchOutcome {
     NoServers(String),
     /// The search failed.
     Failed(ResolverError),
-}
-
-/// Why no resolver has answered a query.
-#[derive(Clone, Debug)]
-pub(super) struct ResolverError {
-    /// A clause.
-    pub(super) reason: String,
-    /// Whether a resolver has returned SERVFAIL.
-    pub(super) is_server_failure: bool,
-}
-
-impl ResolverError {
-    fn new(reason: impl Into<String>) -> Self {
-        Self { reason: reason.into(), is_server_failure: false }
-    }
 }
 
 impl ServerSearchOutcome {
@@ -177,7 +153,7 @@ impl Confirmer {
         scope: ServerSearchScope,
     ) -> ServerSearchOutcome {
         let encoded = encode_name(zone);
-        let names = match self.ask_resolvers(&encoded, Rtype::NS).await {
+        let names = match self.race_resolvers(&encoded, Rtype::NS).await {
             Ok(message) => names(&message, &encoded),
             Err(error) => return ServerSearchOutcome::Failed(error),
         };
@@ -222,7 +198,7 @@ impl Confirmer {
     ) -> Vec<Result<Vec<IpAddr>, ResolverError>> {
         let mut lookups = Vec::new();
         for (index, &(name, rtype)) in questions.iter().enumerate() {
-            lookups.push(async move { (index, self.ask_resolvers(name, rtype).await) });
+            lookups.push(async move { (index, self.race_resolvers(name, rtype).await) });
         }
         let mut lookups = stream::iter(lookups).buffer_unordered(MAX_ADDRESS_LOOKUPS);
 
@@ -252,29 +228,6 @@ impl Confirmer {
     pub(super) fn available_families(&self) -> Vec<Family> {
         let binding = self.network.socket_binding();
         Family::BOTH.into_iter().filter(|family| is_available(*family, binding)).collect()
-    }
-
-    /// Asks the resolvers in order until one answers.
-    pub(super) async fn ask_resolvers(
-        &self,
-        name: &EncodedName,
-        rtype: Rtype,
-    ) -> Result<Message<Vec<u8>>, ResolverError> {
-        let binding = self.network.socket_binding();
-        let mut failure = ResolverError::new("no resolver is configured");
-        for resolver in self.options.resolvers.addresses().await.map_err(ResolverError::new)? {
-            match query_resolver(resolver, binding, name, rtype, TIMEOUTS).await {
-                Ok(message) => match message.header().rcode() {
-                    Rcode::NOERROR | Rcode::NXDOMAIN => return Ok(message),
-                    rcode => {
-                        failure.reason = format!("the resolver {} returned {rcode}", resolver.ip());
-                        failure.is_server_failure |= rcode == Rcode::SERVFAIL;
-                    }
-                },
-                Err(error) => failure.reason = format!("cannot query the resolver: {error}"),
-            }
-        }
-        Err(failure)
     }
 }
 
