@@ -25,6 +25,7 @@ mod json_body;
 mod json_size;
 pub mod name_servers;
 pub mod permissions;
+mod provider_entry;
 pub mod push;
 mod quota;
 pub mod registry;
@@ -41,6 +42,7 @@ pub use account::ProviderAccount;
 pub use account_settings::AccountSettings;
 pub use budgets::{RequestBudgets, RequestRate};
 pub use permissions::CredentialPermissions;
+pub use provider_entry::ProviderEntry;
 pub use push::PushAdapter;
 pub use quota::RequestQuota;
 pub use rest::SharedResponses;
@@ -272,6 +274,12 @@ pub trait RrSetAdapter: Send + Sync {
     /// some clients.
     fn has_routing_lines(&self, _key: &RrSetKey) -> bool {
         false
+    }
+
+    /// The entries that give visitors further addresses of this type, as the last read of the
+    /// record has shown them.
+    fn provider_entries(&self, _key: &RrSetKey) -> Vec<ProviderEntry> {
+        Vec::new()
     }
 
     /// The value that the provider lists instead of an address while a name leads to its parking

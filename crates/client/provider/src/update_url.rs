@@ -99,6 +99,11 @@ pub fn one_name_hint(id: &str) -> Option<&'static str> {
     builtin(id)?.stored.one_name_hint.as_deref()
 }
 
+/// What this provider calls a forwarding, if its address stays in DNS after an update.
+pub fn forwarding_term(id: &str) -> Option<&'static str> {
+    builtin(id)?.stored.forwarding.as_deref()
+}
+
 /// Whether settings that delete records are valid at this provider, although it cannot delete any.
 pub fn ignores_deletions(id: &str) -> bool {
     builtin(id).is_some_and(|definition| definition.stored.offline_withdrawn)

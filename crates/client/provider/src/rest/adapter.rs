@@ -3,6 +3,7 @@
 mod replacement;
 
 use crate::blocking_aliases::BlockingAliases;
+use crate::provider_entry::{ProviderEntries, ProviderEntry};
 use crate::rest::api_client::{ApiClient, RequestSubject};
 use crate::rest::current_records::{CurrentRecord, CurrentRecords};
 use crate::rest::lists::ZoneEntry;
@@ -40,6 +41,7 @@ pub(super) struct RestAdapter {
     /// The records that had routing lines when they were last read.
     routed_records: parking_lot::Mutex<BTreeSet<RrSetKey>>,
     aliases: BlockingAliases,
+    provider_entries: ProviderEntries,
     /// The zones whose records had no effect when they were last read, with the reason.
     ineffective_zones: parking_lot::Mutex<BTreeMap<ProviderZone, Fault>>,
     /// The records that had a restriction when they were last read.
@@ -62,6 +64,7 @@ impl RestAdapter {
             min_ttls: tokio::sync::Mutex::default(),
             routed_records: parking_lot::Mutex::default(),
             aliases: BlockingAliases::default(),
+            provider_entries: ProviderEntries::default(),
             ineffective_zones: parking_lot::Mutex::default(),
             restrictions: parking_lot::Mutex::default(),
         }
@@ -85,6 +88,8 @@ impl RestAdapter {
         let list = self.lister.fetch(&self.client, query, shared).await?;
         self.note_effect(zone, &list.last_response);
         self.note_restriction(&query, &list.last_response);
+        let entries = self.client.api.extras.provider_entries(&query, &list.last_response);
+        self.provider_entries.note(key, entries);
 
         let mut records = Vec::new();
         let mut other_data = Vec::new();
@@ -256,6 +261,10 @@ impl RrSetAdapter for RestAdapter {
 
     fn blocking_alias(&self, key: &RrSetKey) -> Option<String> {
         self.aliases.target(key)
+    }
+
+    fn provider_entries(&self, key: &RrSetKey) -> Vec<ProviderEntry> {
+        self.provider_entries.get(key)
     }
 
     fn has_public_zones(&self) -> bool {

@@ -13,6 +13,7 @@
 //! Add a field to the row only if three providers need it. Rarer steps are methods of `ApiExtras`.
 
 use crate::info::ProviderInfo;
+use crate::provider_entry::ProviderEntry;
 use crate::rest::auth::{ApiAuth, ApiLogin, Session, SigningContext};
 use crate::rest::data_format::{HostNameFormat, TextFormat};
 use crate::rest::lists::{RecordListReader, ZoneList};
@@ -225,6 +226,15 @@ pub(super) trait ApiExtras: Sync {
     /// Why the records of a zone have no effect, if an accepted request about them shows that.
     fn ineffective_zone_fault(&self, _response: &ApiResponse) -> Option<Fault> {
         None
+    }
+
+    /// See [`RrSetAdapter::provider_entries`](crate::RrSetAdapter::provider_entries).
+    fn provider_entries(
+        &self,
+        _query: &RecordQuery<'_>,
+        _list: &ApiResponse,
+    ) -> Vec<ProviderEntry> {
+        Vec::new()
     }
 
     /// The fault for an exclusive entry of this name, if it is neither an alias nor a policy.

@@ -44,6 +44,8 @@ pub(crate) struct StoredDefinition {
     pub(super) usual_mistakes: Option<String>,
     /// The words for what `resets_omitted_family` does to a name that only gets an IPv6 address.
     pub(super) ipv6_only_warning: Option<String>,
+    /// What the provider calls a forwarding, if its address stays in DNS after an update.
+    pub(super) forwarding: Option<String>,
     /// How long its name servers may need for an update, if that is more than 5 minutes.
     pub(super) publication_time: Option<String>,
     /// What one set of credentials can update.

@@ -2,8 +2,10 @@
 //!
 //! A session starts at another host and lasts five minutes. Responses also contain the records of
 //! the zone's template and those that the provider generates. They are not part of what a request
-//! replaces.
+//! replaces. The template for web hosting has A and AAAA records, which the reports name, because
+//! they presumably stay in DNS next to ours.
 
+use crate::ProviderEntry;
 use crate::rest::prelude::*;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -31,6 +33,7 @@ pub(super) const ROW: RestProvider = RestProvider {
             request: |account, _| Some(login_request(account)),
             read: Session::from_access_token,
         }),
+        extras: &Extras,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -89,4 +92,33 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
         return ApiRequest::delete(path(set));
     }
     ApiRequest::put(path(set), json!({ "records": records }))
+}
+
+struct Extras;
+
+impl ApiExtras for Extras {
+    fn provider_entries(&self, query: &RecordQuery<'_>, list: &ApiResponse) -> Vec<ProviderEntry> {
+        if !query.key.rtype.is_address() {
+            return Vec::new();
+        }
+
+        let records = list.items("/records").into_iter().flatten();
+        records.filter_map(|record| read_template_address(query, record)).collect()
+    }
+}
+
+/// The address of a record, if it has the requested name and type, and belongs to the template.
+fn read_template_address(query: &RecordQuery<'_>, record: &Value) -> Option<ProviderEntry> {
+    let is_requested = query.has_relative_name(record.optional_text("/host")?)
+        && query.has_type(record.optional_text("/type")?);
+    if !is_requested || !record.is_true("/_template") {
+        return None;
+    }
+
+    Some(ProviderEntry {
+        term: "IP address",
+        value: record.optional_text("/data")?.to_owned(),
+        removal: "change the domain's DNS template at Mythic Beasts, which adds this address"
+            .to_owned(),
+    })
 }

@@ -9,9 +9,13 @@
 //! Hosts with Namecheap's own dynamic DNS lose it when the zone is written, because no parameter
 //! preserves it. Their clients could then no longer update them, so such zones are not written.
 //!
+//! A new domain has a forwarding at its bare name, and the name servers return the address of that
+//! service next to any A record. Forwardings and aliases stay, and the reports name them.
+//!
 //! The numbers of errors are from the documentation and from users' logs
 //! (<https://github.com/namecheap/go-namecheap-sdk/issues/4>).
 
+use crate::ProviderEntry;
 use crate::rest::prelude::*;
 use dynflare_net::xml::Element;
 
@@ -81,6 +85,14 @@ const HOST_ATTRIBUTES: [(&str, &str); 5] = [
     ("Address", "Address"),
     ("MXPref", "MXPref"),
     ("TTL", "TTL"),
+];
+
+/// The types of hosts that get IPv4 addresses in DNS, with their names on Namecheap's website.
+const ENTRY_TYPES: [(&str, &str); 4] = [
+    ("URL", "URL Redirect Record"),
+    ("URL301", "URL Redirect Record"),
+    ("FRAME", "URL Redirect Record"),
+    ("ALIAS", "ALIAS Record"),
 ];
 
 fn command(name: &str) -> ApiRequest {
@@ -168,13 +180,32 @@ fn read_zones(page: Option<&str>, response: &ApiResponse) -> PageResult<Provider
     Ok(PAGES.next.page(zones, names.len(), page, response))
 }
 
+/// The example in the documentation has an upper-case letter, but actual responses do not.
+fn all_hosts(result: &Element) -> impl Iterator<Item = &Element> {
+    result.all("host").chain(result.all("Host"))
+}
+
+/// The forwarding or alias that this host is, if it has the requested name.
+fn read_provider_entry(query: &RecordQuery<'_>, host: &Element) -> Option<ProviderEntry> {
+    let is_here = query.has_relative_name(host.attribute("Name").ok()?);
+    if !is_here || host.attribute("IsActive") == Ok("false") {
+        return None;
+    }
+
+    let (_, term) = ENTRY_TYPES.iter().find(|(rtype, _)| host.attribute("Type") == Ok(rtype))?;
+    Some(ProviderEntry {
+        term,
+        value: host.attribute("Address").ok()?.trim_end_matches('.').to_owned(),
+        removal: format!("delete the {term} at Namecheap, under Advanced DNS"),
+    })
+}
+
 fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
     let root = response.xml()?;
     let hosts = found(&root, "DomainDNSGetHostsResult")?;
     let mut dynamic_hosts = Vec::new();
     let mut parts = Vec::new();
-    // The example in the documentation has an upper-case letter, but actual responses do not.
-    for host in hosts.all("host").chain(hosts.all("Host")) {
+    for host in all_hosts(hosts) {
         let attributes = HOST_ATTRIBUTES
             .iter()
             .filter_map(|(shown, set)| Some((*set, host.attribute(shown).ok()?)));
@@ -224,6 +255,16 @@ fn write_request(set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {
 struct Extras;
 
 impl ApiExtras for Extras {
+    fn provider_entries(&self, query: &RecordQuery<'_>, list: &ApiResponse) -> Vec<ProviderEntry> {
+        if query.key.rtype != RecordType::A {
+            return Vec::new();
+        }
+
+        let Ok(root) = list.xml() else { return Vec::new() };
+        let hosts = found(&root, "DomainDNSGetHostsResult").into_iter().flat_map(all_hosts);
+        hosts.filter_map(|host| read_provider_entry(query, host)).collect()
+    }
+
     fn zone_obstacle(&self, rest: &[Value]) -> Option<Fault> {
         let hosts = rest.first()?.non_empty_text("/dynamic_hosts")?;
         let description = format!(
