@@ -71,7 +71,14 @@ impl Round {
     /// Runs the round until its detections have finished. Returns their outcome, which has no
     /// records yet, and the stream of the records' outcomes.
     pub async fn start(self) -> (RoundOutcome, RecordResults) {
-        let (context, detection_tasks) = self.prepare().await;
+        self.start_reusing(Vec::new()).await
+    }
+
+    async fn start_reusing(
+        self,
+        reused: Vec<Arc<DetectionReport>>,
+    ) -> (RoundOutcome, RecordResults) {
+        let (context, detection_tasks) = self.prepare(reused).await;
         let context = Arc::new(context);
 
         // The providers come first, because updating a record needs more round trips than detecting
@@ -93,19 +100,28 @@ impl Round {
 
     /// Runs the round until every record has an outcome.
     pub async fn run(self) -> RoundOutcome {
-        let (outcome, mut results) = self.start().await;
+        self.run_reusing(Vec::new()).await
+    }
+
+    /// The same, but the detections that have these earlier results are not repeated. A regular
+    /// check of the daemon repeats all of them.
+    pub async fn run_reusing(self, reused: Vec<Arc<DetectionReport>>) -> RoundOutcome {
+        let (outcome, mut results) = self.start_reusing(reused).await;
         let mut records = BTreeMap::new();
         results.read_to_end(&mut records).await;
         RoundOutcome { records: records.into_values().collect(), ..outcome }
     }
 
     /// The context of the round, and the detections that are not running yet.
-    async fn prepare(self) -> (RoundContext, DetectionTasks) {
+    async fn prepare(self, reused: Vec<Arc<DetectionReport>>) -> (RoundContext, DetectionTasks) {
         if self.regular_check.is_some() {
             return Box::pin(self.start_regular_check()).await;
         }
 
-        let (detections, tasks) = self.prepare_detections(AddressConfirmations::new());
+        let mut history = DetectionHistory::new(&self.records, &self.state.lock());
+        history.reused = reused;
+        let (detections, tasks) =
+            self.detection.prepare(self.records.iter(), history, &self.interrupt);
         (RoundContext::new(self, detections), tasks)
     }
 
@@ -130,8 +146,8 @@ impl Round {
         (context, votes)
     }
 
-    /// Prepares the detections. Those with a confirmation ask a single source first. The caller
-    /// must spawn the tasks.
+    /// Prepares the detections of a regular check. Those with a confirmation ask a single source
+    /// first. The caller must spawn the tasks.
     fn prepare_detections(
         &self,
         confirmations: AddressConfirmations,

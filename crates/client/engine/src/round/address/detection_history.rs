@@ -8,6 +8,7 @@ use dynflare_core::saved_state::{SavedState, WideVoteResults};
 use dynflare_core::uplink::DetectionPath;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::sync::Arc;
 
 /// The published addresses of one record.
 type RecordAddresses = Vec<IpAddr>;
@@ -28,6 +29,8 @@ pub struct DetectionHistory {
     sole_detections: BTreeSet<DetectionKey>,
     /// Only in a [`RegularCheck`](crate::round::RegularCheck).
     pub(crate) confirmations: AddressConfirmations,
+    /// The results that are used again instead of a new detection.
+    pub(crate) reused: Vec<Arc<DetectionReport>>,
 }
 
 impl DetectionHistory {

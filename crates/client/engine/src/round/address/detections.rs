@@ -119,6 +119,9 @@ impl DetectionSetup {
         parts: &[AddressPart],
         history: &DetectionHistory,
     ) -> Option<DetectionReport> {
+        if let Some(report) = history.reused.iter().find(|report| report.key() == *key) {
+            return Some(DetectionReport::clone(report));
+        }
         if key.named_source.is_some() {
             let detection = self.ask_named_source(key.path.family, parts);
             return self.run_and_review(detection, key, parts, history).await;
