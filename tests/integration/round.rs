@@ -14,4 +14,5 @@ mod restoration;
 mod saved_state;
 mod suspensions;
 mod temporary_ipv6;
+mod unlisted_addresses;
 mod uplinks;

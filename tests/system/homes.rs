@@ -24,6 +24,7 @@ mod reports;
 mod silence;
 mod situations;
 mod state;
+mod unlisted_addresses;
 mod upgrade;
 mod waits;
 mod warnings;

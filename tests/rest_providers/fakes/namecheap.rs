@@ -1,6 +1,7 @@
 //! Namecheap's API, based on <https://www.namecheap.com/support/api/methods/> and
 //! `recorded/namecheap.toml`.
 
+use crate::commands::{ADDRESS, User};
 use crate::fake::{Fake, Features, Reply};
 use crate::fake_request::Asked;
 use crate::intercepted::intercepted;
@@ -33,6 +34,14 @@ fn xml(status: &str, errors: &str, name: &str, inner: &str) -> Reply {
 
 fn error(number: &str, text: &str) -> Reply {
     xml("ERROR", &format!("<Error Number=\"{number}\">{text}</Error>"), "", "")
+}
+
+/// The records of a new domain, as in the exchanges of 2020 in `recorded/namecheap.toml`. In 2026,
+/// Namecheap's own client still expects them:
+/// <https://github.com/namecheap/terraform-provider-namecheap/blob/1bfa196/namecheap/data_source_namecheap_domain_records.go>.
+fn park(store: &mut Store) {
+    store.add("www.example.org", "CNAME", "parkingpage.namecheap.com.", 1800);
+    store.add("example.org", "URL", "http://www.example.org/", 1800);
 }
 
 /// Replaces the whole zone with the records in the request.
@@ -244,5 +253,46 @@ async fn explains_that_the_domain_uses_other_name_servers() {
             .expect_err("it is refused");
         assert_eq!(fault.class, FaultClass::Invalid, "{fault}");
         assert_eq!(fault.what, "the domain does not use Namecheap's name servers");
+    }
+}
+
+#[dynflare_testkit::test]
+async fn the_forwarding_of_a_new_domain_stays_and_is_named() {
+    let user = User::at(&Namecheap, RunningFake::filled(&Namecheap, park).await);
+    user.configure(&["namecheap:example.org:A:home"], "confirm = false");
+    let note = "example.org also has the URL Redirect Record http://www.example.org/, which \
+                Dynflare does not update";
+
+    let added = user.run("add namecheap:example.org:A:@ --yes").await;
+    added.assert_success();
+    added.assert_shows(note);
+    assert_eq!(user.world.values("example.org", "A"), [ADDRESS]);
+    assert_eq!(user.world.values("example.org", "URL"), ["http://www.example.org/"]);
+
+    let updated = user.run("update").await;
+    updated.assert_success();
+    updated.assert_lacks("also has");
+    for command in ["status", "plan", "doctor"] {
+        let report = user.run(command).await;
+        report.assert_shows(note);
+        report.assert_shows("delete the URL Redirect Record at Namecheap, under Advanced DNS");
+        report.assert_lacks("home.example.org also has");
+    }
+}
+
+/// The types are those of <https://github.com/namecheap/go-namecheap-sdk>.
+#[dynflare_testkit::test]
+async fn names_each_kind_of_forwarding_and_an_alias() {
+    for (rtype, value, expected) in [
+        ("URL301", "https://example.net/", "URL Redirect Record https://example.net/,"),
+        ("FRAME", "https://example.net/", "URL Redirect Record https://example.net/,"),
+        ("ALIAS", "example.net.", "ALIAS Record example.net,"),
+    ] {
+        let fill = |store: &mut Store| drop(store.add(NAME, rtype, value, 1800));
+        let user = User::at(&Namecheap, RunningFake::filled(&Namecheap, fill).await);
+        user.configure(&["namecheap:example.org:A:home"], "confirm = false");
+
+        let plan = user.run("plan").await;
+        plan.assert_shows(&format!("{NAME} also has the {expected}"));
     }
 }

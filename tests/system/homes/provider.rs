@@ -222,7 +222,12 @@ impl Provider {
 
     /// Lets the name server return another address, whatever the API has.
     pub(super) fn publish_other_address(&self, lab: &NetworkLab) {
-        self.bind.change(lab, &replacement(NAME, &[OTHER_ADDRESS]));
+        self.publish_addresses(lab, &[OTHER_ADDRESS]);
+    }
+
+    /// The same with these addresses.
+    pub(super) fn publish_addresses(&self, lab: &NetworkLab, addresses: &[&str]) {
+        self.bind.change(lab, &replacement(NAME, addresses));
     }
 
     /// Makes a name an alias at the name server and at the API.

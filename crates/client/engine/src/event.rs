@@ -24,6 +24,7 @@ use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety;
 use dynflare_core::waits::Wait;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_provider::ProviderEntry;
 use dynflare_provider::credential_source::CredentialSource;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -183,8 +184,14 @@ pub struct ExistingValues {
 /// The addresses in a record that no instance of Dynflare is known to manage.
 #[derive(Clone, Debug, Default)]
 pub struct OtherAddresses {
-    /// The addresses.
+    /// The addresses of ordinary records. At a write-only provider, all that DNS returns.
     pub values: BTreeSet<IpAddr>,
+    /// The addresses that DNS returns, although the provider does not list them.
+    pub unlisted: BTreeSet<IpAddr>,
+    /// The provider's forwardings, aliases and templates that give the hostname further addresses.
+    pub entries: Vec<ProviderEntry>,
+    /// All addresses that the provider lists, whoever manages them.
+    pub(crate) listed: BTreeSet<IpAddr>,
     /// Whether the provider has comments, in which a mark can name their owner.
     pub can_be_marked: bool,
 }

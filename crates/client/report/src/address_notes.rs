@@ -11,6 +11,7 @@ pub mod advice;
 pub mod group;
 mod jobs;
 pub mod saving;
+mod seen;
 pub mod stranded;
 #[cfg(test)]
 mod tests;
@@ -26,7 +27,9 @@ use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey, contains_content};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState, SeenAddresses};
+use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_provider::ProviderEntry;
 use dynflare_provider::push::OmittedFamily;
 use dynflare_provider::update_url;
 use itertools::Itertools as _;
@@ -46,6 +49,9 @@ pub struct AddressNote {
     pub kind: AddressNoteKind,
     /// The values. Empty if the reader may not see them.
     pub values: Vec<String>,
+    /// What the text calls them, unless all are ordinary records of the type.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub term: Option<String>,
     /// Whether the provider's proxy hides them from visitors.
     pub proxied: bool,
     /// When Dynflare last wrote them, in seconds since 1970-01-01 UTC, if it did.
@@ -121,11 +127,22 @@ pub fn keys_to_look_up(state: &SavedState, settings: &Settings) -> BTreeSet<Acco
     keys
 }
 
+/// The note about the provider's entries for a record that the configuration does not have.
+pub fn of_provider_entries(
+    key: &AccountRrSetKey,
+    entries: &[ProviderEntry],
+    cleaner: &Cleaner,
+) -> Option<AddressNote> {
+    let seen = seen::of_entries(entries, cleaner)?;
+    Some(AddressNote { kind: AddressNoteKind::NotConfigured, ..seen_note(key, &seen) })
+}
+
 fn seen_note(key: &AccountRrSetKey, seen: &SeenAddresses) -> AddressNote {
     AddressNote {
         record: key.into(),
         kind: if seen.is_skipped { AddressNoteKind::Skipped } else { AddressNoteKind::Unmanaged },
         values: seen.values.clone(),
+        term: seen.term.clone(),
         proxied: seen.is_proxied,
         written: None,
         hint: seen.hint.clone(),
@@ -299,6 +316,7 @@ impl<'a> ConfiguredKeys<'a> {
                     record: key.into(),
                     kind: AddressNoteKind::Removed,
                     values: remaining_values(key, entry, looked_up),
+                    term: None,
                     proxied: self.is_name_proxied(key),
                     // The state also has a time for a record that was correct from the start.
                     written: entry
@@ -362,6 +380,7 @@ impl<'a> ConfiguredKeys<'a> {
             record: key.into(),
             kind: AddressNoteKind::NotConfigured,
             values: found.values.clone(),
+            term: None,
             proxied: found.is_proxied || self.is_name_proxied(key),
             written: None,
             hint: advice::for_missing_family(configured, key.key.rtype, self.settings),

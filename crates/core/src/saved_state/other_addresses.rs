@@ -13,8 +13,14 @@ use alloc::vec::Vec;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct SeenAddresses {
-    /// The addresses, in order.
+    /// The addresses, in order. For a forwarding whose address is unknown, its target.
     pub values: Vec<String>,
+    /// Those of them that DNS returns, although the provider does not list them.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub unlisted: Vec<String>,
+    /// What reports call the values, unless all are ordinary records of the type.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub term: Option<String>,
     /// Whether the record is skipped, because this machine has no address for it.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub is_skipped: bool,
@@ -59,6 +65,11 @@ impl SavedState {
         self.other_addresses.iter()
     }
 
+    /// Those of one record set.
+    pub fn seen_addresses_of(&self, key: &AccountRrSetKey) -> Option<&SeenAddresses> {
+        self.other_addresses.get(key)
+    }
+
     /// Replaces those of a record set.
     pub fn note_seen_addresses(&mut self, key: &AccountRrSetKey, seen: SeenAddresses) {
         if seen.values.is_empty() {
@@ -72,6 +83,7 @@ impl SavedState {
     pub fn retain_seen_addresses(&mut self, key: &AccountRrSetKey, exists: impl Fn(&str) -> bool) {
         if let Some(mut seen) = self.other_addresses.remove(key) {
             seen.values.retain(|value| exists(value));
+            seen.unlisted.retain(|value| exists(value));
             self.note_seen_addresses(key, seen);
         }
     }

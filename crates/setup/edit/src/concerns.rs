@@ -193,6 +193,22 @@ impl Facts<'_> {
         });
         let message =
             format!("once it is updated, {} will no longer point to {lost}", change.name());
+
+        // DNS does not show whether an address is that of a forwarding, which the update leaves.
+        let provider = self.edit.draft.provider_of(&change.place.key.account);
+        if let Some(term) = provider.and_then(|info| update_url::forwarding_term(info.id))
+            && before.wildcard.is_none()
+        {
+            return Some(NameConcern {
+                kind: ConcernKind::Redirects { is_in_preview: false },
+                message: format!("{message}, unless that address belongs to a {term}"),
+                hint: Some(format!(
+                    "if the hostname has a {term}, delete it at your DNS provider, because some \
+                     visitors would still be sent there"
+                )),
+            });
+        }
+
         let kind = ConcernKind::Redirects { is_in_preview: true };
         Some(NameConcern { kind, message, hint: None })
     }

@@ -6,6 +6,7 @@ use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::record::RecordType;
 use dynflare_messages::container;
 use dynflare_messages::shell::{CommandReader, quote};
+use dynflare_provider::ProviderEntry;
 use itertools::Itertools as _;
 
 const DELETE: &str = "if you do not need it, delete the record at your DNS provider";
@@ -35,6 +36,27 @@ pub(super) fn for_unmanaged_value(owner: Option<&OwnerMark>) -> String {
         ),
         None => format!("{DELETE}; {IGNORE}"),
     }
+}
+
+/// The hint for addresses that DNS returns, although the provider does not list them.
+pub(super) fn for_unlisted_addresses() -> String {
+    "look for a forwarding, an alias or a template at your DNS provider, because DNS returns more \
+     addresses than the provider lists; if you want them, ignore this note"
+        .to_owned()
+}
+
+/// The hint for the forwardings, aliases and templates that the provider lists.
+pub(super) fn for_provider_entries(entries: &[ProviderEntry]) -> String {
+    let steps = entries.iter().map(|entry| &entry.removal).unique().join(", and ");
+    format!("if you do not need it, {steps}; {IGNORE}")
+}
+
+/// The hint for a further address at a write-only provider that has forwardings with this name.
+pub(super) fn for_possible_forwarding(term: &str) -> String {
+    format!(
+        "if you do not need it, delete the hostname's {term} or its second A record at your DNS \
+         provider; {IGNORE}"
+    )
 }
 
 /// The hint for a further address of the interface that is the record's source. `owner` is this

@@ -1,7 +1,7 @@
 //! Adds to the saved state what the notes need: the addresses that a check has seen, which
 //! job has a record, and which records the user keeps.
 
-use crate::address_notes::{ConfiguredKeys, advice, jobs, other_family};
+use crate::address_notes::{ConfiguredKeys, jobs, other_family, seen};
 use crate::event::RecordEvent;
 use crate::history::{self, TaskRemovals};
 use dynflare_config::{Origin, RecordSettings, Settings};
@@ -9,7 +9,6 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{KeptRecord, SavedState, SeenAddresses};
 use dynflare_messages::clean::Cleaner;
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::path::Path;
 
 /// Notes the job of a configured record, and the addresses that its event shows.
@@ -23,34 +22,8 @@ pub fn note_event(
     note_job(state, record, settings);
 
     let Some(other) = &event.other_addresses else { return };
-    let key = event.account_rrset_key();
-    if other.values.is_empty() {
-        return state.note_seen_addresses(&key, SeenAddresses::default());
-    }
-
-    let is_skipped = event.desired_values().is_empty();
-    let mark = other.can_be_marked.then_some(record.template.owner());
-    let hint = if is_skipped {
-        advice::for_skipped_record(record, settings)
-    } else if other.values.iter().all(|address| is_on_source_interface(*address, event)) {
-        advice::for_address_of_interface(mark)
-    } else {
-        advice::for_unmanaged_value(mark)
-    };
-
-    let seen = SeenAddresses {
-        values: other.values.iter().map(ToString::to_string).collect(),
-        is_skipped,
-        is_proxied: event.is_proxied() == Some(true),
-        hint: cleaner.clean(&hint),
-    };
-    state.note_seen_addresses(&key, seen);
-}
-
-/// Whether a source of the record is an interface that also has this address.
-fn is_on_source_interface(address: IpAddr, event: &RecordEvent) -> bool {
-    let mut answers = event.detections.iter().flat_map(|report| &report.detection.answers);
-    answers.any(|answer| answer.details.equivalent_addresses.contains(&address))
+    let seen = seen::of_event(event, other, record, settings, cleaner);
+    state.note_seen_addresses(&event.account_rrset_key(), seen);
 }
 
 fn note_job(state: &mut SavedState, record: &RecordSettings, settings: &Settings) {

@@ -31,6 +31,7 @@ impl NoteGroup<'_> {
         let name = &first.record.name;
         let rtype = &first.record.rtype;
         let values = self.notes().iter().map(|note| note.values_text()).dedup().join(" and ");
+        let term = first.term.clone().unwrap_or_else(|| record_term(rtype));
 
         let message = match first.kind {
             AddressNoteKind::Removed => {
@@ -42,10 +43,10 @@ impl NoteGroup<'_> {
             AddressNoteKind::Unmanaged => {
                 let effect =
                     if first.proxied { PROXY_EFFECT } else { "some visitors are sent there" };
-                describe(name, rtype, &values, effect)
+                describe(name, &term, &values, effect)
             }
             AddressNoteKind::Skipped | AddressNoteKind::NotConfigured => {
-                describe_other_family(name, rtype, &values, first.proxied)
+                describe(name, &term, &values, other_family_effect(rtype, first.proxied))
             }
         };
         Cleaner::default().clean(&message)
@@ -77,18 +78,25 @@ const PROXY_EFFECT: &str = "Cloudflare's proxy may send visitors there";
 
 /// What it means that a name has these values next to those of the other family.
 pub fn describe_other_family(name: &str, rtype: &str, values: &str, is_proxied: bool) -> String {
-    let effect = if is_proxied {
+    describe(name, &record_term(rtype), values, other_family_effect(rtype, is_proxied))
+}
+
+fn other_family_effect(rtype: &str, is_proxied: bool) -> &'static str {
+    if is_proxied {
         PROXY_EFFECT
     } else if rtype == RecordType::A.as_str() {
         "visitors with IPv4 are sent there"
     } else {
         "visitors with IPv6 are sent there"
-    };
-    describe(name, rtype, values, effect)
+    }
 }
 
-fn describe(name: &str, rtype: &str, values: &str, effect: &str) -> String {
-    format!("{name} also has the {rtype} record {values}, which Dynflare does not update; {effect}")
+fn record_term(rtype: &str) -> String {
+    format!("{rtype} record")
+}
+
+fn describe(name: &str, term: &str, values: &str, effect: &str) -> String {
+    format!("{name} also has the {term} {values}, which Dynflare does not update; {effect}")
 }
 
 /// Adds to a headline how many names have other addresses, and what is no longer updated.

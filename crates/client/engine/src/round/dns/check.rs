@@ -166,7 +166,9 @@ pub(crate) fn judge_looks<'a>(events: &mut RecordEvents<'a>, unchanged: &Unchang
         } else {
             DnsKnowledge::Inferred(state)
         };
-        if event.provider.is_write_only() && event.is_address() {
+        if !event.provider.is_write_only() {
+            other_addresses::add_unlisted(record, event, &seen.values, looks);
+        } else if event.is_address() {
             event.other_addresses = other_addresses::in_dns(&seen.values, looks);
         }
     }

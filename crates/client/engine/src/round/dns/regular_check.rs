@@ -14,7 +14,7 @@ use crate::round::dns::look::{MAX_RECORDS, TIME_LIMIT, run_lookups};
 use crate::round::input::sightings::{ExpectedAnswer, HOUR};
 use crate::round::input::{DnsView, RegularCheck};
 use crate::round::record::RoundRecord;
-use crate::round::shared::other_addresses;
+use crate::round::shared::other_addresses::{self, AnswerOrigin};
 use dynflare_core::desired::{DesiredRrSet, DesiredRrSetOutcome};
 use dynflare_core::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_core::name::DomainName;
@@ -103,7 +103,9 @@ fn note_sighting(record: RoundRecord, looks: &[DnsAnswers], check: &RegularCheck
         return false;
     };
 
-    other_addresses::forget_deleted(record, &desired.values, looks);
+    let origin =
+        if asks_own_server_first(record) { AnswerOrigin::OwnServer } else { AnswerOrigin::Public };
+    other_addresses::forget_deleted(record, &desired.values, looks, origin);
 
     let key = record.account_rrset_key();
     let unmanaged = record.state().unmanaged_values(&key).to_vec();

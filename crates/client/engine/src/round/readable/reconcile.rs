@@ -155,9 +155,10 @@ impl<'a> ListedZone<'a> {
         }
 
         let listed = self.listing.addresses(record.name());
+        let entries = self.zone.rrset_adapter().map(|adapter| adapter.provider_entries(&event.key));
         Some(OtherAddresses {
-            values: other_addresses::in_listing(record, event, &listed)?,
             can_be_marked: self.zone.has_attribute(AttributeKind::Comment),
+            ..other_addresses::in_listing(record, event, &listed, entries.unwrap_or_default())?
         })
     }
 

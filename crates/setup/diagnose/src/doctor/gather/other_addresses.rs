@@ -4,11 +4,13 @@
 use crate::findings::Finding;
 use crate::findings::FindingSubject::Record;
 use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_edit::name_answer::read_from_dns;
 use dynflare_edit::{lookup, unconfigured};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_provider::Adapter;
 use dynflare_provider::push::OmittedFamily;
 use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::address_notes::text::describe_other_family;
@@ -41,9 +43,13 @@ pub(super) async fn check(
         unconfigured::read(&keys, events, settings, adapters),
     );
 
-    let notes = address_notes::find(&state, Some(settings), &looked_up);
+    let mut notes = address_notes::find(&state, Some(settings), &looked_up);
+    notes.extend(entry_notes(&keys, settings, adapters, cleaner));
+
+    // The warning about a skipped family only names ordinary records.
     let warned: BTreeSet<_> = skipped.iter().map(|(_, event)| event.identity()).collect();
-    for group in NoteGroup::all(notes.iter().filter(|note| !warned.contains(&note.record))) {
+    let is_new = |note: &&AddressNote| !warned.contains(&note.record) || note.term.is_some();
+    for group in NoteGroup::all(notes.iter().filter(is_new)) {
         let note = group.first();
         let finding = Finding::prominent_note(Record, cleaner.clean(&group.message()));
         let mut hint = note.hint.clone();
@@ -62,6 +68,26 @@ pub(super) async fn check(
     let remembered = address_notes::find(&state, Some(settings), &LookedUpRecords::new());
     findings.extend(outdated_notes(&remembered, &notes, settings));
     findings
+}
+
+/// The notes about the templates and forwardings that the reads of these records have shown.
+fn entry_notes(
+    keys: &BTreeSet<AccountRrSetKey>,
+    settings: &Settings,
+    adapters: &OpenAdapters,
+    cleaner: &Cleaner,
+) -> Vec<AddressNote> {
+    let network = dynflare_round_setup::network(settings);
+
+    let mut notes = Vec::new();
+    for key in keys {
+        if let Some(Adapter::RrSets(adapter)) = adapters.get(settings, &key.account, None, &network)
+        {
+            let entries = adapter.provider_entries(&key.key);
+            notes.extend(address_notes::of_provider_entries(key, &entries, cleaner));
+        }
+    }
+    notes
 }
 
 /// Warns about the values of a family that this machine lacks. Some visitors use them, which the
