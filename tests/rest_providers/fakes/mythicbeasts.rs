@@ -1,8 +1,10 @@
 //! Mythic Beasts, based on <https://www.mythic-beasts.com/support/api/dnsv2> and
 //! `recorded/mythicbeasts.toml`.
 
+use crate::commands::{ADDRESS, User};
 use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
+use crate::running_fake::RunningFake;
 use crate::store::{FakeRecord, Store, absolute, relative};
 use serde_json::{Value, json};
 
@@ -119,4 +121,52 @@ impl Fake for MythicBeasts {
             _ => error(400, "Bad request"),
         }
     }
+}
+
+const TEMPLATE_ADDRESSES: [(&str, &str); 2] = [("A", "192.0.2.111"), ("AAAA", "2001:db8:82::6:1")];
+
+/// A domain with the template for web hosting. The tests of dns-lexicon have recorded such a listing
+/// on 19 March 2021, with other addresses.
+async fn user_with_template() -> User {
+    let fill = |store: &mut Store| {
+        for name in ["example.org", "www.example.org"] {
+            for (rtype, value) in TEMPLATE_ADDRESSES {
+                store.insert(FakeRecord {
+                    name: name.to_owned(),
+                    rtype: rtype.to_owned(),
+                    is_foreign: true,
+                    ..FakeRecord::address(value)
+                });
+            }
+        }
+    };
+    User::at(&MythicBeasts, RunningFake::filled(&MythicBeasts, fill).await)
+}
+
+#[dynflare_testkit::test]
+async fn names_the_addresses_of_a_template_in_both_ip_versions() {
+    let user = user_with_template().await;
+    user.configure(&["mythicbeasts:example.org:A:home"], "confirm = false");
+
+    for command in ["add mythicbeasts:example.org:A+AAAA:www --yes", "plan", "status", "doctor"] {
+        let report = user.run(command).await;
+        for (_, address) in TEMPLATE_ADDRESSES {
+            report.assert_shows(&format!("www.example.org also has the IP address {address},"));
+        }
+        report.assert_shows("change the domain's DNS template at Mythic Beasts");
+        report.assert_lacks("home.example.org also has");
+        user.run("update").await.assert_success();
+    }
+    assert_eq!(user.world.values("www.example.org", "A"), ["192.0.2.111", ADDRESS]);
+}
+
+#[dynflare_testkit::test]
+async fn doctor_finds_the_ipv6_address_of_a_template_if_only_ipv4_is_configured() {
+    let user = user_with_template().await;
+    user.configure(&["mythicbeasts:example.org:A:www"], "confirm = false");
+
+    user.run("doctor").await.assert_shows(
+        "also has the IP address 2001:db8:82::6:1, which Dynflare does not update; visitors with \
+         IPv6 are sent there",
+    );
 }

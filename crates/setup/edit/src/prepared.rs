@@ -3,6 +3,7 @@
 
 mod outcomes;
 mod round;
+mod silent_ipv6;
 
 use crate::EditError;
 use crate::deletion::DeletionRequest;
@@ -81,6 +82,8 @@ pub struct PreparedEdit {
     /// A round that has planned the current draft. The next [plan](Self::plan) uses it instead of
     /// asking the providers again.
     planned: Option<Vec<RecordEvent>>,
+    /// The lookups of an IPv6 address that later rounds do not wait for again.
+    silent_ipv6: silent_ipv6::SilentIpv6,
 }
 
 /// What the user has asked for one record.

@@ -1,7 +1,11 @@
 //! The machine has an IPv6 address, but packets over IPv6 are lost.
 
 use super::{DaemonNetwork, PROVIDER, SOURCES, v4, v6};
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabHost, NetworkLab, PacketAction};
+use std::future::ready;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 const API: &str = "api.example.com";
 
@@ -43,4 +47,33 @@ async fn lost_ipv6_packets_delay_the_daemon_by_less_than_a_second() {
         }
     }
     panic!("the IPv6 attempt took longer than a second; packets: {packets:?}");
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn add_only_looks_for_a_missing_ipv6_address_once() {
+    let Some(world) = DaemonNetwork::new() else { return };
+    let lab = &world.lab;
+    let names = SOURCES.map(|source| format!("www.source{source}.example"));
+    let addresses = [SOURCES.map(v4), SOURCES.map(v6)].concat();
+    let hosts = names.iter().cycle().zip(&addresses).map(|(name, ip)| (name.as_str(), ip.as_str()));
+    lab.hosts(LabHost::HOME, &hosts.collect::<Vec<_>>());
+
+    // Errors stand in for lost packets, because they can be counted and take no time.
+    let requests = Arc::new(AtomicUsize::new(0));
+    let _servers = SOURCES.map(|source| {
+        let requests = Arc::clone(&requests);
+        let fail = handler(move |_| {
+            requests.fetch_add(1, Ordering::Relaxed);
+            ready(reply(503, ""))
+        });
+        TestHttpServer::http_on(
+            lab.listen(LabHost::INTERNET, &format!("[{}]:80", v6(source))),
+            fail,
+        )
+    });
+
+    let config = world.config(names.each_ref().map(String::as_str), &v4(PROVIDER));
+    world.command(&["add", "cloudflare:example.com:A+AAAA:nas", "--yes"], &config, 0);
+    assert_eq!(world.fake.contents("example.com", "nas.example.com", "A"), ["203.0.113.5"]);
+    assert_eq!(requests.load(Ordering::Relaxed), SOURCES.len());
 }

@@ -73,7 +73,7 @@ impl PreparedEdit {
     }
 
     /// The notes about further values of added names. The other family of a name is a
-    /// [concern](crate::concerns) instead.
+    /// [concern](crate::concerns) instead, unless it comes from an entry such as a template.
     pub(crate) fn address_notes(
         &self,
         events: &[RecordEvent],
@@ -86,7 +86,7 @@ impl PreparedEdit {
         let mut seen = SavedState::default();
         address_notes::saving::note_events(&mut seen, events, settings, &settings.cleaner());
         let mut notes = address_notes::find(&seen, None, &LookedUpRecords::new());
-        notes.retain(|note| note.kind == AddressNoteKind::Unmanaged);
+        notes.retain(|note| note.kind == AddressNoteKind::Unmanaged || note.term.is_some());
         notes
     }
 

@@ -19,6 +19,7 @@ impl PreparedEdit {
         settings: &Settings,
     ) -> Result<Vec<RecordEvent>, EditError> {
         let events = self.plan_round(settings).await?;
+        self.silent_ipv6.note(&events);
         self.planned = Some(events.clone());
         Ok(events)
     }
@@ -29,10 +30,13 @@ impl PreparedEdit {
         &mut self,
         settings: &Settings,
     ) -> Result<Vec<RecordEvent>, EditError> {
-        match self.planned.take() {
-            Some(events) => Ok(events),
-            None => self.plan_round(settings).await,
+        if let Some(events) = self.planned.take() {
+            return Ok(events);
         }
+
+        let events = self.plan_round(settings).await?;
+        self.silent_ipv6.note(&events);
+        Ok(events)
     }
 
     /// Plans the records of this change with a copy of the saved state.
@@ -70,7 +74,7 @@ impl PreparedEdit {
         Arc::make_mut(&mut round.credential_sources)
             .retain(|account, _| !self.has_new_credentials(account));
 
-        let mut events = round.run().await.records;
+        let mut events = round.run_reusing(self.silent_ipv6.recent()).await.records;
         replace_retries_with_hints(&mut events);
         events
     }
