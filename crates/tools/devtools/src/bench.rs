@@ -8,6 +8,7 @@ mod cluster;
 mod daemon;
 mod dns;
 mod home;
+mod lab_home;
 mod lookup_services;
 mod name_servers;
 mod page;
@@ -16,6 +17,7 @@ mod reaction;
 mod scale;
 mod servers;
 pub(crate) mod soak;
+mod traffic;
 
 pub(crate) use child::measure_for_parent;
 use child::{DurationStats, RunMeasurement};
@@ -125,7 +127,8 @@ const LOCAL_CASES: [BenchCase; 2] = [
 pub(crate) fn run() -> Result<(), String> {
     let program = build(root()?)?;
     name_servers::run_in_lab(&["measure-runs", &program.display().to_string(), "update"])?;
-    home(&program)
+    home(&program)?;
+    traffic(&program)
 }
 
 /// Measures single runs on the host of the lab, prints the figures and writes the page.
@@ -137,10 +140,14 @@ pub(crate) fn update_single_runs(program: &str) -> Result<(), String> {
     page::update(&root()?.join("docs/performance.md"), &page::rows(&remote, &local, size))
 }
 
-/// Measures with an existing program what visitors see and how much traffic it causes, and updates
-/// the page.
+/// Measures with an existing program what visitors see, and updates the page.
 pub(crate) fn home(program: &Path) -> Result<(), String> {
-    page::update(&root()?.join("docs/performance.md"), &home::measure(program)?)
+    page::update(&root()?.join("docs/performance.md"), &[home::measure(program)?])
+}
+
+/// Measures how much traffic an existing program causes, and updates the page.
+pub(crate) fn traffic(program: &Path) -> Result<(), String> {
+    page::update(&root()?.join("docs/performance.md"), &traffic::measure(program)?)
 }
 
 /// Measures an existing program and prints the figures.

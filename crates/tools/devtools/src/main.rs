@@ -43,6 +43,7 @@ fn main() -> ExitCode {
             Ok(rounds) => bench::soak(program, rounds),
             Err(_) => Err(format!("invalid number of rounds `{rounds}`")),
         },
+        ["traffic", program] => bench::traffic(std::path::Path::new(program)),
         _ => Err("unknown task or arguments; run `cargo xtask` for a list".to_owned()),
     };
     match result {

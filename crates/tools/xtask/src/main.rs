@@ -44,9 +44,7 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   emulate PLATFORM
                   test the program for another processor with QEMU
   fuzz [SECONDS]  run every fuzz target for a minute, or for this many seconds
-  home PROGRAM    measure for an hour what visitors see and how much traffic the daemon causes, \
-      and update
-                  docs/performance.md
+  home PROGRAM    measure how soon visitors get a new address, and update docs/performance.md
   install         install what the system tests need
   live PROGRAM    check the default address services and Cloudflare on the Internet; with
                   LIVE_CLOUDFLARE_TOKEN and LIVE_CLOUDFLARE_NAME, also write a test record
@@ -85,6 +83,9 @@ const USAGE: &str = "usage: cargo xtask COMMAND
                       minute
   test            install what the tests need, and run all tests and checks, as CI does
   test quick      run the format check, the lints, and `cargo test`, which needs only Rust
+  traffic PROGRAM
+                  measure for an hour how much traffic the daemon causes, and update \
+                      docs/performance.md
 ";
 
 fn main() -> ExitCode {
@@ -96,7 +97,7 @@ fn main() -> ExitCode {
             &arguments,
         ),
         ["docs" | "live", ..] => run_program(&["--package", "devtools"], &arguments),
-        ["bench" | "cluster" | "dns" | "home" | "reaction" | "scale" | "soak", ..] => {
+        ["bench" | "cluster" | "dns" | "home" | "reaction" | "scale" | "soak" | "traffic", ..] => {
             run_program(&["--profile", "measure", "--package", "devtools"], &arguments)
         }
         ["build", platform] => cross::run(platform, cross::Size::Full),

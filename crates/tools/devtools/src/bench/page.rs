@@ -23,7 +23,7 @@ pub(super) struct PageRow {
 }
 
 /// What separates the cells of a row.
-const SEPARATOR: &str = " | ";
+pub(super) const SEPARATOR: &str = " | ";
 
 impl PageRow {
     pub(super) fn new(title: impl Into<String>, result: String) -> Self {
@@ -189,7 +189,7 @@ fn with_result(page: &str, row: &PageRow) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{REMOTE_CASES, dns, home, reaction, root, scale};
+    use super::super::{REMOTE_CASES, dns, home, reaction, root, scale, traffic};
     use super::{CPU_ROW, PageRow, SIZE_ROW, run_row, with_result, with_row};
     use std::collections::BTreeSet;
 
@@ -198,10 +198,10 @@ mod tests {
         let path = root().expect("the repository has a root").join("docs/performance.md");
         let page = std::fs::read_to_string(path).expect("the page exists");
         let runs = REMOTE_CASES.iter().map(|case| run_row(case.title));
-        let others = [CPU_ROW, SIZE_ROW]
+        let others = [CPU_ROW, SIZE_ROW, home::ROW]
             .into_iter()
             .chain(dns::ROWS)
-            .chain(home::ROWS)
+            .chain(traffic::CASES.map(|case| case.title))
             .chain(reaction::titles());
         for title in runs.chain(others.map(str::to_owned)) {
             let updated = with_result(&page, &PageRow::new(title.as_str(), "new".to_owned()));
