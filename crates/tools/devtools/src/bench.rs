@@ -12,6 +12,7 @@ mod lab_home;
 mod lookup_services;
 mod name_servers;
 mod page;
+mod previous_release;
 mod probe;
 mod reaction;
 mod scale;
@@ -31,9 +32,7 @@ use std::time::Duration;
 /// The simulated round trip of the distant servers.
 const ROUND_TRIP: Duration = Duration::from_millis(50);
 
-/// The targets for a single run.
-const CPU_LIMIT: Duration = Duration::from_millis(8);
-const SIZE_LIMIT: u64 = 15_000_000;
+/// The most API requests that a single run may send.
 const REQUEST_LIMIT: usize = 16;
 
 /// A case to measure.
@@ -41,7 +40,8 @@ struct BenchCase {
     title: &'static str,
     start: InitialRecords,
     records: BenchRecords,
-    /// The number of round trips that the protocols require.
+    /// The number of round trips that the protocols require. A first run without a change needs
+    /// three of them to look at DNS.
     floor: u32,
 }
 
@@ -68,7 +68,7 @@ const REMOTE_CASES: [BenchCase; 7] = [
         title: "one record, no change",
         start: InitialRecords::Correct,
         records: BenchRecords::One,
-        floor: 4,
+        floor: 7,
     },
     BenchCase {
         title: "one record, no change, repeated",
@@ -92,7 +92,7 @@ const REMOTE_CASES: [BenchCase; 7] = [
         title: "one record, `zone_id`, no change",
         start: InitialRecords::Correct,
         records: BenchRecords::OneWithZoneId,
-        floor: 3,
+        floor: 6,
     },
     BenchCase {
         title: "one record, `zone_id`, change",
@@ -107,6 +107,9 @@ const REMOTE_CASES: [BenchCase; 7] = [
         floor: 5,
     },
 ];
+
+/// How often each of the [`LOCAL_CASES`] is run.
+const LOCAL_RUNS: usize = 100;
 
 const LOCAL_CASES: [BenchCase; 2] = [
     BenchCase {
@@ -123,21 +126,23 @@ const LOCAL_CASES: [BenchCase; 2] = [
     },
 ];
 
-/// Builds the program, measures it, prints the figures and writes the page.
-pub(crate) fn run() -> Result<(), String> {
+/// Builds the program, measures it, prints the figures and writes the page. `previous` is the
+/// program of the previous release.
+pub(crate) fn run(previous: Option<&str>) -> Result<(), String> {
     let program = build(root()?)?;
     name_servers::run_in_lab(&["measure-runs", &program.display().to_string(), "update"])?;
+    compare_in_lab(&program.display().to_string(), previous)?;
     home(&program)?;
     traffic(&program)
 }
 
 /// Measures single runs on the host of the lab, prints the figures and writes the page.
 pub(crate) fn update_single_runs(program: &str) -> Result<(), String> {
-    let size = std::fs::metadata(program).map_err(|error| format!("{program}: {error}"))?.len();
-    let (probe, remote, local) = measured(Path::new(program))?;
-    println!("{}", page::section(&probe, &remote, &local, Some(size)));
-    println!("{}", blocked::section(Path::new(program))?);
-    page::update(&root()?.join("docs/performance.md"), &page::rows(&remote, &local, size))
+    let program = Path::new(program);
+    let (probe, remote, local) = measured(program)?;
+    println!("{}", page::section(&probe, &remote, &local));
+    println!("{}", blocked::section(program)?);
+    page::update(&root()?.join("docs/performance.md"), &page::rows(&remote, &local, size(program)?))
 }
 
 /// Measures with an existing program what visitors see, and updates the page.
@@ -151,14 +156,29 @@ pub(crate) fn traffic(program: &Path) -> Result<(), String> {
 }
 
 /// Measures an existing program and prints the figures.
-pub(crate) fn run_on(program: &str) -> Result<(), String> {
-    name_servers::run_in_lab(&["measure-runs", program])
+pub(crate) fn run_on(program: &str, previous: Option<&str>) -> Result<(), String> {
+    name_servers::run_in_lab(&["measure-runs", program])?;
+    compare_in_lab(program, previous)
+}
+
+fn compare_in_lab(program: &str, previous: Option<&str>) -> Result<(), String> {
+    let Some(previous) = previous else {
+        println!("\nTo check the CPU time and the size, add `--previous` with the last release.");
+        return Ok(());
+    };
+    name_servers::run_in_lab(&["compare-runs", program, previous])
+}
+
+/// Compares a program with the previous release on the host of the lab, and prints the figures.
+pub(crate) fn print_comparison(program: &str, previous: &str) -> Result<(), String> {
+    println!("\n{}", previous_release::section(Path::new(program), Path::new(previous))?);
+    Ok(())
 }
 
 /// Measures single runs on the host of the lab, and prints the figures.
 pub(crate) fn print_single_runs(program: &str) -> Result<(), String> {
     let (probe, remote, local) = measured(Path::new(program))?;
-    println!("{}", page::section(&probe, &remote, &local, None));
+    println!("{}", page::section(&probe, &remote, &local));
     println!("{}", blocked::section(Path::new(program))?);
     Ok(())
 }
@@ -202,6 +222,11 @@ pub(crate) fn soak(program: &str, rounds: u32) -> Result<(), String> {
     Ok(())
 }
 
+fn size(program: &Path) -> Result<u64, String> {
+    let metadata = std::fs::metadata(program);
+    Ok(metadata.map_err(|error| format!("{}: {error}", program.display()))?.len())
+}
+
 fn root() -> Result<&'static Path, String> {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .ancestors()
@@ -216,8 +241,13 @@ fn measured(
     let probe = runtime()?.block_on(Box::pin(probe::measure(ROUND_TRIP)))?;
     let remote =
         runtime()?.block_on(measure(program, ROUND_TRIP, Reachable::All, &REMOTE_CASES, 25))?;
-    let local =
-        runtime()?.block_on(measure(program, Duration::ZERO, Reachable::All, &LOCAL_CASES, 100))?;
+    let local = runtime()?.block_on(measure(
+        program,
+        Duration::ZERO,
+        Reachable::All,
+        &LOCAL_CASES,
+        LOCAL_RUNS,
+    ))?;
     Ok((probe, remote, local))
 }
 
@@ -279,9 +309,10 @@ async fn measure(
 
 fn outcome(case: &BenchCase, away: Duration) -> BenchOutcome {
     let floor = away * case.floor;
+    // Leaves time for the program's own work, but not for that and another round trip.
     let limit = match case.records {
-        BenchRecords::One | BenchRecords::OneWithZoneId => floor.mul_f64(1.1),
-        BenchRecords::Hundred => floor.mul_f64(1.2),
+        BenchRecords::One | BenchRecords::OneWithZoneId => floor + away,
+        BenchRecords::Hundred => floor + away.mul_f64(1.5),
     };
     BenchOutcome { title: case.title, runs: Vec::new(), requests: 0, lookups: 0, floor, limit }
 }

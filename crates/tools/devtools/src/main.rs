@@ -16,8 +16,10 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let result = match arguments.as_slice() {
-        ["bench"] => bench::run(),
-        ["bench", program] => bench::run_on(program),
+        ["bench"] => bench::run(None),
+        ["bench", "--previous", previous] => bench::run(Some(previous)),
+        ["bench", program] => bench::run_on(program, None),
+        ["bench", program, "--previous", previous] => bench::run_on(program, Some(previous)),
         ["cluster", program] => bench::cluster(program),
         ["dns"] => bench::dns(),
         ["docs"] => docs::run(docs::DocsMode::Write),
@@ -35,6 +37,7 @@ fn main() -> ExitCode {
         // `bench` starts this process in the lab.
         ["measure-runs", program] => bench::print_single_runs(program),
         ["measure-runs", program, "update"] => bench::update_single_runs(program),
+        ["compare-runs", program, previous] => bench::print_comparison(program, previous),
         ["reaction", program] => bench::react(program),
         ["scale", program] => bench::scale(program, ""),
         ["scale", program, filter] => bench::scale(program, filter),

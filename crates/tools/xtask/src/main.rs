@@ -30,6 +30,9 @@ const USAGE: &str = "usage: cargo xtask COMMAND
 
   bench           build and measure the program, and update docs/performance.md
   bench PROGRAM   measure an existing program and print the figures
+  bench [PROGRAM] --previous OLD
+                  also compare the CPU time and the size with OLD, the program of the previous \
+                      release
   build PLATFORM [small]
                   build the static program for a processor with Linux, or the small program for \
                       routers; without a
@@ -46,8 +49,9 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   fuzz [SECONDS]  run every fuzz target for a minute, or for this many seconds
   home PROGRAM    measure how soon visitors get a new address, and update docs/performance.md
   install         install what the system tests need
-  live PROGRAM    check the default address services and Cloudflare on the Internet; with
-                  LIVE_CLOUDFLARE_TOKEN and LIVE_CLOUDFLARE_NAME, also write a test record
+  live PROGRAM    check the default IP lookup services, Cloudflare and the hosts of all providers
+                  on the Internet; with LIVE_CLOUDFLARE_TOKEN and LIVE_CLOUDFLARE_NAME, also
+                  write a test record
   package KIND PROGRAM DIRECTORY
                   package an existing program: deb, rpm, ipk (OpenWrt), image, or image-files \
                       (only the files of the

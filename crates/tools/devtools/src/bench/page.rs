@@ -3,7 +3,7 @@
 
 use crate::bench::child::DurationStats;
 use crate::bench::probe::Probe;
-use crate::bench::{BenchOutcome, CPU_LIMIT, REQUEST_LIMIT, ROUND_TRIP, SIZE_LIMIT};
+use crate::bench::{BenchOutcome, REQUEST_LIMIT, ROUND_TRIP};
 use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Duration;
@@ -51,12 +51,7 @@ fn run_row(title: &str) -> String {
     format!("Single run, {title}")
 }
 
-pub(super) fn section(
-    probe: &Probe,
-    remote: &[BenchOutcome],
-    local: &[BenchOutcome],
-    size: Option<u64>,
-) -> String {
+pub(super) fn section(probe: &Probe, remote: &[BenchOutcome], local: &[BenchOutcome]) -> String {
     let mut text = format!("Measured on {}.\n\n", machine());
     let r = ROUND_TRIP.as_millis();
     line(&mut text, &format!("### Time, with every server {r} ms away\n"));
@@ -97,22 +92,12 @@ pub(super) fn section(
         line(&mut text, &format!("| {title} | {cells} |"));
     }
     line(&mut text, "\n### CPU time, with every server on this machine\n");
-    line(&mut text, "| case | target | median | least | 9 in 10 below | |");
-    line(&mut text, "|---|--:|--:|--:|--:|---|");
+    line(&mut text, "| case | median | least | 9 in 10 below |");
+    line(&mut text, "|---|--:|--:|--:|");
     for outcome in local {
         let DurationStats { least, median, p90 } = outcome.cpu();
-        let cells = [CPU_LIMIT, median, least, p90].map(fine).join(" | ");
-        line(
-            &mut text,
-            &format!("| {} | {cells} | {} |", outcome.title, verdict(median <= CPU_LIMIT)),
-        );
-    }
-    if let Some(size) = size {
-        let verdict = verdict(size <= SIZE_LIMIT);
-        line(
-            &mut text,
-            &format!("\nThe program has {size} bytes (target {SIZE_LIMIT}: {verdict})."),
-        );
+        let cells = [median, least, p90].map(fine).join(" | ");
+        line(&mut text, &format!("| {} | {cells} |", outcome.title));
     }
     text
 }
@@ -129,7 +114,7 @@ pub(super) fn milliseconds(duration: Duration) -> String {
     format!("{:.0} ms", duration.as_secs_f64() * 1e3)
 }
 
-fn fine(duration: Duration) -> String {
+pub(super) fn fine(duration: Duration) -> String {
     format!("{:.1} ms", duration.as_secs_f64() * 1e3)
 }
 

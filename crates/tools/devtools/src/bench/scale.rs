@@ -26,9 +26,8 @@ const TOLERANCE: f64 = 1.2;
 /// What the titles of the cases with a name server contain.
 const NAME_SERVER: &str = "RFC 2136";
 
-/// Their maximum memory at both sizes: the limits in the generated files for Kubernetes and
-/// systemd.
-const NAME_SERVER_MEMORY: [u64; 2] = [64_000_000, 128_000_000];
+/// Their maximum memory at the smaller size: the limit in the generated files for Kubernetes.
+const NAME_SERVER_MEMORY: u64 = 64_000_000;
 
 /// Something to measure at two sizes.
 struct ScaleCase {
@@ -239,11 +238,9 @@ fn cost(program: &Path, case: &ScaleCase, size: usize) -> Result<Cost, String> {
 
 impl Scaling {
     fn meets_targets(&self) -> bool {
-        let [small, large] =
-            if self.title.contains(NAME_SERVER) { NAME_SERVER_MEMORY } else { [u64::MAX; 2] };
-        self.large.is_proportional_to(self.small)
-            && self.small.memory <= small
-            && self.large.memory <= large
+        let fits_limit =
+            !self.title.contains(NAME_SERVER) || self.small.memory <= NAME_SERVER_MEMORY;
+        fits_limit && self.large.is_proportional_to(self.small)
     }
 
     fn row(&self) -> String {

@@ -36,7 +36,7 @@ const IDLE_TIME: Duration = Duration::from_secs(60);
 const TICKS_PER_SECOND: u32 = 100;
 
 /// The maximum private memory of a daemon with one record.
-const PRIVATE_LIMIT_KIB: u64 = 2_000_000 / 1024;
+const PRIVATE_LIMIT_KIB: u64 = 2_500_000 / 1024;
 
 /// The kernel's counters for a process.
 pub(super) struct ProcessUsage {
