@@ -2,6 +2,7 @@
 //! `Containerfile`, and uses its default sources and Cloudflare's address.
 
 mod pasted_commands;
+mod reverse_proxies;
 
 use crate::support::program::BINARY;
 use dynflare_source::SOURCES;
@@ -18,7 +19,6 @@ use std::time::{Duration, Instant};
 
 const GUIDE: &str = include_str!("../../../docs/guide/containers.md");
 const SERVICES_GUIDE: &str = include_str!("../../../docs/guide/services.md");
-const NAS_GUIDE: &str = include_str!("../../../docs/guide/raspberry-pi.md");
 const README: &str = include_str!("../../../README.md");
 const GENERATED: &str = include_str!("../../../etc/container/compose.yaml");
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
@@ -380,7 +380,7 @@ async fn a_start_on_a_nas_works_or_its_first_lines_say_what_to_do() {
     for (owner, name) in [("99:100", "unraid"), ("568:568", "truenas")] {
         docker.succeed(&format!("docker compose down; rm -r data; mkdir data; chown {owner} data"));
         let setting = advice(&with_folder(recommended()), "set");
-        assert!(NAS_GUIDE.contains(&setting), "{setting}");
+        assert!(GUIDE.contains(&setting), "{setting}");
         host.up(&with_line(with_folder(recommended()), &setting));
         host.add_on_page(name);
     }

@@ -289,7 +289,7 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         Some(("tests/system/service/packages.rs", "rpm")),
     ),
     (
-        "docs/guide/installation.md",
+        "docs/guide/",
         "docker build --tag dynflare --file etc/container/Containerfile .$",
         "it needs Docker",
         Some((

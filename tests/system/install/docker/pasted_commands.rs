@@ -269,6 +269,8 @@ fn migrate(host: &Host, old_file: &str, names: &str) {
     let log = docker.wait_for(span(MIGRATION_GUIDE, "docker logs"), "up to date");
     assert!(!log.contains("not up to date") && !log.contains("warning"), "{log}");
 
+    paste(span(MIGRATION_GUIDE, "docker compose kill"));
+    assert_eq!(docker.succeed("docker ps --format '{{.Names}}'"), "dynflare\n");
     paste(span(MIGRATION_GUIDE, "docker compose rm"));
     docker.write("docker-compose.yml", &printed);
     assert_eq!(docker.succeed("docker ps --all --format '{{.Names}}'"), "dynflare\n");

@@ -1,0 +1,93 @@
+//! The web UI behind a reverse proxy in Docker's own network, set up as in the guide.
+
+use super::{GUIDE, HOME, Host, block, env_with_password, recommended};
+use dynflare_testkit::requirements::{downloaded, installed};
+use std::path::Path;
+
+const WEB_UI_GUIDE: &str = include_str!("../../../../docs/guide/status-page.md");
+
+/// The hostname of the web UI, and the address of the Docker host, in the guide.
+const NAME: &str = "dynflare.example.org";
+const EXAMPLE_ADDRESS: &str = "192.168.1.10";
+
+/// The address from which [`Host::request`] connects.
+const VISITOR: &str = "192.168.77.1";
+
+const PROXIES: &str = "services:
+  traefik:
+    image: proxy
+    command: [/traefik, --entrypoints.web.address=:443, --providers.file.directory=/conf/traefik]
+    ports: [\"443:443\"]
+    volumes: [\"./conf:/conf:ro\", \"TRAEFIK:/traefik:ro\"]
+  nginx:
+    image: proxy
+    command: [/nginx, -e, stderr, -c, /conf/nginx.conf]
+    ports: [\"80:80\"]
+    volumes: [\"./conf:/conf:ro\", \"/usr/sbin/nginx:/nginx:ro\"]
+";
+
+/// Sends the same headers as a proxy host of Nginx Proxy Manager.
+const NGINX: &str = "daemon off; master_process off; user root root; pid /nginx.pid; events {}
+http {
+    access_log off;
+    server {
+        listen 80;
+        location / {
+            proxy_http_version 1.1;
+            proxy_set_header Host $host;
+            proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
+            proxy_set_header X-Forwarded-Proto $scheme;
+            proxy_set_header X-Forwarded-Scheme $scheme;
+            proxy_set_header X-Real-IP $remote_addr;
+            proxy_pass http://192.168.1.10:9153;
+        }
+    }
+}
+";
+
+/// Starts Dynflare as in the guide, with these lines in `.env`.
+fn start_dynflare(host: &Host, lines: &str) {
+    host.docker.write(".env", &format!("{}{lines}", env_with_password(GUIDE)));
+    host.up(&recommended().replace("    environment:\n", "    env_file: .env\n    environment:\n"));
+    host.wait_for_log("web UI at");
+}
+
+fn start_proxies(host: &Host, traefik: &Path) {
+    let docker = &host.docker;
+    docker.copy_libraries(Path::new("/usr/sbin/nginx"), "proxy");
+    docker.write("proxy/etc/passwd", "root:x:0:0::/:/bin/sh\n");
+    docker.write("proxy/etc/group", "root:x:0:\n");
+    docker.succeed("mkdir -p proxy/var/lib/nginx");
+    docker.import("proxy", "proxy", "sh");
+
+    let route = block(WEB_UI_GUIDE, "loadBalancer");
+    docker.write("proxies/conf/traefik/dynflare.yaml", &route.replace(EXAMPLE_ADDRESS, HOME));
+    docker.write("proxies/conf/nginx.conf", &NGINX.replace(EXAMPLE_ADDRESS, HOME));
+    docker.write("proxies/compose.yaml", &PROXIES.replace("TRAEFIK", &traefik.to_string_lossy()));
+    docker.succeed("cd proxies && docker compose up --detach");
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn a_login_through_traefik_or_nginx_counts_for_the_visitor_and_not_for_the_proxy() {
+    let Some(servers) = downloaded("web-servers").filter(|_| installed(&["nginx"])) else { return };
+    let Some(host) = Host::with_root_engine() else { return };
+    start_dynflare(&host, &block(WEB_UI_GUIDE, "DYNFLARE_LISTEN_PROXIES="));
+    start_proxies(&host, &servers.join("bin/traefik"));
+
+    let destination = format!("::{HOME}:");
+    // Without a certificate resolver, Traefik signs its own certificate.
+    let options = ["--connect-to", &destination, "--insecure"];
+    for (earlier_logins, scheme) in ["https", "http"].into_iter().enumerate() {
+        let url = format!("{scheme}://{NAME}/login");
+        let has_started = async || host.request(&url, &options).contains("Dynflare");
+        dynflare_testkit::harness::wait_until("the proxy answers", has_started).await;
+
+        let login = [&options[..], &["--data", "password=correct-horse"]].concat();
+        let page = host.request(&url, &login);
+        assert!(page.contains("name=\"form_token\""), "{page}");
+
+        let log = host.wait_for_log("page: login from");
+        let logins = log.matches(&format!("page: login from {VISITOR}\n")).count();
+        assert_eq!(logins, earlier_logins + 1, "{log}");
+    }
+}
