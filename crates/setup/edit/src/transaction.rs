@@ -88,6 +88,8 @@ struct Transaction<'t> {
     progress: SavingProgress,
     /// Whether the daemon had rejected the configuration before this change.
     was_rejected: bool,
+    /// Whether a file gets a new content, so that a daemon loads it and checks the records.
+    changes_files: bool,
     /// What may have been written at the providers.
     dns_changes: Vec<DnsChange>,
     events: Vec<RecordEvent>,
@@ -199,6 +201,9 @@ impl<'t> Transaction<'t> {
             files: StagedFiles::default(),
             progress: SavingProgress::NotSaved,
             was_rejected: false,
+            changes_files: edit.draft.files().iter().any(|file| {
+                std::fs::read(&file.path).ok().is_none_or(|content| content != file.content)
+            }),
             dns_changes: Vec::new(),
             events: Vec::new(),
             result: TaskResult { notes, ..TaskResult::default() },

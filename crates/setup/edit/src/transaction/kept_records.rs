@@ -8,6 +8,7 @@ use crate::{EditError, dropped_families};
 use dynflare_command::kick::send_kick;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{KeptRecord, RecordJob, SavedState};
+use dynflare_engine::event::RecordEvent;
 use dynflare_engine::state_file::StateFileWarning;
 use dynflare_net::error::os_error_text;
 use dynflare_report::address_notes::saving::kept_record;
@@ -66,14 +67,22 @@ impl Transaction<'_> {
         }
     }
 
-    /// Lets a daemon read what it has not seen with a new configuration. Its notes would otherwise
-    /// only change with the next check.
+    /// Lets a daemon read what it has not seen with a new configuration. Its status would
+    /// otherwise only change with the next check.
     pub(super) async fn show_choice_to_daemon(&self) {
         let has_choice = self.edit.removes_records() || !self.edit.kept_families.is_empty();
         let has_new_note = self.edit.removed.iter().any(|key| self.state.lock().is_dropped(key));
-        let has_news = has_new_note || (has_choice && !self.edit.draft.has_changes());
+        let has_note = has_new_note || (has_choice && !self.edit.draft.has_changes());
 
-        if has_news && let Some(folder) = &self.settings.state_dir.value {
+        // For example, the user has repaired a token at the provider, and pasted the same one again.
+        let was_failing = |event: &RecordEvent| {
+            self.state_before.troubles.of(&event.account_rrset_key()).is_some()
+        };
+        let has_repair = !self.changes_files && self.events.iter().any(was_failing);
+
+        if (has_note || has_repair)
+            && let Some(folder) = &self.settings.state_dir.value
+        {
             // Often, no daemon is running.
             send_kick(folder).await.ok();
         }
