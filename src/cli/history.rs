@@ -213,6 +213,7 @@ fn brief_sentence(event: &HistoryEvent) -> String {
         HistoryEventDetails::Failing { cause, .. } => format!("failed: {cause}"),
         details => details.sentence(event.at),
     };
+    let text = text + &HistoryEvent::outdated_clause([event], event.at);
     match &event.record {
         Some(record) => format!("{}: {text}", record.name_and_type()),
         None => text,

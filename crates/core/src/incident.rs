@@ -101,6 +101,20 @@ impl From<Incident> for TrackedIncident {
     }
 }
 
+/// What the last check has found out about the values of a failing record.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+pub struct SavedImpact {
+    /// What the reports say about an A or AAAA record.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub impact: Option<FailureImpact>,
+    /// Since when the record has lacked its values, if `impact` does not say that. In seconds since
+    /// 1970-01-01 UTC.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub probably_outdated_since: Option<u64>,
+}
+
 /// An entry with the fields that [`IncidentEntry`] cannot get, because it is released.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
@@ -114,9 +128,12 @@ pub(crate) struct SavedIncident {
     /// The cause of the incident, if only the last attempt has failed for another reason.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     main_cause: Option<String>,
-    /// What the last check has found out about an A or AAAA record.
+    #[cfg_attr(feature = "serde", serde(flatten))]
+    effect: SavedImpact,
+    /// Whether an alarm was sent while the record was outdated. Versions before 0.13 do not save
+    /// this.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    impact: Option<FailureImpact>,
+    has_reported_outdated: Option<bool>,
     /// Whether a task has updated the record since. A task sends no notifications, so the incident
     /// stays until the next check has reported its end.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
@@ -129,9 +146,27 @@ impl From<IncidentEntry> for SavedIncident {
             entry,
             is_known_as_temporary: false,
             main_cause: None,
-            impact: None,
+            effect: SavedImpact::default(),
+            has_reported_outdated: None,
             is_repaired: false,
         }
+    }
+}
+
+impl SavedIncident {
+    /// Whether an alarm was sent while the record was outdated. An upgrade must not repeat an
+    /// alarm, so a wrong address that an earlier version has saved counts as reported. `None` until
+    /// the impact of such an incident is known.
+    fn reported_outdated(&self) -> Option<bool> {
+        if self.entry.incident.known == SentNotification::Nothing {
+            return None;
+        }
+
+        self.has_reported_outdated.or(match self.effect.impact {
+            Some(FailureImpact::WrongAddress { .. }) => Some(true),
+            Some(FailureImpact::RightAddress) => Some(false),
+            Some(FailureImpact::Unknown) | None => None,
+        })
     }
 }
 
@@ -206,23 +241,58 @@ impl Incidents {
             if is_new_cause && !needs_user { self.main_cause(key).map(String::from) } else { None };
 
         let entry = IncidentEntry { incident, last: now, cause: cause.into() };
-        let impact = self.impact(key);
-        let saved = SavedIncident { is_known_as_temporary, main_cause, impact, ..entry.into() };
+        let saved = SavedIncident {
+            is_known_as_temporary,
+            main_cause,
+            effect: self.saved_impact(key),
+            has_reported_outdated: self.0.get(key).and_then(SavedIncident::reported_outdated),
+            ..entry.into()
+        };
         self.0.insert(key.clone(), saved);
     }
 
     /// Whether a failing record had the right address at its last check.
     #[doc(hidden)]
     pub fn impact(&self, key: &AccountRrSetKey) -> Option<FailureImpact> {
-        self.0.get(key)?.impact
+        self.saved_impact(key).impact
+    }
+
+    /// The same with all that the next process needs to know.
+    #[doc(hidden)]
+    pub fn saved_impact(&self, key: &AccountRrSetKey) -> SavedImpact {
+        self.0.get(key).map(|saved| saved.effect).unwrap_or_default()
     }
 
     /// Notes what a check has found out about a record that still fails.
     #[doc(hidden)]
     pub fn note_impact(&mut self, key: &AccountRrSetKey, impact: Option<FailureImpact>) {
+        self.note_saved_impact(key, SavedImpact { impact, probably_outdated_since: None });
+    }
+
+    /// The same with all that the next process needs to know.
+    #[doc(hidden)]
+    pub fn note_saved_impact(&mut self, key: &AccountRrSetKey, effect: SavedImpact) {
         if let Some(saved) = self.0.get_mut(key) {
-            saved.impact = impact;
+            saved.has_reported_outdated = saved.reported_outdated();
+            saved.effect = effect;
             saved.is_repaired = false;
+        }
+    }
+
+    /// Whether the user has received an alarm while the record was outdated. In doubt, they have.
+    #[doc(hidden)]
+    pub fn has_reported_outdated(&self, key: &AccountRrSetKey) -> bool {
+        self.0.get(key).is_some_and(|saved| {
+            saved.entry.incident.known != SentNotification::Nothing
+                && saved.reported_outdated() != Some(false)
+        })
+    }
+
+    /// Notes an alarm, with whether the record was outdated at this one or at an earlier one.
+    #[doc(hidden)]
+    pub fn note_alarm(&mut self, key: &AccountRrSetKey, was_outdated: bool) {
+        if let Some(saved) = self.0.get_mut(key) {
+            saved.has_reported_outdated = Some(was_outdated);
         }
     }
 
@@ -236,7 +306,7 @@ impl Incidents {
     #[doc(hidden)]
     pub fn note_repaired(&mut self, key: &AccountRrSetKey) {
         if let Some(saved) = self.0.get_mut(key) {
-            saved.impact = None;
+            saved.effect = SavedImpact::default();
             saved.is_repaired = true;
         }
     }
@@ -254,20 +324,20 @@ impl Incidents {
     /// Whether both contain the same notifications. Incidents without a notification are ignored.
     pub fn has_same_notifications(&self, other: &Self) -> bool {
         let [own, others] = [self, other].map(|incidents| {
-            let all = incidents
-                .all()
-                .map(|(key, IncidentEntry { incident, .. })| (key, incident.since, incident.known));
-            all.filter(|(_, _, known)| *known != SentNotification::Nothing)
+            let all = incidents.all().map(|(key, IncidentEntry { incident, .. })| {
+                (key, incident.since, incident.known, incidents.has_reported_outdated(key))
+            });
+            all.filter(|(_, _, known, _)| *known != SentNotification::Nothing)
         });
         own.eq(others)
     }
 
-    /// The records that are known to lack their address, each with the time since when.
-    pub(crate) fn wrong_addresses(
-        &self,
-    ) -> impl Iterator<Item = (&AccountRrSetKey, FailureImpact)> {
-        let impacts = self.0.iter().filter_map(|(key, saved)| Some((key, saved.impact?)));
-        impacts.filter(|(_, impact)| impact.is_wrong_address())
+    /// The records that lack their values, or probably do, each with the time since when.
+    pub(crate) fn wrong_addresses(&self) -> impl Iterator<Item = (&AccountRrSetKey, SavedImpact)> {
+        self.0.iter().map(|(key, saved)| (key, saved.effect)).filter(|(_, effect)| {
+            effect.impact.is_some_and(FailureImpact::is_wrong_address)
+                || effect.probably_outdated_since.is_some()
+        })
     }
 
     /// All incidents in order, for saving.

@@ -2,6 +2,7 @@
 
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, TOKEN};
+use crate::support::program::dynflare;
 use crate::support::scripted_status::{Played, ask, now};
 use crate::support::state::pass_time;
 use dynflare::daemon::trigger::Trigger;
@@ -106,7 +107,7 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
 }
 
 #[dynflare_testkit::test]
-async fn a_revoked_token_only_affects_visitors_once_the_address_changes() {
+async fn status_says_when_the_address_changes_while_the_token_is_revoked() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
     let records = ["cloudflare:example.org:A:home"];
@@ -121,12 +122,13 @@ async fn a_revoked_token_only_affects_visitors_once_the_address_changes() {
 
     daemon.lab.cloudflare.remove_token(TOKEN);
     daemon.asked(&["kick"]).await.exits(0);
-    daemon.shows("\nhome.example.org still has the right IP address, so its visitors").await;
+    daemon.shows("\nyour IP address is the same as at the last update").await;
 
     set_address(&daemon.lab, "203.0.113.9");
     daemon.asked(&["kick"]).await.exits(0);
-    let shown = daemon.shows("\nvisitors may not reach home.example.org: its IP address has").await;
-    assert!(!shown.contains("at least"), "the daemon has seen the change: {shown}");
+    daemon.shows("\nDynflare has been unable to publish your IP address").await;
+    let shown = daemon.asked(&["status", "--json"]).await.stdout;
+    assert!(!shown.contains("or_earlier"), "the daemon has seen the change: {shown}");
 
     let history = daemon.asked(&["history", "--json"]).await.stdout;
     assert_eq!(history.matches("\"is_correction\":true").count(), 1, "{history}");
@@ -151,8 +153,55 @@ async fn a_restart_keeps_the_time_since_when_the_address_is_wrong() {
     pass_time(&daemon.state, 3 * 60 * 60);
     daemon.again(&[]);
     daemon.shows("IPv4 203.0.113.8").await;
-    let shown = daemon.shows("\nvisitors may not reach home.example.org: ").await;
-    assert!(shown.contains("its IP address has been wrong for 3 hours\n"), "{shown}");
+    let shown = daemon.shows("\nDynflare has been unable to publish your IP address").await;
+    assert!(shown.contains("your IP address for 3 hours\n"), "{shown}");
+}
+
+#[dynflare_testkit::test]
+async fn the_log_and_the_history_say_when_the_address_changes_after_an_alarm() {
+    let mut daemon = Daemon::start(&[]).await;
+    daemon.says("created").await;
+    daemon.lab.cloudflare.remove_token(TOKEN);
+    daemon.asked(&["kick"]).await.exits(0);
+    let history = async |daemon: &Daemon| daemon.asked(&["history"]).await.stdout;
+    wait_for(async || history(&daemon).await, |shown| shown.contains(": failing for ")).await;
+
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+    daemon.asked(&["kick"]).await.exits(0);
+    let outdated = "; Dynflare has been unable to publish your IPv4 address";
+    daemon.process.warns(outdated).await;
+    let shown = wait_for(async || history(&daemon).await, |shown| shown.contains(outdated)).await;
+    assert_eq!(shown.matches(": failing for ").count(), 2, "{shown}");
+}
+
+#[dynflare_testkit::test]
+async fn the_same_token_ends_the_failure_once_it_works_again() {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    let config = lab.config("records = ['cloudflare:example.org:A:home']");
+    let config = lab.folder.file("dynflare.toml", &config);
+    let state = Daemon::state(&lab);
+    let command = |arguments: &[&str]| {
+        dynflare(arguments).env("DYNFLARE_CONFIG", &config).env("STATE_DIRECTORY", &state)
+    };
+    let token_file = lab.folder.file("pasted", TOKEN).display().to_string();
+    let login = ["login", "cloudflare", "--token-file", &token_file, "--yes"];
+    command(&login).run().await.exits(0);
+    let daemon = command(&["run"]).spawn();
+    daemon.logs("first check").await;
+
+    lab.cloudflare.remove_token(TOKEN);
+    command(&["kick"]).run().await.exits(0);
+    daemon.warns("2 times in a row").await;
+
+    lab.cloudflare.add_token(TOKEN, FakePermissions::all());
+    command(&login).run().await.exits(0);
+    daemon.says("up to date again").await;
+
+    // Its own next attempt would also have ended the failure, but minutes later.
+    let shown = command(&["status", "--json"]).run().await.stdout;
+    let status: serde_json::Value = serde_json::from_str(&shown).expect("one object");
+    assert_ne!(status["status"]["round"]["cause"], "retry", "{shown}");
 }
 
 #[dynflare_testkit::test]

@@ -99,6 +99,20 @@ async fn notifies_once_per_change_and_incident_and_pings_on_every_run() {
 }
 
 #[dynflare_testkit::test]
+async fn a_new_address_after_the_alarm_causes_one_more() {
+    let world = CronJob::new().await;
+    let alarm = ["/news/failing", "/ping/fail", "/ping/start"];
+    world.tells(TOKEN, 0).await;
+    assert_eq!(world.tells(REVOKED, 1).await, alarm);
+    assert_eq!(world.tells(REVOKED, 1).await, alarm[1..]);
+
+    world.says("203.0.113.8");
+    assert_eq!(world.tells(REVOKED, 1).await, alarm);
+    world.says("203.0.113.9");
+    assert_eq!(world.tells(REVOKED, 1).await, alarm[1..]);
+}
+
+#[dynflare_testkit::test]
 async fn notifies_about_each_record_if_many_fail_in_one_run() {
     let world = CronJob::new().await;
     let records: Vec<String> =
@@ -174,7 +188,7 @@ async fn history_shows_each_answer_that_led_to_an_incident() {
 }
 
 #[dynflare_testkit::test]
-async fn status_says_whether_failed_runs_affect_visitors() {
+async fn status_says_whether_failed_runs_leave_an_outdated_address() {
     let world = CronJob::new().await;
     let impact_after_run = async || {
         world.run("", REVOKED, &[]).await.exits(1);
@@ -185,21 +199,23 @@ async fn status_says_whether_failed_runs_affect_visitors() {
 
     // After the notification, runs that fail in the same way no longer replace the state file.
     for _ in 0..3 {
-        assert_eq!(
-            impact_after_run().await,
-            "home.example.org still had the right IP address at its last check"
-        );
+        assert_eq!(impact_after_run().await, "your IP address was the same as at the last update");
     }
 
     world.says("203.0.113.8");
-    assert!(impact_after_run().await.starts_with("visitors may not reach home.example.org: "));
+    assert!(impact_after_run().await.starts_with("Dynflare has been unable to publish your IP"));
 
     pass_time(&world.lab.folder.path().join("state"), 3 * 60 * 60);
     assert_eq!(
         impact_after_run().await,
-        "visitors may not reach home.example.org: its IP address has been wrong for at least \
-         3 hours"
+        "Dynflare has been unable to publish your IP address for at least 3 hours"
     );
+
+    // A run that cannot look up the address does not restart that time.
+    world.says("no address");
+    world.run("", REVOKED, &[]).await;
+    world.says("203.0.113.8");
+    assert!(impact_after_run().await.ends_with("for at least 3 hours"));
     let json = world.run("", TOKEN, &["status", "--json"]).await.exits(0);
     let status: serde_json::Value = serde_json::from_str(&json.stdout).expect("one object");
     assert_eq!(status["records"][0]["impact"]["result"], "wrong-address");
@@ -241,7 +257,7 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
     let lines: Vec<&str> = shown.stdout.lines().collect();
     assert!(lines[0].starts_with("1 hostname failing · last run "), "{shown:?}");
-    assert!(lines[1].starts_with("visitors may not reach home.example.org: "), "{shown:?}");
+    assert!(lines[1].starts_with("Dynflare has been unable to publish"), "{shown:?}");
     assert_eq!(lines[2], "error: cannot update home.example.org A at cloudflare");
     assert!(lines[3].starts_with("  cause: your Cloudflare token has expired"), "{shown:?}");
     assert!(lines[4].starts_with("  hint: replace the credentials"), "{shown:?}");

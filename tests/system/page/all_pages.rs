@@ -88,9 +88,14 @@ async fn every_page_fits_and_an_expired_token_has_its_button() {
         inspect_all_pages(browser, &format!("{names}-{width}-healthy"), width).await;
 
         home.lab.cloudflare.remove_token(ORG_TOKEN);
-        (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
         activate(browser, "Check now", "Last check").await;
         reload_until(browser, "Replace the credentials").await;
+        assert_eq!(browser.text(".banner.harmless .primary").await, ["Replace the credentials"]);
+        inspect(browser, &format!("pages-{names}-{width}-harmless"), width).await;
+
+        (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
+        activate(browser, "Check now", "Last check").await;
+        reload_until(browser, "Cannot publish your IP address").await;
         browser.reload().await;
         assert_eq!(browser.text("article.problem").await.len(), 1);
         inspect_all_pages(browser, &format!("{names}-{width}-failing"), width).await;

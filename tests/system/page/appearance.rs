@@ -88,8 +88,14 @@ async fn the_pictures_work_without_scripts_on_a_phone_and_in_the_dark() {
             let expected = match name {
                 "no-names" => "",
                 "first-day" => "The IP address has not changed. No problems reported",
-                "daily-changes" => "The IP address has changed 30 times. No problems reported",
-                _ => "IPv4 has changed 3 times, and IPv6 once. 3 problems reported",
+                "daily-changes" => {
+                    "The IP address has changed 30 times. The shade changes with each new address. \
+                     No problems reported"
+                }
+                _ => {
+                    "IPv4 has changed 3 times, and IPv6 once. The shade changes with each new \
+                      address. 3 problems reported"
+                }
             };
             assert_eq!(browser.text(".legend li").await.join(". "), expected, "{name}");
             assert_eq!(browser.reported_problems().await, json!([]));

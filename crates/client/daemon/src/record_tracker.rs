@@ -72,8 +72,6 @@ pub(super) struct RecordTracker {
     is_denied: bool,
     /// The end of its wait, unless the scheduler can end that earlier.
     pub(super) not_before: Option<u64>,
-    /// Since when the record lacks values that it should have, because their update fails.
-    outdated_since: Option<u64>,
     /// Whether the last attempt has failed, because the address could not be found or published.
     pub(super) delays_address: bool,
     pub(super) impact: ImpactTracker,
@@ -261,22 +259,12 @@ impl RecordTracker {
             // The saved values count until the provider has been read.
             self.status.values = state.published(&record_key).map(<[String]>::to_vec);
         }
-        self.impact.resume(state.troubles.impact(&record_key));
         self.saved = SavedWrite::of(state, &record_key);
         let was_read =
             event.knowledge_origin == KnowledgeOrigin::Provider && event.desired.is_some();
         self.status.read = if was_read { Some(now) } else { self.status.read.or(self.saved.at) };
 
-        let is_held =
-            event.outcome.is_not_agreed() && event.detections.iter().any(|report| report.is_held());
-        self.delays_address = self.status.condition() == RecordCondition::Failing
-            && !is_held
-            && !is_harmless_failure(event, state);
-        if lacks_values(event, state) {
-            self.outdated_since.get_or_insert(now);
-        } else if !self.status.condition().is_failure() {
-            self.outdated_since = None;
-        }
+        self.note_impact(event, state, now);
 
         let mut news = warnings::note_warnings(event, state, now, cleaner);
         self.note_left_name(event, state, cleaner);
@@ -307,9 +295,6 @@ impl RecordTracker {
         }
         self.details.clone_from(details);
 
-        let known_values = details.values.as_ref().or(self.status.values.as_ref());
-        self.impact.note(event, known_values.map_or(&[], Vec::as_slice), now);
-
         // A check that does not read the record keeps the earlier warnings.
         let known = explain_warnings(event, cleaner)
             .into_iter()
@@ -325,6 +310,32 @@ impl RecordTracker {
         news.into_iter()
             .map(|news| HistoryEvent::new(now, self.status.record.clone(), warning(news)))
             .collect()
+    }
+
+    /// Notes whether the record is outdated, and what follows from that for monitors.
+    fn note_impact(&mut self, event: &RecordEvent, state: &SavedState, now: u64) {
+        let key = event.account_rrset_key();
+        // The details have what was read last during this failure. They shorten long texts.
+        let read = state.details(&key).and_then(|details| details.values.as_deref());
+        let known_values = read.filter(|_| event.is_address()).or(state.published(&key));
+
+        self.impact.resume(state.troubles.saved_impact(&key));
+        self.impact.note(event, known_values, now);
+        if !self.status.condition().is_failure() {
+            self.impact.note_end_of_failure();
+        }
+
+        let is_held =
+            event.outcome.is_not_agreed() && event.detections.iter().any(|report| report.is_held());
+        self.delays_address = self.status.condition() == RecordCondition::Failing
+            && !is_held
+            && !self.is_harmless_failure(event);
+    }
+
+    /// Whether the last result is a temporary failure, and the record has the address anyway.
+    pub(super) fn is_harmless_failure(&self, last: &RecordEvent) -> bool {
+        last.outcome.severity() == OutcomeSeverity::FailedTemporarily
+            && self.impact.has_all_values()
     }
 
     /// Saves why the record is left alone, if it is.
@@ -361,14 +372,17 @@ impl RecordTracker {
     /// failed check.
     pub(super) fn healthy_until(&self) -> Option<u64> {
         // Waiting does not help against refused credentials.
-        if self.is_denied { Some(0) } else { Some(self.outdated_since? + PUBLICATION_TIME) }
+        if self.is_denied {
+            return Some(0);
+        }
+        Some(self.impact.first_outdated()?.saturating_add(PUBLICATION_TIME))
     }
 
     /// The event for the start of an incident. `details` receives its cause.
     pub(super) fn incident_event(
         &self,
         at: u64,
-        details: impl Fn(String) -> HistoryEventDetails,
+        details: impl FnOnce(String) -> HistoryEventDetails,
     ) -> HistoryEvent {
         let cause = self.status.cause.clone().unwrap_or_default();
         HistoryEvent {
@@ -432,39 +446,7 @@ fn has_values_of_earlier_source(event: &RecordEvent, state: &SavedState) -> bool
     event.entry.service.is_some() && !is_current && !published.is_empty()
 }
 
-/// What a record should have, and the values that it had when it was read, or else those of the
-/// last update.
-fn desired_and_current<'a>(
-    event: &'a RecordEvent,
-    state: &'a SavedState,
-) -> Option<(&'a DesiredRrSet, &'a [String])> {
-    let current = match &event.existing {
-        Some(existing) => &existing.values,
-        None => state.published(&event.account_rrset_key())?,
-    };
-    Some((event.desired.as_ref()?, current))
-}
-
 /// Whether the record has an incident of which the user was notified.
 pub(super) fn has_notified_incident(state: &SavedState, key: &AccountRrSetKey) -> bool {
     state.troubles.of(key).is_some_and(|entry| entry.incident.known != SentNotification::Nothing)
-}
-
-/// Whether a failure is temporary, and the record has the address.
-pub(super) fn is_harmless_failure(event: &RecordEvent, state: &SavedState) -> bool {
-    let Some((desired, current)) = desired_and_current(event, state) else { return false };
-    event.outcome.severity() == OutcomeSeverity::FailedTemporarily
-        && desired.values.iter().all(|value| current.contains(value))
-}
-
-/// Whether an update has failed that visitors need, and not only a read.
-fn lacks_values(event: &RecordEvent, state: &SavedState) -> bool {
-    let Some((desired, current)) = desired_and_current(event, state) else { return false };
-    let has_failed = matches!(
-        event.outcome.severity(),
-        OutcomeSeverity::Failed | OutcomeSeverity::FailedTemporarily
-    );
-    has_failed
-        && !desired.values.is_empty()
-        && !current.iter().any(|value| desired.contains_value(value))
 }

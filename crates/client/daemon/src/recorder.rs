@@ -1,6 +1,7 @@
 //! Turns the results of rounds into the status, and into events for the history and the
 //! notifications. The daemon and single runs both use this, so they report the same.
 
+pub(super) mod alarms;
 mod log_notes;
 mod waits;
 
@@ -11,13 +12,10 @@ use crate::trigger::{TriggerKind, sentinel};
 use dynflare_config::calendar::Schedule;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::decision::PUBLICATION_TIME;
-use dynflare_core::incident::Incidents;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::scheduler::{
-    CurrentTime, DetectionPath, IncidentNotification, Scheduler, SchedulerAction,
-};
+use dynflare_core::scheduler::{CurrentTime, DetectionPath, Scheduler};
 use dynflare_engine::round::{DnsSightings, ManagedRecord, UnsavedFailures};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::detection::{DetectionReport, SourceOutcome};
@@ -193,45 +191,6 @@ impl Recorder {
         RecordNews { is_new, changes, warnings, dns, outdated }
     }
 
-    /// The events for the incidents that start or end according to these actions of the scheduler.
-    pub(super) fn incident_events(
-        &self,
-        actions: &[SchedulerAction],
-        now: CurrentTime,
-    ) -> Vec<HistoryEvent> {
-        let at = now.wall;
-        let event = |action: &SchedulerAction| {
-            let SchedulerAction::Tell(notification) = action else { return None };
-            Some(match *notification {
-                IncidentNotification::Failing { record, times, since } => self.records[record]
-                    .incident_event(at, |cause| HistoryEventDetails::Failing {
-                        times,
-                        since,
-                        cause,
-                        hint: Some(self.advice(record, now)),
-                    }),
-                IncidentNotification::Refused { record } => {
-                    self.records[record].incident_event(at, |cause| HistoryEventDetails::Refused {
-                        cause,
-                        hint: Some(self.advice(record, now)),
-                    })
-                }
-                IncidentNotification::Recovered { record, since } => {
-                    self.records[record].recovery_event(at, since)
-                }
-                IncidentNotification::ConfigWrong(ref cause) => HistoryEvent::new(
-                    at,
-                    None,
-                    HistoryEventDetails::Config { cause: cause.clone() },
-                ),
-                IncidentNotification::ConfigRight => {
-                    HistoryEvent::new(at, None, HistoryEventDetails::ConfigRight)
-                }
-            })
-        };
-        actions.iter().filter_map(event).collect()
-    }
-
     /// What the user can do about a failing record.
     fn advice(&self, index: usize, now: CurrentTime) -> String {
         self.records[index].advice().unwrap_or_else(|| {
@@ -243,28 +202,6 @@ impl Recorder {
             };
             waiting_hint(next_try.and_then(|at| format_until(at, now.wall)).as_deref()).into()
         })
-    }
-
-    /// Updates the saved incidents, so that a later process knows which records have failed.
-    pub(super) fn update_saved_incidents(&self, incidents: &mut Incidents, now: u64) {
-        incidents.prune(now);
-        for (record_key, index) in &self.positions {
-            let record = &self.records[*index];
-            let cause = record.status.cause.as_deref().unwrap_or_default();
-            match self.scheduler.tracked_incident(*index) {
-                Some(incident) => {
-                    incidents.note_tracked(record_key, incident, cause, now);
-                    if record.status.state != RecordState::New {
-                        incidents.note_impact(record_key, record.complete_status().impact);
-                    }
-                }
-                None if self.scheduler.is_up_to_date(*index) == Some(true) => {
-                    incidents.end(record_key);
-                }
-                // The record has not been checked yet.
-                None => {}
-            }
-        }
     }
 
     /// Marks the last round as failed. A round only counts as failed once, also if late responses

@@ -27,7 +27,7 @@ use crate::confirmation::{ConfirmationResults, Confirmations};
 use crate::dependencies::DaemonDependencies;
 use crate::late_results::LateResultSender;
 use crate::lease::{LeaseStateWriter, Replica};
-use crate::recorder::Recorder;
+use crate::recorder::{Recorder, alarms};
 use crate::trigger::{Sentinel, Trigger};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::name::DomainName;
@@ -295,9 +295,14 @@ impl Daemon {
 
     /// Saves the state, and reports the outcomes of records and the incidents among the actions.
     fn save_and_report(&mut self, kind: EventKind, actions: &[SchedulerAction], now: CurrentTime) {
-        let incidents = self.recorder.incident_events(actions, now);
-        if kind == EventKind::Results || !incidents.is_empty() {
-            self.recorder.update_saved_incidents(&mut self.state.lock().troubles, now.wall);
+        let notifications = alarms::notifications(actions);
+        let mut incidents = Vec::new();
+        if kind == EventKind::Results || !notifications.is_empty() {
+            let news =
+                self.recorder.note_incidents(&notifications, &mut self.state.lock().troubles, now);
+            incidents = news.events;
+            incidents.extend(news.outdated_alarms);
+
             self.save_state_if_changed();
             self.share_results();
         }

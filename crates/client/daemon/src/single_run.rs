@@ -1,8 +1,8 @@
 //! Evaluates a single run, for example from a crontab, like the first round of a daemon: which
 //! notifications to send, and what the next run must know.
 
-use crate::record_tracker::{has_notified_incident, is_harmless_failure};
-use crate::recorder::Recorder;
+use crate::record_tracker::{RecordTracker, has_notified_incident};
+use crate::recorder::{Recorder, alarms};
 use dynflare_config::Settings;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::saved_state::SavedState;
@@ -13,7 +13,7 @@ use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
 use dynflare_round_setup::RoundSetup;
-use itertools::Itertools as _;
+use itertools::{Itertools as _, izip};
 use std::sync::Arc;
 
 /// The result of the evaluation.
@@ -72,28 +72,30 @@ pub fn evaluate_single_run(
         remembered_events.extend(news.dns.into_iter().chain(news.outdated));
     }
     let actions = recorder.scheduler.handle_event(now, DaemonEvent::RoundEnded(report));
-    for event in recorder.incident_events(&actions, now) {
-        if event.details.is_failing() || event.details.is_refused() {
+    let news = recorder.note_incidents(&alarms::notifications(&actions), &mut state.troubles, now);
+    for event in news.events {
+        if event.details.is_alarm() {
             events.push(event);
         } else {
             remembered_events.push(event);
         }
     }
-    recorder.update_saved_incidents(&mut state.troubles, now.wall);
+    remembered_events.extend(news.outdated_alarms);
 
     let status = recorder.status(now);
-    let mut failures =
-        records.iter().zip(&status.records).filter(|(_, status)| status.condition().is_failure());
-    let has_urgent_failure = failures.any(|(event, _)| !can_wait(event, state));
+    let has_urgent_failure =
+        izip!(records, &recorder.records, &status.records).any(|(event, tracker, status)| {
+            status.condition().is_failure() && !can_wait(event, tracker, state)
+        });
     SingleRunOutcome { events, remembered_events, status, has_urgent_failure }
 }
 
 /// Whether a failure may end before it does harm: it is temporary and not notified yet, and the
 /// record has the address.
-fn can_wait(event: &RecordEvent, state: &SavedState) -> bool {
+fn can_wait(event: &RecordEvent, tracker: &RecordTracker, state: &SavedState) -> bool {
     let is_notified = has_notified_incident(state, &event.account_rrset_key());
 
-    is_harmless_failure(event, state) && !is_notified && event.dns.error().is_none()
+    tracker.is_harmless_failure(event) && !is_notified && event.dns.error().is_none()
 }
 
 #[cfg(test)]

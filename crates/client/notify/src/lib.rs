@@ -50,7 +50,6 @@ use dynflare_report::status::DaemonStatus;
 use dynflare_targets::kinds::{ChannelKind, ChannelPurpose, ChannelTransport};
 use dynflare_targets::settings::NotificationSettings;
 use losses::DueAlarm;
-use message::is_failure;
 use parking_lot::Mutex;
 use queue::NotificationQueue;
 use repetitions::RecentChanges;
@@ -386,13 +385,13 @@ fn cancel_outdated(events: &[HistoryEvent], target: &Entry) {
     for event in events {
         if event.details.is_recovered() {
             recovered.insert(&event.record);
-        } else if is_failure(event) && is_wanted(event, &target.settings) {
+        } else if event.details.is_alarm() && is_wanted(event, &target.settings) {
             failing.insert(&event.record);
         }
     }
 
     target.queue.cancel(|older| {
-        (is_failure(older) && recovered.contains(&older.record))
+        (older.details.is_alarm() && recovered.contains(&older.record))
             || (older.details.is_recovered() && failing.contains(&older.record))
     });
 }

@@ -204,7 +204,7 @@ impl NotificationMessage {
     /// Whether it tells people of a failure that was found while the machine was offline.
     pub(super) fn is_offline_alarm(&self) -> bool {
         self.context.as_ref().is_some_and(|context| context.is_offline)
-            && self.events.iter().all(is_failure)
+            && self.events.iter().all(|event| event.details.is_alarm())
     }
 
     /// The events that are sent again if the message does not arrive: alarms, hostnames that were
@@ -291,11 +291,6 @@ fn topic_key(event: &HistoryEvent) -> (HistoryEventKind, String) {
     }
 }
 
-/// Whether an event says that updates fail. A recovery ends that, while a warning can outlast it.
-pub(super) fn is_failure(event: &HistoryEvent) -> bool {
-    event.details.is_failing() || event.details.is_refused()
-}
-
 /// Whether an event is about a hostname that still has an old address, and is not configured.
 pub(super) fn is_left_behind(event: &HistoryEvent) -> bool {
     matches!(event.details, HistoryEventDetails::Warning { left_behind: Some(_), .. })
@@ -313,7 +308,7 @@ fn has_hints_for_each_name(events: &[HistoryEvent]) -> bool {
 fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
     // The facts for the web UI's timeline are no part of a message.
     let plain = HistoryEvent::new(event.at, event.record.clone(), event.details.clone());
-    let mut event = HistoryEvent { ballots: event.ballots.clone(), ..plain };
+    let mut event = HistoryEvent { ballots: event.ballots.clone(), impact: event.impact, ..plain };
 
     let texts: Vec<&mut String> = match &mut event.details {
         HistoryEventDetails::Changed { from, to } => from.iter_mut().flatten().chain(to).collect(),

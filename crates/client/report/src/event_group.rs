@@ -2,6 +2,7 @@
 
 use crate::event::{LogEvent, RecordEvent};
 use crate::existing_names::{grouped_lines, new_hostname_text};
+use crate::history_event::HistoryEvent;
 use crate::human::{DetailLevel, StandardStream, render};
 use crate::record_problem::{ListLength, RecordProblem, list_records};
 use crate::words::group;
@@ -13,8 +14,8 @@ use itertools::Itertools;
 enum GroupKey {
     /// The problem of a record, and whether it was already reported.
     Problem(Box<RecordProblem>, bool),
-    /// The description of an incident's start or end.
-    Incident(String),
+    /// The description of an incident's start or end, and whether the address is outdated.
+    Incident(String, bool),
     /// An account, and why the hostname of an app is adopted or left alone there.
     ExistingName(String, String),
     /// The event is alone.
@@ -34,7 +35,7 @@ impl GroupKey {
             }
             // A warning has its own hint.
             LogEvent::Incident(event) if event.record.is_some() && !event.details.is_warning() => {
-                Some(Self::Incident(event.details.sentence(event.at)))
+                Some(Self::Incident(event.details.sentence(event.at), event.has_wrong_address()))
             }
             LogEvent::Incident(_) | LogEvent::Notice(_) | LogEvent::Lifecycle(_) => None,
         };
@@ -66,12 +67,14 @@ pub fn render_group(
         return Some((stream, text));
     }
     let text = if let LogEvent::Incident(event) = first {
-        let records = events.iter().filter_map(|event| match event {
-            LogEvent::Incident(event) => event.record.as_ref(),
+        let incidents = events.iter().filter_map(|event| match event {
+            LogEvent::Incident(event) => Some(&**event),
             _ => None,
         });
+        let records = incidents.clone().filter_map(|event| event.record.as_ref());
         let records = list_records(&records.collect_vec(), ListLength::Complete);
-        format!("{records}: {}", event.details.sentence(event.at))
+        let outdated = HistoryEvent::outdated_clause(incidents, event.at);
+        format!("{records}: {}{outdated}", event.details.sentence(event.at))
     } else {
         let records = events
             .iter()
@@ -89,7 +92,6 @@ pub fn render_group(
 mod tests {
     use super::*;
     use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
-    use crate::history_event::HistoryEvent;
     use crate::history_event::HistoryEventDetails;
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::name::DomainName;

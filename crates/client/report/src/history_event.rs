@@ -5,6 +5,7 @@
 //! They contain no secrets, because causes are cleaned before.
 
 use crate::detection::{DetectionReport, SourceOutcome, SourceReport};
+use crate::status::{FailureImpact, ImpactGroup, IpVersions};
 use crate::words;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::Opinion;
@@ -41,10 +42,17 @@ pub struct HistoryEvent {
     /// server's reply. Missing in events of earlier versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub short_cause: Option<String>,
+    /// For an alarm about an A or AAAA record, whether its address was outdated. Missing in events
+    /// of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub impact: Option<FailureImpact>,
     /// For a change, whether it has replaced an address that this machine is not known to have had,
     /// such as an outdated one at the first start. Missing in events of earlier versions.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_correction: bool,
+    /// Whether it is an alarm whose only news is the outdated address.
+    #[serde(skip)]
+    pub is_further_alarm: bool,
     /// Whether [`Self::without_ballots`] has removed answers.
     #[serde(skip)]
     pub had_ballots: bool,
@@ -63,7 +71,9 @@ impl HistoryEvent {
             details,
             ballots: Vec::new(),
             short_cause: None,
+            impact: None,
             is_correction: false,
+            is_further_alarm: false,
             had_ballots: false,
         }
     }
@@ -128,10 +138,32 @@ impl HistoryEvent {
 
     /// The event in one line, without its time.
     pub fn sentence(&self) -> String {
+        let text = self.details.sentence(self.at) + &Self::outdated_clause([self], self.at);
         match &self.record {
-            Some(record) => format!("{record}: {}", self.details.sentence(self.at)),
-            None => self.details.sentence(self.at),
+            Some(record) => format!("{record}: {text}"),
+            None => text,
         }
+    }
+
+    /// Whether it is an alarm about a record that lacks its address.
+    pub fn has_wrong_address(&self) -> bool {
+        self.impact.is_some_and(FailureImpact::is_wrong_address)
+    }
+
+    /// What follows the cause of such alarms in a log. Empty for other events.
+    pub fn outdated_clause<'a>(events: impl IntoIterator<Item = &'a Self>, now: u64) -> String {
+        let outdated = events.into_iter().filter(|event| event.has_wrong_address());
+        let impacts = Self::impacts(outdated, IpVersions::Both);
+        impacts.first().map(|impact| format!("; {}", impact.sentence(now))).unwrap_or_default()
+    }
+
+    /// What these alarms say about the address, the worst first.
+    pub fn impacts<'a>(
+        events: impl IntoIterator<Item = &'a Self>,
+        versions: IpVersions,
+    ) -> Vec<ImpactGroup<'a>> {
+        let impact = |event: &'a Self| Some((event.record.as_ref()?, event.impact?));
+        ImpactGroup::of_records(events.into_iter().filter_map(impact), versions)
     }
 }
 
@@ -223,6 +255,11 @@ impl HistoryEventDetails {
     /// An ordinary warning, which is urgent.
     pub fn warning(cause: String, hint: Option<String>) -> Self {
         Self::Warning { cause, hint, left_behind: None }
+    }
+
+    /// Whether it says that updates fail. A recovery ends that, while a warning can outlast it.
+    pub fn is_alarm(&self) -> bool {
+        self.is_failing() || self.is_refused()
     }
 
     /// Describes the event in one line, without the record. `at` is its time in seconds since

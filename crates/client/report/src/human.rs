@@ -99,10 +99,14 @@ pub fn render(
                 )
             }
             // The error of the record was logged just before.
-            HistoryEventDetails::Failing { times: 1, .. } | HistoryEventDetails::Refused { .. } => {
+            HistoryEventDetails::Failing { times: 1, .. } | HistoryEventDetails::Refused { .. }
+                if !event.is_further_alarm =>
+            {
                 (StandardStream::Err, DetailLevel::Verbose, event.sentence())
             }
-            HistoryEventDetails::Failing { .. } | HistoryEventDetails::Config { .. } => {
+            HistoryEventDetails::Failing { .. }
+            | HistoryEventDetails::Refused { .. }
+            | HistoryEventDetails::Config { .. } => {
                 (StandardStream::Err, DetailLevel::Quiet, event.sentence())
             }
         },

@@ -130,6 +130,14 @@ pub fn explain_dead_line(report: &DetectionReport) -> Option<Explanation> {
     state.explain(report)
 }
 
+/// Whether a service on the Internet has answered with an HTTP error.
+pub(crate) fn has_error_reply(report: &DetectionReport) -> bool {
+    report.source_outcomes().into_iter().any(|SourceReport { source, outcome, .. }| {
+        source.is_remote()
+            && matches!(outcome, SourceOutcome::Failed(fault) if fault.status.is_some())
+    })
+}
+
 /// Says that a detection has found no route to the Internet.
 pub(crate) fn no_connection(report: &DetectionReport) -> String {
     format!("{} has no {} connection", subject(report), report.family())

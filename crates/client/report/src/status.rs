@@ -8,6 +8,7 @@ use crate::detection::{DetectionReport, LocalRoute};
 use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::history_event::{HistoryEvent, StoredBallot, family_number};
 use crate::left_behind::LeftBehindNote;
+use crate::network_state::has_error_reply;
 use crate::style::Style;
 use crate::{time_format, words};
 use dynflare_core::dns_finding::DnsFinding;
@@ -38,7 +39,7 @@ pub mod text;
 pub use condition::RecordCondition;
 pub use dynflare_core::failure_impact::FailureImpact;
 pub use dynflare_engine::confirm::{Confirmation, ConfirmationState};
-pub use impact::{ImpactGroup, hostname_impact, impact_label};
+pub use impact::{ImpactGroup, IpVersions, RecordImpact, record_impacts};
 pub use problem::DaemonProblem;
 pub use states::{AddressVerdict, RecordState, ReplicaRole};
 
@@ -283,6 +284,7 @@ impl DaemonStatus {
         let other_type = if address.family == 6 { "A" } else { "AAAA" };
         let mut records = self.records.iter().filter(|record| record.source.is_none());
         address.ballots.iter().any(StoredBallot::is_opinion)
+            || address.has_error_reply
             || records.any(|record| {
                 (record.state == RecordState::NotAgreed && record.record.rtype != other_type)
                     || address.is_down_for(record)
@@ -388,6 +390,10 @@ pub struct AddressStatus {
     /// Whether no source has answered, although this machine has an address and a route.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub line_down: bool,
+    /// Whether a service has answered with an error, which shows that the line works after all.
+    /// Only the daemon knows this.
+    #[serde(skip)]
+    pub has_error_reply: bool,
     /// The number of operators on the panel.
     #[serde(default)]
     pub panel: u32,
@@ -415,6 +421,7 @@ impl AddressStatus {
         self.uplink = report.uplink.as_deref().map(str::to_owned);
         self.verdict = AddressVerdict::from(report);
         self.line_down = report.local_route == Some(LocalRoute::Exists);
+        self.has_error_reply = has_error_reply(report);
         if !report.is_confirmation {
             self.ballots = StoredBallot::from_detection(report, cleaner);
             self.panel = to_u32(verdict.panel);
@@ -437,10 +444,12 @@ impl AddressStatus {
     /// read either, or its address seems to be gone.
     pub fn is_down_for(&self, record: &RecordStatus) -> bool {
         let rtype = if self.family == 6 { "AAAA" } else { "A" };
-        self.line_down
-            && record.record.rtype == rtype
-            && record.source.is_none()
-            && matches!(record.state, RecordState::Failed | RecordState::LeftOver)
+        let has_problem = match record.state {
+            RecordState::Failed => !self.has_error_reply,
+            RecordState::LeftOver => true,
+            _ => false,
+        };
+        self.line_down && record.record.rtype == rtype && record.source.is_none() && has_problem
     }
 
     /// `IPv4`, or `IPv4 over fibre` if there are several uplinks.

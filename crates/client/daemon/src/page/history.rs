@@ -7,6 +7,7 @@ use crate::page::{PageContent, capitalize, prose, section, text, time, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::status::IpVersions;
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 use maud::{Markup, html};
@@ -192,6 +193,7 @@ fn render_incident(incident: &HistoryIncident<'_>) -> Markup {
     html! {
         strong { (incident.headline()) "." }
         @if !has_later_cause && !causes.is_empty() { " First error: " (prose(&first_errors)) "." }
+        (render_outdated_address(incident))
         (render_new_addresses(&addresses))
         @if has_later_cause {
             ul.causes { @for cause in &causes { li { (render_cause(cause)) } } }
@@ -212,6 +214,18 @@ fn main_causes<'a>(incident: &HistoryIncident<'a>) -> Vec<IncidentCause<'a>> {
     causes.truncate(MAX_DETAILS);
     causes.sort_by_key(|cause| cause.time.start);
     causes
+}
+
+/// Says if an alarm has found the address outdated. Until then, the failure has done no harm.
+fn render_outdated_address(incident: &HistoryIncident<'_>) -> Markup {
+    let outdated = incident.events().filter(|event| event.has_wrong_address());
+    let impacts = HistoryEvent::impacts(outdated, IpVersions::OnlyIpv4);
+
+    html! {
+        @if let Some(impact) = impacts.first() {
+            " Your " (impact.address()) " could not be published."
+        }
+    }
 }
 
 fn render_cause(cause: &IncidentCause<'_>) -> Markup {

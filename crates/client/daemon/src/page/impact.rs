@@ -1,8 +1,11 @@
-//! Whether visitors still reach the hostnames whose updates fail.
+//! Whether the hostnames whose updates fail have an outdated address.
 
 use crate::page::icon::StatusIcon;
 use crate::page::{PageContent, capitalize, text};
-use dynflare_report::status::{DaemonStatus, FailureImpact, ImpactGroup, RecordCondition};
+use dynflare_core::address::Family;
+use dynflare_report::status::{
+    DaemonStatus, FailureImpact, ImpactGroup, IpVersions, RecordCondition, RecordStatus,
+};
 use maud::{Markup, html};
 
 /// One sentence for each kind of impact, or nothing if no update fails.
@@ -20,13 +23,41 @@ pub(super) fn render_impact(page: PageContent<'_>) -> Markup {
     }
 }
 
-/// Whether updates fail, but all hostnames with a problem still have the right address.
+/// Whether updates fail, but the address of all hostnames with a problem is still the same.
 pub(super) fn is_harmless(status: &DaemonStatus) -> bool {
     let mut problems = status.name_conditions().into_iter().filter(|one| one.is_problem());
     let groups = ImpactGroup::all(status);
 
     matches!(groups.as_slice(), [only] if only.impact == FailureImpact::RightAddress)
         && problems.all(|condition| condition == RecordCondition::Failing)
+}
+
+/// The IP version of the failing ones among these records, if they share one that is worth naming.
+pub(super) fn failing_version<'a>(
+    records: impl IntoIterator<Item = &'a RecordStatus>,
+    versions: IpVersions,
+) -> Option<Family> {
+    let failing = records.into_iter().filter(|one| one.condition() == RecordCondition::Failing);
+    versions.only_version(failing.map(|one| &one.record))
+}
+
+/// The state in the row of a failing hostname with these records.
+pub(super) fn render_failure(records: &[&RecordStatus], versions: IpVersions) -> Markup {
+    let failing = match failing_version(records.iter().copied(), versions) {
+        Some(version) => format!("{version} failing"),
+        None => "Failing".to_owned(),
+    };
+
+    let group = ImpactGroup::of_hostname(records, versions);
+    match group.as_ref().map(|group| (group.impact, group.address())) {
+        Some((FailureImpact::WrongAddress { .. }, address)) => {
+            StatusIcon::Bad.with_text(&format!("{address} not published"))
+        }
+        Some((FailureImpact::RightAddress, address)) => html! {
+            span.harmless { (StatusIcon::Bad.with_text(&format!("{failing}, same {address}"))) }
+        },
+        Some((FailureImpact::Unknown, _)) | None => StatusIcon::Bad.with_text(&failing),
+    }
 }
 
 fn icon(impact: FailureImpact) -> StatusIcon {

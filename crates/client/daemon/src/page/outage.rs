@@ -9,7 +9,12 @@ use itertools::Itertools as _;
 
 /// Whether no connection works. If one IP version or uplink does, the Internet is reachable.
 pub(super) fn is_offline(status: &DaemonStatus) -> bool {
-    status.addresses.iter().any(|address| address.line_down) && !status.has_source_answer()
+    status.addresses.iter().any(|address| address.line_down) && !has_reached_service(status)
+}
+
+/// Whether any source has replied, even if only with an error.
+fn has_reached_service(status: &DaemonStatus) -> bool {
+    status.has_source_answer() || status.addresses.iter().any(|address| address.has_error_reply)
 }
 
 /// Whether no source answers, and this record fails because of that.

@@ -2,16 +2,17 @@
 //! addresses.
 
 use crate::page::icon::StatusIcon;
-use crate::page::impact::{is_harmless, render_impact};
+use crate::page::impact::{failing_version, is_harmless, render_impact};
 use crate::page::outage::is_offline;
-use crate::page::problems::PageProblem;
+use crate::page::problems::{PageProblem, only_repair};
 use crate::page::vote::Vote;
 use crate::page::{PageButton, PageContent, ago, capitalize, detection, records, text, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_messages::duration::format_wait;
 use dynflare_report::address_notes::text::count_clauses;
 use dynflare_report::status::{
-    AddressStatus, AddressVerdict, DaemonStatus, RecordCondition, RecordState,
+    AddressStatus, AddressVerdict, DaemonStatus, ImpactGroup, IpVersions, RecordCondition,
+    RecordState,
 };
 use maud::{Markup, html};
 
@@ -70,7 +71,6 @@ pub(super) fn render_overview(
     }
     let (icon, summary) = summarize(page.status, state, problems);
     let counts = count_clauses(&page.status.other_addresses).join("; ");
-    let buttons = [PageButton::add_name(), PageButton::check_now(!problems.is_empty())];
     html! {
         section.card.overview #overview aria-labelledby="overview-title" {
             div.banner.{ "is-" (icon) }.harmless[is_harmless(page.status)] {
@@ -91,14 +91,22 @@ pub(super) fn render_overview(
                         p.quiet { (capitalize(&text(&lease.description()))) }
                     }
                 }
-                @if problems.is_empty() {
-                    (page.frame.buttons(&buttons))
-                } @else {
-                    (page.frame.secondary_buttons(&buttons))
-                }
+                (render_buttons(page, problems))
             }
             (render_addresses(page))
         }
+    }
+}
+
+/// The buttons next to the headline. If one repair ends all failures, it comes first.
+fn render_buttons(page: PageContent<'_>, problems: &[PageProblem<'_>]) -> Markup {
+    let add = PageButton::add_name();
+    let check = PageButton::check_now(!problems.is_empty());
+
+    match only_repair(problems).filter(|repair| page.frame.offers(repair)) {
+        Some(repair) => page.frame.buttons(&[repair, check, add]),
+        None if problems.is_empty() => page.frame.buttons(&[add, check]),
+        None => page.frame.secondary_buttons(&[add, check]),
     }
 }
 
@@ -192,15 +200,35 @@ fn summarize(
         _ => format!("{number} of {total} hostnames {plural}"),
     };
     let not_up_to_date = |number| names(number, "is not up to date", "are not up to date");
+    let of_total = |number: usize| match total {
+        1 => "the hostname".to_owned(),
+        _ if number == total => format!("{total} hostnames"),
+        _ => format!("{number} of {total} hostnames"),
+    };
+    let cannot = |verb: &str, participle: &str| {
+        let state = format!("cannot be {participle}");
+        match failing_version(&status.records, IpVersions::of(status)) {
+            Some(version) => format!("Cannot {verb} {version} for {}", of_total(failing)),
+            None => names(failing, &state, &state),
+        }
+    };
+
+    let worst = ImpactGroup::all(status).into_iter().next();
+    if let Some(outdated) = worst.filter(|group| group.impact.is_wrong_address()) {
+        let hostnames = of_total(outdated.names.len());
+        let headline = format!("Cannot publish your {} for {hostnames}", outdated.address());
+        return (StatusIcon::Bad, headline);
+    }
+
     match (problems.first(), waiting, total) {
         _ if failing > 0 && is_offline(status) => {
             (StatusIcon::Bad, "No Internet connection".to_owned())
         }
         _ if failing > 0 && is_only_address_unknown(status) => {
-            (StatusIcon::Bad, names(failing, "cannot be checked", "cannot be checked"))
+            (StatusIcon::Bad, cannot("check", "checked"))
         }
         _ if failing > 0 && failing == status.count_names(&[RecordCondition::Failing]) => {
-            (StatusIcon::Bad, names(failing, "cannot be updated", "cannot be updated"))
+            (StatusIcon::Bad, cannot("update", "updated"))
         }
         _ if failing > 0 => (StatusIcon::Bad, not_up_to_date(failing)),
         (Some(problem), ..) => (StatusIcon::Bad, problem.title.clone()),

@@ -1,5 +1,6 @@
 //! The problems, each with its solution.
 
+use crate::page::buttons::PageButton;
 use crate::page::explanation::main_sentence;
 use crate::page::icon::StatusIcon;
 use crate::page::{PageContent, ago, capitalize, detection, outage, prose, records, section, text};
@@ -8,6 +9,7 @@ use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_report::status::text::next_step;
 use dynflare_report::status::{DaemonProblem, DaemonStatus, RecordStatus};
 use dynflare_report::words::group;
+use itertools::Itertools as _;
 use maud::{Markup, html};
 
 /// A problem. Records that fail for the same reason share one.
@@ -96,6 +98,19 @@ fn shared_problem<'a>(members: &[(&'a RecordStatus, Explanation)]) -> PageProble
 
     let records = members.iter().map(|(record, _)| *record).collect();
     PageProblem { title: "Updated with a warning".to_owned(), records, explanation }
+}
+
+/// The button for the change that all failing records need, if there is such a change.
+pub(super) fn only_repair(problems: &[PageProblem<'_>]) -> Option<PageButton> {
+    let failures = problems
+        .iter()
+        .filter(|problem| problem.records.iter().any(|record| record.condition().is_failure()));
+    let mut actions = failures.map(|problem| problem.explanation.hint.as_ref()?.action());
+
+    match actions.all_equal_value().ok()?? {
+        repair @ (HintAction::LogIn(_) | HintAction::SetOptions { .. }) => PageButton::of(repair),
+        _ => None,
+    }
 }
 
 /// The section with all problems, or an empty element in its place.

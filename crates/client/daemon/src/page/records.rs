@@ -2,14 +2,13 @@
 //! share one row.
 
 use crate::page::icon::{StatusIcon, cloud};
-use crate::page::impact::render_impact;
+use crate::page::impact::{render_failure, render_impact};
 use crate::page::{PageContent, PageRoute, ago, capitalize, section, table, text, value};
 use dynflare_net::idn::to_unicode;
 use dynflare_provider::zone_guess::guess_zone;
 use dynflare_report::status::text::{listed_evidence, proxy_footnote};
 use dynflare_report::status::{
-    DaemonStatus, ImpactGroup, RecordCondition, RecordStatus, UNLISTED_FOLLOW, confirmation_text,
-    hostname_impact, impact_label,
+    DaemonStatus, IpVersions, RecordCondition, RecordStatus, UNLISTED_FOLLOW, confirmation_text,
 };
 use dynflare_report::words::{self, group};
 use itertools::Itertools as _;
@@ -23,9 +22,7 @@ const MAX_WITHOUT_HEADINGS: usize = 6;
 struct TableLayout {
     has_accounts: bool,
     has_headings: bool,
-    /// Whether each failing row says if its address is right. The top of the page does that if it
-    /// is the same for all.
-    has_impacts: bool,
+    versions: IpVersions,
 }
 
 /// What the rows of a group have in common, in the order of the groups.
@@ -49,7 +46,7 @@ pub(super) fn render_names(page: PageContent<'_>) -> Markup {
     let layout = TableLayout {
         has_accounts: !rows.iter().map(|row| &row.worst().record.account).all_equal(),
         has_headings: rows.len() > MAX_WITHOUT_HEADINGS,
-        has_impacts: ImpactGroup::all(page.status).len() > 1,
+        versions: IpVersions::of(page.status),
     };
 
     let mut columns = vec![("name", "Hostname"), ("values", "IP address")];
@@ -143,7 +140,7 @@ pub(super) fn render_name(page: PageContent<'_>, account: &str) -> Markup {
 
     html! {
         div.card.panel {
-            p.headline { (row.render_state(page)) (render_evidence(page, &row.0)) }
+            p.headline { (row.render_state(page, IpVersions::of(page.status))) (render_evidence(page, &row.0)) }
             (render_impact(page))
             dl.facts {
                 dt { "IP address" } dd.values { (row.render_values()) }
@@ -206,7 +203,6 @@ impl<'a> NameRow<'a> {
     fn render(&self, page: PageContent<'_>, layout: TableLayout) -> Markup {
         let RecordStatus { record, service, .. } = self.worst();
         let name = text(&to_unicode(&record.name));
-        let impact = hostname_impact(&self.0).filter(|_| layout.has_impacts);
         // Only the provider can verify a proxied record, so it is normal that this was a while ago.
         let visible_in_dns =
             self.0.iter().copied().filter(|record| !record.is_hidden_by_proxy()).collect_vec();
@@ -228,8 +224,7 @@ impl<'a> NameRow<'a> {
                 td.values role="cell" { (self.render_values()) }
                 @if layout.has_accounts { td.account role="cell" { (text(&record.account)) } }
                 td.status role="cell" {
-                    (self.render_state(page))
-                    @if let Some(impact) = impact { (render_note(&impact_label(impact, page.now))) }
+                    (self.render_state(page, layout.versions))
                     (render_evidence(page, &visible_in_dns))
                 }
                 td.changed role="cell" { (self.render_last_change(page)) }
@@ -291,7 +286,7 @@ impl<'a> NameRow<'a> {
         }
     }
 
-    fn render_state(&self, page: PageContent<'_>) -> Markup {
+    fn render_state(&self, page: PageContent<'_>, versions: IpVersions) -> Markup {
         let is_partly_paused =
             self.0.iter().any(|record| record.condition() == RecordCondition::Paused);
         let worst = self.worst();
@@ -309,7 +304,11 @@ impl<'a> NameRow<'a> {
             .map(confirmation_text);
 
         html! {
-            (icon.with_text(state))
+            @if worst.condition() == RecordCondition::Failing {
+                (render_failure(&self.0, versions))
+            } @else {
+                (icon.with_text(state))
+            }
             @for remark in incomplete.unique() { (render_note(&remark)) }
         }
     }

@@ -51,6 +51,9 @@ pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
             p.axis aria-hidden="true" { span { (scale.label) " ago" } span { "now" } }
             ul.legend {
                 @if !periods.is_empty() { li { (summarize_changes(page, &periods, scale)) } }
+                @if parts.iter().any(|part| part_class(part) == "alternate") {
+                    li.alternate { "The shade changes with each new address" }
+                }
                 li.failed[!incidents.is_empty()].none[incidents.is_empty()] {
                     (summarize_incidents(&incidents))
                 }
@@ -64,15 +67,8 @@ pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
 /// The bars of a part, with its label and its tooltip. The content security policy forbids styles
 /// in attributes, so a part gets its width from the number of its bars.
 fn render_part(page: PageContent<'_>, part: &TimelinePart<'_>) -> Markup {
-    let class = match part {
-        _ if !part.problems.is_empty() => "failed",
-        _ if part.addresses.is_empty() => "unknown",
-        _ if part.is_alternate => "alternate",
-        _ => "published",
-    };
-
     html! {
-        li.(class).late[part.is_in_second_half()] tabindex="0" {
+        li.(part_class(part)).late[part.is_in_second_half()] tabindex="0" {
             div.label aria-hidden="true" { (render_label(part)) }
             div.ticks { @for _ in part.bars.clone() { i {} } }
             div.tip {
@@ -86,6 +82,15 @@ fn render_part(page: PageContent<'_>, part: &TimelinePart<'_>) -> Markup {
                 }
             }
         }
+    }
+}
+
+fn part_class(part: &TimelinePart<'_>) -> &'static str {
+    match part {
+        _ if !part.problems.is_empty() => "failed",
+        _ if part.addresses.is_empty() => "unknown",
+        _ if part.is_alternate => "alternate",
+        _ => "published",
     }
 }
 

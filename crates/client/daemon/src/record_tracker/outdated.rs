@@ -4,7 +4,7 @@
 //! no incident starts, but visitors with IPv6 get an address that leads nowhere. If the same
 //! address returns, the record needs no change, so nothing else would tell the user.
 
-use crate::record_tracker::{RecordTracker, has_notified_incident, is_harmless_failure};
+use crate::record_tracker::{RecordTracker, has_notified_incident};
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
@@ -25,7 +25,7 @@ impl RecordTracker {
         cleaner: &Cleaner,
     ) -> Option<HistoryEvent> {
         let key = event.account_rrset_key();
-        if ends_loss(event, state) {
+        if ends_loss(event, self.is_harmless_failure(event)) {
             let since = state.outdated_warning_time(&key)?;
             state.forget_outdated_warning(&key);
 
@@ -56,13 +56,13 @@ impl RecordTracker {
 
 /// Whether the record has an address again, even if it cannot be published yet, or has no values.
 /// If the same address returns during a brief failure, the loss only ends with that failure.
-fn ends_loss(event: &RecordEvent, state: &SavedState) -> bool {
+fn ends_loss(event: &RecordEvent, is_harmless_failure: bool) -> bool {
     match event.outcome {
         RecordOutcome::Unchanged(_)
         | RecordOutcome::Changed(..)
         | RecordOutcome::Absent(_)
         | RecordOutcome::LeftAlone(_) => true,
         RecordOutcome::LeftOver(..) => false,
-        _ => !event.desired_values().is_empty() && !is_harmless_failure(event, state),
+        _ => !event.desired_values().is_empty() && !is_harmless_failure,
     }
 }

@@ -14,7 +14,7 @@ use dynflare_provider::RequestBudgets;
 use dynflare_report::event::{ApplyProgress, RecordOutcome};
 use dynflare_report::event::{ProviderFacts, ReadableFacts};
 use dynflare_report::history_event::HistoryEventDetails;
-use dynflare_report::status::RecordCondition;
+use dynflare_report::status::{FailureImpact, RecordCondition};
 use std::path::Path;
 use strum::VariantArray as _;
 
@@ -238,4 +238,92 @@ fn a_reworded_failure_is_not_reported_again() {
     let mut runs = Runs::new("");
     assert_eq!(runs.news(failed(FaultClass::Denied, "old words")).len(), 1);
     assert_eq!(runs.news(failed(FaultClass::Denied, "new words")), []);
+}
+
+/// A failure of this class after the address has changed.
+fn with_new_address(class: FaultClass) -> RecordEvent {
+    let mut event = failed(class, "it fails");
+    event.desired.as_mut().expect("an address").values = vec!["203.0.113.8".to_owned()];
+    event
+}
+
+impl Runs {
+    /// An installation whose record has the address of [`unchanged`].
+    fn after_update() -> Self {
+        let mut runs = Self::new("");
+        runs.state.note_published(&unchanged().account_rrset_key(), &["203.0.113.7".into()], 0);
+        runs
+    }
+
+    /// The impact in the alarm of each run, if it has one.
+    fn alarms(&mut self, results: &[&RecordEvent]) -> Vec<Option<FailureImpact>> {
+        let mut alarm = |event: &&RecordEvent| {
+            let outcome = self.evaluate(std::slice::from_ref(event));
+            let mut events = outcome.events.iter().chain(&outcome.remembered_events);
+            events
+                .find(|event| event.details.is_alarm())
+                .map(|alarm| alarm.impact.expect("it is set"))
+        };
+        results.iter().map(&mut alarm).collect()
+    }
+}
+
+#[test]
+fn a_new_address_during_a_reported_failure_causes_one_more_alarm() {
+    let right = Some(FailureImpact::RightAddress);
+    let wrong_since_run = |run: u64| {
+        Some(FailureImpact::WrongAddress { since: 1_000 + run * 3600, or_earlier: true })
+    };
+
+    // The user must act, so the alarm does not wait. Neither the old address nor a third one is news.
+    let same = &failed(FaultClass::Denied, "it fails");
+    let new = &with_new_address(FaultClass::Denied);
+    assert_eq!(
+        Runs::after_update().alarms(&[same, same, new, new, same, new]),
+        [right, None, wrong_since_run(3), None, None, None]
+    );
+
+    // An outage of the provider may end with the next attempt.
+    let same = &failed(FaultClass::Unavailable, "it fails");
+    let new = &with_new_address(FaultClass::Unavailable);
+    assert_eq!(
+        Runs::after_update().alarms(&[same, same, same, new, new, new]),
+        [None, None, right, None, wrong_since_run(4), None]
+    );
+    assert_eq!(
+        Runs::after_update().alarms(&[new, new, new, new]),
+        [None, None, wrong_since_run(1), None]
+    );
+}
+
+#[test]
+fn a_missing_zone_causes_no_second_alarm_with_the_same_text() {
+    let same = &failed(FaultClass::NoSuchZone, "it fails");
+    let new = &with_new_address(FaultClass::NoSuchZone);
+
+    let alarms = Runs::after_update().alarms(&[same, new, new]);
+    assert_eq!(alarms, [Some(FailureImpact::Unknown), None, None]);
+}
+
+#[test]
+fn an_upgrade_during_a_failure_only_adds_the_alarm_that_the_user_lacks() {
+    let same = &failed(FaultClass::Denied, "it fails");
+    let new = &with_new_address(FaultClass::Denied);
+
+    // The first two are as version 0.12 has saved them, and the others as 0.11 has.
+    for (impact, results, expected) in [
+        (r#","impact":{"result":"wrong-address","since":900}"#, [new, same, new], 0),
+        (r#","impact":{"result":"right-address"}"#, [new, new, new], 1),
+        ("", [new, new, new], 0),
+        ("", [same, new, new], 1),
+    ] {
+        let saved = format!(
+            r#"[{{"account":"account","name":"example.org","type":"A","since":500,"last":900,
+            "times":4,"told":"failing","cause":"it fails"{impact}}}]"#
+        );
+        let mut runs = Runs::after_update();
+        runs.state.troubles = serde_json::from_str(&saved).expect("an incident");
+
+        assert_eq!(runs.alarms(&results).iter().flatten().count(), expected, "{impact}");
+    }
 }

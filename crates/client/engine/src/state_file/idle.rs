@@ -70,8 +70,9 @@ fn has_same_incidents(saved: &SavedState, current: &SavedState) -> bool {
             let times = (incident.known == SentNotification::Nothing).then_some(incident.times);
             let cause = cause_without_details(cause);
             let main_cause = state.troubles.main_cause(key).map(cause_without_details);
-            let effect = (state.troubles.impact(key), state.troubles.is_repaired(key));
-            (key, incident.since, incident.known, times, cause, main_cause, effect)
+            let alarms = (incident.known, state.troubles.has_reported_outdated(key));
+            let effect = (state.troubles.saved_impact(key), state.troubles.is_repaired(key));
+            (key, incident.since, alarms, times, cause, main_cause, effect)
         })
     });
     saved.eq(current)

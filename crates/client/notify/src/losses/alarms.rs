@@ -16,7 +16,9 @@ use dynflare_core::wording::Wording;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::fault_text::waiting_hint;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare_report::status::{DaemonStatus, EndedFailure, RecordCondition, RecordStatus};
+use dynflare_report::status::{
+    DaemonStatus, EndedFailure, FailureImpact, RecordCondition, RecordStatus, record_impacts,
+};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -194,6 +196,7 @@ impl MessageLosses {
         let is_offline = is_offline(status);
         let records: BTreeMap<&RecordIdentity, &RecordStatus> =
             status.records.iter().map(|record| (&record.record, record)).collect();
+        let impacts = record_impacts(status);
         let left_behind = status.left_behind.as_ref().map(|note| note.warnings(now));
         let left_behind = left_behind.unwrap_or_default();
 
@@ -215,7 +218,7 @@ impl MessageLosses {
                 if !is_in_status || !is_configured(&alarm.target) {
                     return alarm.schedule.due.abs_diff(now) < FORGOTTEN_AFTER;
                 }
-                let Some(event) = event else {
+                let Some(mut event) = event else {
                     // A recovery is true again after a failure that is too brief for an alarm.
                     return alarm.event.details.is_recovered() && !alarm.has_expired(now);
                 };
@@ -227,6 +230,10 @@ impl MessageLosses {
                 }
                 if alarm.schedule.is_due(checked_at(status, record), now) {
                     alarm.schedule = AlarmSchedule::hourly(None, now);
+                    if event.details.is_alarm() {
+                        let impact = identity.and_then(|identity| impacts.get(identity));
+                        event.impact = impact.copied().map(at_least);
+                    }
                     let repetition = DueAlarm { event, ended_failure: alarm.ended_failure() };
                     due.entry(alarm.target.clone()).or_default().push(repetition);
                 }
@@ -245,6 +252,16 @@ impl MessageLosses {
     /// Whether the next process will know the current results.
     pub fn is_saved(&self) -> bool {
         !self.is_unsaved
+    }
+}
+
+/// The impact in a repeated alarm. That keeps its original time, at which its duration ends.
+fn at_least(impact: FailureImpact) -> FailureImpact {
+    match impact {
+        FailureImpact::WrongAddress { since, .. } => {
+            FailureImpact::WrongAddress { since, or_earlier: true }
+        }
+        FailureImpact::RightAddress | FailureImpact::Unknown => impact,
     }
 }
 

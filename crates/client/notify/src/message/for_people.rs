@@ -8,6 +8,7 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::left_behind;
 use dynflare_report::record_problem::{ListLength, list_records};
+use dynflare_report::status::{ImpactGroup, IpVersions};
 use dynflare_report::words::{capitalize, group, join_and, join_some, pluralize};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -28,7 +29,7 @@ pub(super) fn title_and_text(
 
     match &events[0].details {
         HistoryEventDetails::Failing { cause, .. } | HistoryEventDetails::Refused { cause, .. } => {
-            (format!("Cannot update {}", news.exact_subject()), news.problem(cause, hint))
+            (news.alarm_title(), news.problem(cause, hint))
         }
         // Its cause already names the hostnames.
         HistoryEventDetails::Warning { cause, left_behind: Some(count), .. } => {
@@ -238,7 +239,26 @@ impl News<'_> {
         common(self.records().map(family_of))
     }
 
-    /// The cause, what to do, and the hostnames unless the title has the only one.
+    /// What an alarm says about the address, the worst first.
+    fn impacts(&self) -> Vec<ImpactGroup<'_>> {
+        let is_dual_stack = self.contexts().any(|record| record.is_dual_stack);
+        let versions = if is_dual_stack { IpVersions::Both } else { IpVersions::OnlyIpv4 };
+        HistoryEvent::impacts(self.events.iter().copied(), versions)
+    }
+
+    /// An outdated address has its own title, so that it does not look like the alarm which the
+    /// user has already put off.
+    fn alarm_title(&self) -> String {
+        match self.impacts().first() {
+            Some(worst) if worst.impact.is_wrong_address() => {
+                format!("Cannot publish your {} for {}", worst.address(), worst.subject())
+            }
+            _ => format!("Cannot update {}", self.exact_subject()),
+        }
+    }
+
+    /// The cause, what it means for the address, what to do, and the hostnames unless the title has
+    /// the only one.
     fn problem(&self, cause: &str, hint: Option<&str>) -> String {
         let first = self.events[0];
         let only_needs_time = first.details.is_failing()
@@ -246,6 +266,9 @@ impl News<'_> {
         let advice = if only_needs_time { Some("Dynflare keeps trying") } else { hint };
 
         let mut sentences = vec![sentence(cause)];
+        for impact in self.impacts() {
+            sentences.push(sentence(&impact.sentence(first.at)));
+        }
         sentences.extend(advice.map(sentence));
 
         let hostnames = self.hostnames();

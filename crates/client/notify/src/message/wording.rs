@@ -4,6 +4,7 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_net::http_date;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::record_problem::{ListLength, list_records};
+use dynflare_report::status::IpVersions;
 use dynflare_report::words::{failure_duration, group, join_and, pluralize};
 
 /// The maximum number of lines about changes. If records have different addresses, each needs its
@@ -53,6 +54,8 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
     let was = subject.verb("was", "were");
     let needs = subject.verb("needs", "need");
     let attention = format!("{short} {needs} your attention");
+    let impact = impact_clauses(&events);
+
     match &events[0].details {
         HistoryEventDetails::Changed { .. } => (format!("{short} changed"), changes(&events)),
         HistoryEventDetails::Options { change, .. } => {
@@ -69,11 +72,12 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
         ),
         HistoryEventDetails::Failing { cause, .. } => {
             let since = first_failure(&events);
-            let text = format!("updates of {full} have failed since {since}: {cause}");
+            let text = format!("updates of {full} have failed since {since}: {cause}{impact}");
             (format!("cannot update {short}"), text)
         }
         HistoryEventDetails::Refused { cause, .. } => {
-            (attention, format!("{full} {was} not updated and {needs} your attention: {cause}"))
+            let text = format!("{full} {was} not updated and {needs} your attention: {cause}");
+            (attention, text + &impact)
         }
         HistoryEventDetails::Recovered { left_alone: true, .. } => {
             let text = format!(
@@ -115,6 +119,15 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
             "the configuration is valid again and active".to_owned(),
         ),
     }
+}
+
+/// What follows the cause of an alarm: whether the address is outdated. Empty for other events.
+fn impact_clauses(events: &[&HistoryEvent]) -> String {
+    let mut clauses = String::new();
+    for impact in HistoryEvent::impacts(events.iter().copied(), IpVersions::Both) {
+        clauses.extend(["; ", &impact.sentence(events[0].at)]);
+    }
+    clauses
 }
 
 /// The changes, one line for each pair of previous and new values.

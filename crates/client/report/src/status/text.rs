@@ -11,8 +11,8 @@ use crate::record_problem::{ListLength, WAITS_FOR_USER, describe_records};
 use crate::status::name_rows::name_rows;
 use crate::status::{
     AddressStatus, AddressVerdict, ConfirmationState, DaemonProblem, DaemonStatus, FailureImpact,
-    ImpactGroup, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus, UNLISTED_FOLLOW,
-    confirmation_text, describe_confirmation, hostname_impact, impact_label,
+    ImpactGroup, IpVersions, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus,
+    UNLISTED_FOLLOW, confirmation_text, describe_confirmation,
 };
 use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
@@ -122,7 +122,7 @@ pub fn last_run_blocks(
     blocks
 }
 
-/// Whether the failing hostnames still have the right address.
+/// Whether the address of the failing hostnames is outdated.
 fn impact_lines(
     status: &DaemonStatus,
     describe: impl Fn(&ImpactGroup<'_>) -> String,
@@ -381,12 +381,13 @@ fn record_list(status: &DaemonStatus, now: u64) -> Vec<Block> {
     let records = name_rows(status, |record| evidence_text(status, record, now).is_some());
     // The lines below the headline only count the hostnames.
     let has_several_impacts = ImpactGroup::all(status).len() > 1;
+    let versions = IpVersions::of(status);
 
     let mut rows = Vec::new();
     for record in &records {
         let mut state = listed_state(status, record, now);
-        if has_several_impacts && let Some(impact) = hostname_impact(&[record]) {
-            state = format!("{state} · {}", impact_label(impact, now));
+        if has_several_impacts && let Some(impact) = ImpactGroup::of_hostname(&[record], versions) {
+            state = format!("{state} · {}", impact.label(now));
         }
         let state = with_service(state, record);
         rows.push((&record.record, clean(values_text(record)), state));

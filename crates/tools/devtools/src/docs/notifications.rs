@@ -4,6 +4,7 @@ use crate::docs::{add_table, anchor, heading, start_page, write_to};
 use dynflare::notify::NotificationMessage;
 use dynflare::notify::program::VARIABLES;
 use dynflare::report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
+use dynflare::report::status::FailureImpact;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_targets::kinds::{
@@ -55,6 +56,10 @@ const DELIVERY: &str = "
 must last a minute in the daemon, or immediately if trying again cannot help. If a reported \
 outage turns into a problem that you have to solve, the event `refused` says so. The last message \
 follows when the record is up to date again, or skipped. Runs from cron count together.
+* Each alarm about an A or AAAA record says whether its address is outdated, and has that in the \
+JSON field [`impact`](health.md#whether-a-failing-record-is-outdated). If the address only becomes \
+outdated after the alarm, one more event of the same kind follows: at once if you have to act, \
+and otherwise after five minutes.
 * For people, the last message names the hostnames, and also their address if the target receives \
 `changed`. It names the latest error that needed your action, or that has occurred twice in a row.
 * If the state file cannot be saved, for example on a full disk, runs from cron cannot count their \
@@ -295,12 +300,15 @@ fn examples() -> Vec<HistoryEvent> {
             from: Some(value("203.0.113.5")),
             to: value("203.0.113.7"),
         }),
-        news(HistoryEventDetails::Failing {
-            times: 3,
-            since: EXAMPLE_TIME,
-            cause: "Cloudflare is temporarily unavailable (HTTP 502)".into(),
-            hint: Some("wait; Dynflare tries again in 30 seconds".into()),
-        }),
+        HistoryEvent {
+            impact: Some(FailureImpact::RightAddress),
+            ..news(HistoryEventDetails::Failing {
+                times: 3,
+                since: EXAMPLE_TIME,
+                cause: "Cloudflare is temporarily unavailable (HTTP 502)".into(),
+                hint: Some("wait; Dynflare tries again in 30 seconds".into()),
+            })
+        },
         news(HistoryEventDetails::Recovered {
             since: EXAMPLE_TIME,
             skipped: false,

@@ -82,7 +82,7 @@ impl<'a> RecordFailure<'a> {
         events: &[&'a HistoryEvent],
     ) -> Self {
         let own = events.iter().copied().filter(|event| belongs_to(event, time.start));
-        let alarms = own.clone().filter(|event| is_alarm(event)).collect_vec();
+        let alarms = own.clone().filter(|event| event.details.is_alarm()).collect_vec();
         let first_warning = own.filter(|event| event.details.is_warning()).take(1).collect_vec();
 
         let (kind, reports) = match record {
@@ -105,7 +105,7 @@ fn ended_failure<'a>(
     let mut failure = RecordFailure::new(record, IncidentState::Ended, since..recovery.at, earlier);
 
     // A connection often returns with a new address, which is part of the same story.
-    let is_own_alarm = |event: &HistoryEvent| is_alarm(event) && belongs_to(event, since);
+    let is_own_alarm = |event: &HistoryEvent| event.details.is_alarm() && belongs_to(event, since);
     let since_alarm = earlier.iter().skip_while(|event| !is_own_alarm(event));
     failure.events.extend(since_alarm.filter(|event| event.new_address().is_some()));
 
@@ -151,7 +151,7 @@ fn start_of_lasting_failure(
     // An alarm is about an earlier failure if the record has been changed or up to date since.
     let since_last_change = events.iter().rev().take_while(|event| !event.details.is_changed());
     let still_applies = |alarm: &HistoryEvent| status.since <= alarm.at.max(page.status.started);
-    let alarms = since_last_change.filter(|event| is_alarm(event) && still_applies(event));
+    let alarms = since_last_change.filter(|event| event.details.is_alarm() && still_applies(event));
 
     // A refusal does not say when its failure began, so the earliest known time counts.
     let known_start = alarms.clone().find(|alarm| alarm.details.is_failing());
@@ -180,7 +180,7 @@ fn lasting_search_failure<'a>(
     events: &[&'a HistoryEvent],
 ) -> Option<RecordFailure<'a>> {
     page.status.failure()?;
-    let alarm = events.iter().rfind(|event| is_alarm(event))?;
+    let alarm = events.iter().rfind(|event| event.details.is_alarm())?;
     Some(RecordFailure::new(None, IncidentState::Lasts, alarm_start(alarm)..page.now, events))
 }
 
@@ -192,17 +192,13 @@ fn unfinished_failures<'a>(
 ) -> Vec<RecordFailure<'a>> {
     let mut failures = Vec::new();
     for &event in events {
-        if is_alarm(event) && !known.is_some_and(|start| belongs_to(event, start)) {
+        if event.details.is_alarm() && !known.is_some_and(|start| belongs_to(event, start)) {
             let record = event.record.as_ref();
             let time = alarm_start(event)..event.at;
             failures.push(RecordFailure::new(record, IncidentState::EndUnknown, time, &[event]));
         }
     }
     failures
-}
-
-fn is_alarm(event: &HistoryEvent) -> bool {
-    event.details.is_failing() || event.details.is_refused()
 }
 
 fn alarm_start(alarm: &HistoryEvent) -> u64 {

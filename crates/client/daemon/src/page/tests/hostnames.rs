@@ -1,7 +1,9 @@
-//! Tests of the table of hostnames, and of what the page says about visitors.
+//! Tests of the table of hostnames, and of what the page says while updates fail.
 
 use super::*;
 use dynflare_core::dns_finding::DnsObstacle;
+use dynflare_messages::explanation::Explanation;
+use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_report::status::FailureImpact;
 
 fn in_domain(mut record: RecordStatus, name: &str) -> RecordStatus {
@@ -59,27 +61,75 @@ fn only_the_page_of_a_proxied_hostname_says_when_it_was_verified() {
     assert!(shown_to(PageViewer::Owner, &status, &[], own_page).contains("Last verified"));
 }
 
+fn with_impact(name: &str, impact: FailureImpact) -> RecordStatus {
+    RecordStatus { impact: Some(impact), ..failing(name) }
+}
+
+fn as_ipv6(mut record: RecordStatus) -> RecordStatus {
+    "AAAA".clone_into(&mut record.record.rtype);
+    record
+}
+
 #[test]
-fn the_headline_of_a_failure_is_followed_by_what_visitors_notice() {
-    let with_impact = |name, impact| RecordStatus { impact: Some(impact), ..failing(name) };
+fn the_headline_and_the_rows_tell_a_harmless_failure_from_an_outdated_address() {
     let right = with_impact("a", FailureImpact::RightAddress);
-    let wrong = with_impact("b", FailureImpact::WrongAddress { since: 70, or_earlier: false });
+    let wrong = with_impact("b", FailureImpact::WrongAddress { since: 30, or_earlier: false });
 
-    let text = visible_text(&shown(&checked(vec![right.clone()]), &[]));
-    let expected = "cannot be updated a.example.org still has the right IP address, so its";
-    assert!(text.contains(expected) && !text.contains("is still right"), "{text}");
-
-    let is_mild = |records| shown(&checked(records), &[]).contains("banner is-bad harmless");
-    assert!(is_mild(vec![right.clone()]) && !is_mild(vec![right.clone(), wrong.clone()]));
-
-    let text = visible_text(&shown(&checked(vec![right, wrong]), &[]));
-    for expected in [
-        "Visitors may not reach b.example.org: its IP address has been wrong for 30 seconds",
-        "a.example.org 203.0.113.7 Failing IP address is still right",
-        "b.example.org 203.0.113.7 Failing Wrong IP address for 30 seconds",
+    for (records, expected_headline, is_harmless, texts) in [
+        (
+            vec![right.clone()],
+            "The hostname cannot be updated",
+            true,
+            ["Your IP address is the same as at the last update", "Failing, same IP address"],
+        ),
+        (
+            vec![right.clone(), wrong.clone()],
+            "Cannot publish your IP address for 1 of 2 hostnames",
+            false,
+            [
+                "For b.example.org, Dynflare has been unable to publish your IP address for 70",
+                "b.example.org 203.0.113.7 IP address not published",
+            ],
+        ),
+        (
+            vec![up_to_date("a"), as_ipv6(right)],
+            "Cannot update IPv6 for the hostname",
+            true,
+            ["Your IPv6 address is the same", "IPv6 failing, same IPv6 address"],
+        ),
+        (
+            vec![up_to_date("b"), as_ipv6(wrong)],
+            "Cannot publish your IPv6 address for the hostname",
+            false,
+            ["unable to publish your IPv6 address for 70", "IPv6 address not published"],
+        ),
     ] {
-        assert!(text.contains(expected), "{expected}: {text}");
+        let page = shown(&checked(records), &[]);
+        assert_eq!(headline(&page).1, expected_headline);
+        assert_eq!(page.contains("banner is-bad harmless"), is_harmless, "{expected_headline}");
+
+        let text = visible_text(&page);
+        assert!(texts.iter().all(|expected| text.contains(expected)), "{texts:?}: {text}");
     }
+}
+
+#[test]
+fn the_only_repair_is_the_first_button() {
+    let needs_login = |name, account: &str| {
+        let record = failing(name);
+        let hint = Hint::command("run `dynflare login`", HintAction::LogIn(account.into()));
+        let explanation = Explanation::new(record.cause.clone().expect("a cause"), hint);
+        RecordStatus { explanations: vec![explanation], ..record }
+    };
+    let first_button = |records| {
+        let text = visible_text(&shown_to_owner(&checked(records)));
+        let labels = ["Replace the credentials", "Add a hostname", "Check now"];
+        labels.into_iter().min_by_key(|label| text.find(label).unwrap_or(usize::MAX))
+    };
+
+    let same_account = vec![needs_login("a", "home"), needs_login("b", "home")];
+    assert_eq!(first_button(same_account), Some("Replace the credentials"));
+    assert_eq!(first_button(vec![needs_login("a", "home"), failing("b")]), Some("Add a hostname"));
 }
 
 #[test]

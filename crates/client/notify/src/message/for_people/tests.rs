@@ -3,7 +3,9 @@
 use super::*;
 use crate::message::NotificationMessage;
 use dynflare_messages::clean::Cleaner;
-use dynflare_report::status::{DaemonStatus, EndedFailure, RecordState, RecordStatus};
+use dynflare_report::status::{
+    DaemonStatus, EndedFailure, FailureImpact, RecordState, RecordStatus,
+};
 
 const NAMES: [&str; 3] = ["example.org", "home.example.org", "nas.example.org"];
 const LIST: &str = "example.org, home.example.org and nas.example.org";
@@ -199,4 +201,39 @@ fn a_value_from_someone_else_is_not_called_the_previous_address() {
 fn a_lan_address_is_not_announced_like_the_public_one() {
     let message = message(&changed("A", "192.168.1.2", "192.168.1.3")[..1], &[]);
     assert!(message.starts_with("example.org changed\n"), "{message}");
+}
+
+#[test]
+fn an_alarm_says_whether_the_address_is_outdated() {
+    let wrong = FailureImpact::WrongAddress { since: 0, or_earlier: true };
+    for (impact, title, sentence) in [
+        (
+            FailureImpact::RightAddress,
+            "Cannot update 3 hostnames",
+            "Your IP address is the same as at the last update",
+        ),
+        (
+            wrong,
+            "Cannot publish your IP address for 3 hostnames",
+            "Dynflare has been unable to publish your IP address for at least 2 minutes",
+        ),
+        (
+            FailureImpact::Unknown,
+            "Cannot update 3 hostnames",
+            "Dynflare cannot tell whether 3 hostnames still have the right IP address",
+        ),
+    ] {
+        let mut alarms = failing("A", "log in");
+        for alarm in &mut alarms {
+            alarm.impact = Some(impact);
+        }
+
+        assert_eq!(
+            message(&alarms, &[("A", broken(Some("log in")))]),
+            format!("{title}\nIt is down. {sentence}. Log in. Affected: {LIST}.")
+        );
+
+        let for_program = NotificationMessage::of(&alarms[0], &Cleaner::default()).text;
+        assert!(for_program.contains("it is down; ") && for_program.contains("IPv4 address"));
+    }
 }

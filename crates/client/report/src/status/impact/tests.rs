@@ -1,4 +1,4 @@
-//! What the status says about visitors while updates fail.
+//! What the status says about the address while updates fail.
 
 use super::*;
 use crate::status::RecordState;
@@ -17,6 +17,7 @@ fn failing(name: &str, rtype: &str, impact: impl Into<Option<FailureImpact>>) ->
         record: RecordIdentity { account: "cloudflare".into(), name, rtype: rtype.into() },
         state: RecordState::Failed,
         cause: Some("the token was rejected".into()),
+        values: Some(vec!["an address".into()]),
         impact: impact.into(),
         ..RecordStatus::default()
     }
@@ -40,9 +41,10 @@ fn each_hostname_counts_with_its_worst_record_and_the_worst_come_first() {
     assert_eq!(
         sentences(records),
         [
-            "visitors may not reach c.example.org: its IP address has been wrong for 10 minutes",
-            "cannot tell whether b.example.org still has the right IP address",
-            "a.example.org still has the right IP address, so its visitors are not affected",
+            "for c.example.org, Dynflare has been unable to publish your IPv6 address for 10 \
+             minutes",
+            "Dynflare cannot tell whether b.example.org still has the right IPv4 address",
+            "for a.example.org, your IPv4 address is the same as at the last update",
         ]
     );
 }
@@ -51,9 +53,7 @@ fn each_hostname_counts_with_its_worst_record_and_the_worst_come_first() {
 fn the_duration_of_several_hostnames_is_true_for_each() {
     for (earliest, duration) in [(399, "for 10 minutes"), (100, "for at least 10 minutes")] {
         let records = vec![failing("a", "A", wrong(400)), failing("b", "A", wrong(earliest))];
-        let expected = format!(
-            "visitors may not reach 2 hostnames: their IP address has been wrong {duration}"
-        );
+        let expected = format!("Dynflare has been unable to publish your IP address {duration}");
         assert_eq!(sentences(records), [expected]);
     }
 }
@@ -64,10 +64,39 @@ fn an_address_that_was_just_found_to_be_wrong_has_no_duration() {
 
     assert_eq!(
         sentences(vec![failing("a", "A", found)]),
-        ["visitors may not reach a.example.org: its IP address is wrong"]
+        ["Dynflare has been unable to publish your IP address"]
     );
-    assert_eq!(impact_label(found, 1_059), "wrong IP address");
-    assert_eq!(impact_label(found, 1_060), "wrong IP address for at least 60 seconds");
+
+    let record = failing("a", "A", found);
+    let group = ImpactGroup::of_hostname(&[&record], IpVersions::OnlyIpv4).expect("it fails");
+    assert_eq!(group.label(1_059), "IP address not published");
+    assert_eq!(group.label(1_060), "IP address not published for at least 60 seconds");
+}
+
+#[test]
+fn the_ip_version_is_only_named_if_the_other_one_is_not_affected() {
+    let both = vec![failing("a", "A", wrong(1_000)), failing("a", "AAAA", wrong(1_000))];
+    assert_eq!(sentences(both), ["Dynflare has been unable to publish your IP address"]);
+
+    let ipv4 = vec![failing("a", "A", wrong(1_000)), failing("a", "AAAA", RIGHT)];
+    assert_eq!(sentences(ipv4), ["Dynflare has been unable to publish your IPv4 address"]);
+}
+
+#[test]
+fn broken_ipv6_without_an_aaaa_record_leaves_no_doubt() {
+    let ipv6 = RecordStatus { values: None, ..failing("a", "AAAA", FailureImpact::Unknown) };
+    let up_to_date = RecordStatus {
+        state: RecordState::Unchanged,
+        right: true,
+        cause: None,
+        ..failing("a", "A", None)
+    };
+
+    for ipv4 in [up_to_date, failing("a", "A", RIGHT)] {
+        let expected = "your IPv4 address is the same as at the last update";
+        assert_eq!(sentences(vec![ipv4, ipv6.clone()]), [expected]);
+    }
+    assert!(sentences(vec![ipv6])[0].contains("cannot tell"));
 }
 
 #[test]
@@ -75,8 +104,8 @@ fn the_right_address_at_the_provider_is_not_enough() {
     let difference = DnsDifference { values: Vec::new(), since: 400, is_sent_again: false };
     let dns = Some(DnsFinding::Differs(difference));
     let not_in_dns = sentences(vec![RecordStatus { dns, ..failing("a", "A", RIGHT) }]);
-    assert!(not_in_dns[0].contains("has been wrong for at least 10 minutes"));
+    assert!(not_in_dns[0].contains("publish your IP address for at least 10 minutes"));
 
     let lost = RecordStatus { state: RecordState::LeftOver, ..failing("a", "AAAA", None) };
-    assert!(sentences(vec![failing("a", "A", RIGHT), lost])[0].starts_with("cannot tell"));
+    assert!(sentences(vec![failing("a", "A", RIGHT), lost])[0].contains("cannot tell"));
 }

@@ -1,0 +1,186 @@
+//! Saves the incidents, and adds the alarm that an address cannot be published.
+//!
+//! The scheduler raises one alarm when updates begin to fail. If a token was revoked, the sites
+//! still work at that time, so the user may put off the repair. They break days later, when the IP
+//! address changes, although the error is the same. This module then raises one more alarm, unless
+//! the record was already outdated at an earlier one.
+
+use crate::recorder::Recorder;
+use dynflare_core::decision::PUBLICATION_TIME;
+use dynflare_core::incident::{Incident, Incidents, SentNotification, TrackedIncident};
+use dynflare_core::scheduler::{CurrentTime, IncidentNotification, SchedulerAction};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::status::{FailureImpact, RecordState, record_impacts};
+use std::collections::BTreeSet;
+
+/// What the results of a round mean for the user.
+pub(crate) struct IncidentNews {
+    /// The incidents that start or end according to the scheduler.
+    pub(crate) events: Vec<HistoryEvent>,
+    /// The further alarms. Only the saved state keeps them from being repeated.
+    pub(crate) outdated_alarms: Vec<HistoryEvent>,
+}
+
+/// The notifications among the scheduler's actions.
+pub(crate) fn notifications(actions: &[SchedulerAction]) -> Vec<&IncidentNotification> {
+    let mut notifications = Vec::new();
+    for action in actions {
+        if let SchedulerAction::Tell(notification) = action {
+            notifications.push(notification);
+        }
+    }
+    notifications
+}
+
+impl Recorder {
+    /// Updates the saved incidents, so that a later process knows which records have failed, and
+    /// returns the events for these notifications of the scheduler.
+    pub(crate) fn note_incidents(
+        &self,
+        notifications: &[&IncidentNotification],
+        incidents: &mut Incidents,
+        now: CurrentTime,
+    ) -> IncidentNews {
+        let further = self.save_incidents(notifications, incidents, now.wall);
+
+        let event = |notification| self.incident_event(notification, now);
+        let further_event = |alarm| HistoryEvent { is_further_alarm: true, ..event(alarm) };
+        let mut news = IncidentNews {
+            events: notifications.iter().copied().map(event).collect(),
+            outdated_alarms: further.iter().map(further_event).collect(),
+        };
+        self.add_impacts(&mut news, now);
+        news
+    }
+
+    /// Returns the further alarms, which are saved as sent.
+    fn save_incidents(
+        &self,
+        notifications: &[&IncidentNotification],
+        incidents: &mut Incidents,
+        now: u64,
+    ) -> Vec<IncidentNotification> {
+        let alarmed: BTreeSet<usize> =
+            notifications.iter().copied().filter_map(alarmed_record).collect();
+        incidents.prune(now);
+
+        let mut further = Vec::new();
+        for (key, &index) in &self.positions {
+            let record = &self.records[index];
+            let Some(incident) = self.scheduler.tracked_incident(index) else {
+                // Otherwise, the record has not been checked yet.
+                if self.scheduler.is_up_to_date(index) == Some(true) {
+                    incidents.end(key);
+                }
+                continue;
+            };
+
+            let was_reported = incidents.has_reported_outdated(key);
+            let cause = record.status.cause.as_deref().unwrap_or_default();
+            incidents.note_tracked(key, incident, cause, now);
+            if record.status.state != RecordState::New {
+                let shown = record.complete_status().impact;
+                incidents.note_saved_impact(key, record.impact.to_saved(shown));
+            }
+
+            if alarmed.contains(&index) {
+                incidents.note_alarm(key, was_reported || record.impact.is_outdated());
+            } else if !was_reported && let Some(alarm) = self.further_alarm(index, incident, now) {
+                incidents.note_alarm(key, true);
+                further.push((index, alarm));
+            }
+        }
+
+        further.sort_by_key(|(index, _)| *index);
+        further.into_iter().map(|(_, alarm)| alarm).collect()
+    }
+
+    /// The alarm for a record that has become outdated since its last one, if it is due. It has the
+    /// kind of the last one, so that it reaches the same targets.
+    fn further_alarm(
+        &self,
+        record: usize,
+        tracked: TrackedIncident,
+        now: u64,
+    ) -> Option<IncidentNotification> {
+        let status = self.records[record].complete_status();
+        let FailureImpact::WrongAddress { since: outdated_since, .. } = status.impact? else {
+            return None;
+        };
+
+        // A connection often returns with a new address, and the first attempt may still fail.
+        let has_lasted = now.saturating_sub(outdated_since) >= PUBLICATION_TIME;
+        if status.unanswered.is_some() || !(tracked.needs_user || has_lasted) {
+            return None;
+        }
+
+        let Incident { since, times, known } = tracked.incident;
+        match known {
+            SentNotification::Nothing => None,
+            SentNotification::Failing => {
+                Some(IncidentNotification::Failing { record, times, since })
+            }
+            SentNotification::Refused => Some(IncidentNotification::Refused { record }),
+        }
+    }
+
+    fn incident_event(
+        &self,
+        notification: &IncidentNotification,
+        now: CurrentTime,
+    ) -> HistoryEvent {
+        let at = now.wall;
+        match *notification {
+            IncidentNotification::Failing { record, times, since } => {
+                let hint = Some(self.advice(record, now));
+                self.records[record].incident_event(at, |cause| HistoryEventDetails::Failing {
+                    times,
+                    since,
+                    cause,
+                    hint,
+                })
+            }
+            IncidentNotification::Refused { record } => {
+                let hint = Some(self.advice(record, now));
+                self.records[record]
+                    .incident_event(at, |cause| HistoryEventDetails::Refused { cause, hint })
+            }
+            IncidentNotification::Recovered { record, since } => {
+                self.records[record].recovery_event(at, since)
+            }
+            IncidentNotification::ConfigWrong(ref cause) => {
+                HistoryEvent::new(at, None, HistoryEventDetails::Config { cause: cause.clone() })
+            }
+            IncidentNotification::ConfigRight => {
+                HistoryEvent::new(at, None, HistoryEventDetails::ConfigRight)
+            }
+        }
+    }
+
+    /// Lets each alarm say the same about its address as the status does.
+    fn add_impacts(&self, news: &mut IncidentNews, now: CurrentTime) {
+        let events = news.events.iter_mut().chain(&mut news.outdated_alarms);
+        let alarms: Vec<_> = events.filter(|event| event.details.is_alarm()).collect();
+        if alarms.is_empty() {
+            return;
+        }
+
+        let status = self.status(now);
+        let impacts = record_impacts(&status);
+        for alarm in alarms {
+            alarm.impact = alarm.record.as_ref().and_then(|record| impacts.get(record)).copied();
+        }
+    }
+}
+
+/// The index of the record, if a notification says that its updates fail.
+fn alarmed_record(notification: &IncidentNotification) -> Option<usize> {
+    match *notification {
+        IncidentNotification::Failing { record, .. } | IncidentNotification::Refused { record } => {
+            Some(record)
+        }
+        IncidentNotification::Recovered { .. }
+        | IncidentNotification::ConfigWrong(_)
+        | IncidentNotification::ConfigRight => None,
+    }
+}
