@@ -32,6 +32,7 @@ mod pool;
 mod record_checks;
 mod records;
 mod secrets_to_read;
+mod unprefixed_variables;
 
 pub use all_settings::MIN_PASSWORD_LENGTH;
 pub use secrets_to_read::SecretsToRead;

@@ -12,6 +12,7 @@ use crate::keys::reader::{ConfigReader, SecretAccess};
 use crate::load::ipv6_remedies;
 use crate::load::records::SelectedRecords;
 use crate::load::secrets_to_read::SecretsToRead;
+use crate::load::unprefixed_variables;
 use crate::records::quotas::QuotaUsage;
 use crate::records::record::RecordSettings;
 use crate::serve::{self, ServeSettings};
@@ -177,6 +178,7 @@ impl<'a> ConfigReader<'a> {
         settings.rows = effective::rows(&settings, layers, environment);
         settings.paused = settings.records.extract_if(.., |record| record.is_paused).collect();
         self.add_all(leftovers);
+        self.add_all(unprefixed_variables::notices(environment, layers));
         self.add_all(settings.daemon_quota_notes());
         settings
     }

@@ -256,6 +256,9 @@ const FORMAT_HINT: &str = "write PROVIDER:ZONE:TYPE:NAME, such as `cloudflare:ex
 /// The shortest form of a record, for hints.
 const NAME_HINT: &str = "write the full hostname, such as `home.example.org`";
 
+/// The same for a wildcard.
+const WILDCARD_HINT: &str = "write the wildcard with its domain, such as `*.example.org`";
+
 /// The starts of the options that only an AAAA record can have.
 const IPV6_OPTIONS: [&str; 2] = ["host_id=", "prefix_len="];
 
@@ -466,7 +469,7 @@ fn format_error(record: &str, location: &ConfigLocation) -> Diagnostic {
     let host_hint = host_of_url(record).map(|host| format!("write only the hostname: `{host}`"));
     let (message, hint) = match (record.trim(), record.split(':').count()) {
         ("", _) => ("the record is empty".to_owned(), NAME_HINT),
-        (_, 1) => ("this is not a full hostname".to_owned(), NAME_HINT),
+        (text, 1) => ("this is not a full hostname".to_owned(), name_hint(text)),
         (text, _) if text.contains("://") => {
             ("this is a URL, not a hostname".to_owned(), host_hint.as_deref().unwrap_or(NAME_HINT))
         }
@@ -478,6 +481,11 @@ fn format_error(record: &str, location: &ConfigLocation) -> Diagnostic {
         }
     };
     Diagnostic::error(message, &location.part(0..record.len())).with_hint(hint)
+}
+
+/// The hint for a name that lacks its domain.
+fn name_hint(name: &str) -> &'static str {
+    if name.starts_with('*') { WILDCARD_HINT } else { NAME_HINT }
 }
 
 /// The host of a web address without a path. That of an update URL would be the provider's.
@@ -558,7 +566,7 @@ fn read_name(
     let Some(zone) = zone else {
         if !is_full_name(text) {
             let message = format!("the zone `auto` requires a full hostname, found `{text}`");
-            return Err(Diagnostic::error(message, location).with_hint(NAME_HINT));
+            return Err(Diagnostic::error(message, location).with_hint(name_hint(text)));
         }
         if text.parse::<IpAddr>().is_ok() {
             let message = format!("`{text}` is an IP address, not a hostname");

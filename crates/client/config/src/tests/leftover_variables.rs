@@ -1,4 +1,5 @@
-//! Tests of the variables that remain from another client's container.
+//! Tests of variables without an effect: those that remain from another client's container, and
+//! those that lack Dynflare's prefix.
 
 use super::*;
 
@@ -76,4 +77,27 @@ fn cloudflares_proxy_is_not_mistaken_for_an_http_proxy() {
     for line in ["proxy = true", "proxy = \"yes\"", "[providers.cloudflare]\nproxy = \"false\""] {
         assert!(rendered(&format!("version = 1\n{line}\n")).contains("`?proxied=true`"), "{line}");
     }
+}
+
+#[test]
+fn a_setting_without_the_prefix_is_reported_before_any_change() {
+    let (settings, notes) =
+        good(from_world([TOKEN, ("RECORDS", "home.example.com"), ("UPDATE_UNLISTED", "true")]));
+
+    assert!(!settings.general.update_unlisted.value);
+    assert_eq!(named(&notes), ["UPDATE_UNLISTED"]);
+    assert_eq!(notes[0].hint(), Some("rename it to DYNFLARE_UPDATE_UNLISTED"));
+    assert!(notes[0].precedes_changes);
+}
+
+#[test]
+fn a_name_without_the_prefix_is_not_reported_if_it_may_have_another_purpose() {
+    let common = [("INTERVAL", "5m"), ("STATE_DIR", "/data"), ("NOTIFY", "ntfy://s3cret")];
+    assert_eq!(good(from_world(common)).1, []);
+    assert_eq!(good(from_world([("ALLOW_VPN", "true"), ("DYNFLARE_ALLOW_VPN", "true")])).1, []);
+
+    let [interval, _, notify] = common;
+    let (_, notes) = good(from_world([interval, notify, ("DYNFLARE_IN_CONTAINER", "true")]));
+    assert_eq!(named(&notes), ["INTERVAL", "NOTIFY"]);
+    assert!(!format!("{notes:?}").contains("s3cret"));
 }

@@ -188,6 +188,8 @@ error: `ttl`: expected a number from 0 to 2147483647, found -1
 const BAD: &[(&str, &str, &str, &str)] = &[
     ("", "the record is empty", "", NAME_HINT),
     ("home", "this is not a full hostname", "home", NAME_HINT),
+    ("*", "this is not a full hostname", "*", WILDCARD_HINT),
+    ("c:auto:A:*", "the zone `auto` requires a full hostname, found `*`", "*", WILDCARD_HINT),
     ("203.0.113.7", "`203.0.113.7` is an IP address, not a hostname", "203.0.113.7", NAME_HINT),
     (
         "a.example.org b.example.org",
