@@ -372,8 +372,8 @@ fn imports_standard_input_and_several_files_into_one_configuration() {
     let output = import.finish_blocking();
     let expected = "# Created by `dynflare import` from config.json (ddns-updater), standard input \
                     (ddns-updater).\n\
-                    # Run `dynflare check` to check this file, then `dynflare plan` to see pending \
-                    changes.\n\
+                    # Check this file with `dynflare check --config FILE`; `plan` then shows \
+                    pending changes.\n\
                     version = 1\n\
                     \n\
                     interval = \"10m\" # standard input:1: PERIOD\n\

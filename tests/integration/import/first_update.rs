@@ -97,7 +97,11 @@ fn use_server(lab: &Lab, base_url: &str) {
 }
 
 async fn run_imported(lab: &Lab, command: &str) -> TestOutput {
-    let program = dynflare([command, "--config", "dynflare.toml"]).current_dir(lab.folder.path());
+    run_with(lab, command, "dynflare.toml").await
+}
+
+async fn run_with(lab: &Lab, command: &str, config: &str) -> TestOutput {
+    let program = dynflare([command, "--config", config]).current_dir(lab.folder.path());
     program
         .env("STATE_DIRECTORY", lab.folder.path().join("state"))
         .env("DYNFLARE_POOL", format!("static:{ADDRESS}"))
@@ -171,7 +175,7 @@ async fn the_first_update_at_duck_dns_only_repeats_the_ipv4_address() {
 }
 
 #[dynflare_testkit::test]
-async fn a_script_that_loses_its_argument_gets_a_warning_if_the_file_is_used_directly() {
+async fn a_script_that_loses_its_argument_gets_a_note_if_the_file_is_used_directly() {
     let lab = Lab::new().await;
     let file = format!(
         "postscript=/bin/true\nuse=ip, ip=192.0.2.1\nprotocol=dyndns2, server={}, login=me, \
@@ -190,6 +194,26 @@ async fn a_script_that_loses_its_argument_gets_a_warning_if_the_file_is_used_dir
 
         let text = output.text();
         let line = text.lines().find(|line| line.contains("`postscript`")).expect(&text);
-        assert!(line.contains("warning") && text.contains("not run it as root"), "{text}");
+        assert!(line.contains("note") && text.contains("not run it as root"), "{text}");
     }
+}
+
+#[dynflare_testkit::test]
+async fn a_webhook_gets_one_note_from_cron_and_no_warning_from_doctor() {
+    let server = TestHttpServer::http(handler(|_| async { reply(200, "") })).await;
+    let lab = Lab::new().await;
+    let file = format!(
+        "webhookurl: {0}/hook\ndnsconf:\n- ipv4: {{enable: true, domains: [home.example.org]}}\n  \
+         dns: {{name: callback, id: '{0}/set?ip=#{{ip}}&name=#{{domain}}'}}\n",
+        server.base()
+    );
+    private(&lab.folder.file("ddns-go.yaml", &file));
+
+    let first = run_with(&lab, "update", "ddns-go.yaml").await.exits(0);
+    assert!(first.stderr.contains("note: `webhookurl`"), "{first:?}");
+    run_with(&lab, "update", "ddns-go.yaml").await.exits(0).warns("");
+
+    // The exit code also depends on this machine's network.
+    let doctor = run_with(&lab, "doctor", "ddns-go.yaml").await.text();
+    assert!(doctor.contains("note: configuration: `webhookurl`"), "{doctor}");
 }

@@ -73,3 +73,31 @@ fn a_user_of_docker_run_only_gets_that_command() {
     assert!(printed.contains("to start Dynflare, run `docker run --detach "), "{printed}");
     assert!(!printed.contains("Compose"), "{printed}");
 }
+
+#[test]
+fn a_command_in_the_report_acts_on_the_imported_file() {
+    let folder = Folder::new();
+    let updater = "services:
+  ddns:
+    image: qmcgaw/ddns-updater
+    environment:
+      LISTENING_ADDRESS: ':8000'
+      CONFIG: '{\"settings\": [{\"provider\": \"duckdns\", \"domain\": \"a.duckdns.org\", \"token\": \"t\"}]}'
+";
+    let printed = import_in_container(&folder, updater, "new.toml");
+
+    let path = folder.path().canonicalize().expect("the folder exists").join("new.toml");
+    let command = format!("dynflare page --config {}`", path.display());
+    assert!(printed.contains(&command), "{printed}");
+
+    let import = |options: &[&str]| {
+        let command = dynflare([&["import", "old"], options].concat());
+        command.current_dir(folder.path()).run_blocking().exits(0)
+    };
+    let json = import(&["--output", "new.toml", "--force", "--json", "--report", "report"]).stdout;
+    let report = fs::read_to_string(folder.path().join("report")).expect("the report");
+    assert!(json.contains(&command) && report.contains(&command), "{json}{report}");
+
+    let preview = import(&[]).stderr;
+    assert!(preview.contains("dynflare page --config FILE`"), "{preview}");
+}

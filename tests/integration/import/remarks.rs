@@ -89,5 +89,5 @@ fn no_remark_denies_a_setting_or_command_that_exists() {
 #[test]
 fn users_of_a_web_interface_learn_about_the_page() {
     let printed = run(&samples(), &["import", "ddns-go.yaml"]).stderr;
-    assert_eq!(printed.matches("`dynflare page`").count(), 1, "{printed}");
+    assert_eq!(printed.matches("`dynflare page --config FILE`").count(), 1, "{printed}");
 }

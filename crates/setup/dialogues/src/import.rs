@@ -15,6 +15,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
+use dynflare_command::reader_files;
 use dynflare_command::runtime::try_block_on;
 use dynflare_config::{Diagnostic, Environment};
 use dynflare_edit::transaction::lock_for_saving;
@@ -24,7 +25,7 @@ use dynflare_import::{
 };
 use dynflare_install::argument_settings::arguments_for;
 use dynflare_messages::problem::Problem;
-use dynflare_messages::shell::quote_path;
+use dynflare_messages::shell::{CommandReader, quote_path};
 use dynflare_net::atomic_file::read_at_most;
 use dynflare_net::error::os_error_text;
 use std::fs;
@@ -130,6 +131,7 @@ fn import_files(
     };
     let configuration = imported.configuration(&placement);
 
+    name_result_in_commands(arguments.output.as_deref(), environment);
     let outcome = if is_valid {
         let _lock = match lock_output(arguments, environment, output) {
             Ok(lock) => lock,
@@ -153,6 +155,18 @@ fn import_files(
 
     results::print(&outcome, &imported, &configuration, arguments, output);
     Ok(outcome.exit())
+}
+
+/// Lets all later commands act on the new configuration instead of the default one. Without
+/// `--output`, only the user knows where it will be saved.
+fn name_result_in_commands(output: Option<&Path>, environment: &Environment) {
+    if let Some(path) = output {
+        return reader_files::use_config(path, environment);
+    }
+
+    let mut reader = CommandReader::clone(&CommandReader::current());
+    reader.config.value = Some("FILE".to_owned());
+    reader.make_current();
 }
 
 /// A daemon may use the file that is replaced. The error is the exit code after a reported failure.

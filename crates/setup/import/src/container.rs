@@ -8,8 +8,7 @@ mod run;
 mod settings;
 mod unit;
 
-use crate::added_ipv6::ClientNetwork;
-use crate::draft::{DraftValue, ImportDraft};
+use crate::draft::{ClientNetwork, DraftValue, ImportDraft};
 use crate::env::{self, EnvFileSyntax, is_usual_name};
 use crate::error::ImportError;
 use crate::files::unreadable_reason;
@@ -267,8 +266,10 @@ impl Container {
 
     fn client_network(&self) -> ClientNetwork {
         let uses_host = self.network.as_ref().is_some_and(|network| network.text == "host");
-        if self.is_native || uses_host || self.has_ipv6_network {
-            ClientNetwork::LikeMachine
+        if self.is_native || uses_host {
+            ClientNetwork::Host
+        } else if self.has_ipv6_network {
+            ClientNetwork::WithIpv6
         } else {
             ClientNetwork::WithoutIpv6
         }
@@ -369,8 +370,12 @@ fn report_other_containers(
 ) -> Result<(), ImportError> {
     let (unsupported, unrelated): (Vec<_>, Vec<_>) =
         others.into_iter().partition(Container::may_be_client);
-    let advice = "if it is a copy of a client that Dynflare knows, name that with `import --from \
-                  CLIENT`; otherwise, enter its hostnames with `dynflare init`";
+    // `init` refuses the file to which other clients are imported.
+    let command = if clients.is_empty() { "dynflare init" } else { "dynflare add NAME" };
+    let advice = &format!(
+        "if it is a copy of a client that Dynflare knows, name that with `import --from CLIENT`; \
+         otherwise, enter its hostnames with `{command}`"
+    );
 
     for container in &unsupported {
         let message = format!("Dynflare cannot read the settings of `{}`", container.image.text);

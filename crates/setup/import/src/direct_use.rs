@@ -7,13 +7,12 @@
 use crate::draft::ImportPurpose;
 use crate::notification_urls::{NotificationTable, notification_tables};
 use crate::{
-    ImportError, ImportFile, ImportFinding, ImportFindingKind, ImportOptions, ImportPlace,
-    ImportedConfig, SecretPlacement,
+    ImportError, ImportFile, ImportFinding, ImportFindingKind, ImportNoteKind, ImportOptions,
+    ImportPlace, ImportedConfig, SecretPlacement,
 };
 use dynflare_config::converters::{ConvertedFile, ConvertedTarget, FileConversion};
 use dynflare_config::origin::{ConfigInput, ConfigLocation, ConfigText};
 use dynflare_config::{ConfigNotice, Diagnostic};
-use dynflare_messages::problem::ProblemLevel;
 use dynflare_messages::shell::quote;
 use itertools::Itertools;
 use std::collections::BTreeSet;
@@ -23,8 +22,8 @@ use std::sync::Arc;
 /// The maximum number of ignored settings that the note names.
 const MAX_NAMED: usize = 5;
 
-const WARNING_HINT: &str =
-    "check that your script or webhook still works; this warning ends when you import the file";
+const HOOK_HINT: &str =
+    "check that your script or webhook still works; this note ends when you import the file";
 
 /// The characters around the key of a setting.
 const SEPARATORS: [char; 7] = [' ', '\t', '"', ',', ':', '=', '('];
@@ -64,14 +63,14 @@ fn differences(imported: &ImportedConfig) -> impl Iterator<Item = ConfigNotice> 
 }
 
 fn finding_notice(finding: &ImportFinding) -> Option<ConfigNotice> {
-    let level = finding.notice_level?;
+    let kind = finding.note_kind?;
     let message = format!("`{}`: {}", finding.key(), finding.reason);
 
     let notice = ConfigNotice::new_note(message, None);
-    if level == ProblemLevel::Warning {
-        return Some(notice.into_warning().with_hint(WARNING_HINT).before_changes());
-    }
-    Some(notice)
+    Some(match kind {
+        ImportNoteKind::Record => notice,
+        ImportNoteKind::Hook => notice.with_hint(HOOK_HINT).before_changes().prominent(),
+    })
 }
 
 /// The part of a message that names the ignored settings. Empty if there are none.
@@ -187,7 +186,9 @@ impl<'f> OtherFile<'f> {
         let hint = if error.is_unknown_client {
             Some(format!("convert it with `{} --from CLIENT`", self.import_command()))
         } else {
-            error.hint.clone()
+            // Without a file of its own, the command would be completed with the other client's.
+            let init = "`dynflare init --config dynflare.toml`";
+            error.hint.as_ref().map(|hint| hint.replace("`dynflare init`", init))
         };
         let diagnostic = match (error.line(), &error.other_file) {
             (Some(line), Some(path)) => Diagnostic::without_location(format!(

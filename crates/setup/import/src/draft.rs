@@ -13,7 +13,7 @@ use crate::tree::NamedScalar;
 pub(crate) use crate::value::{DraftEntry, DraftValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_provider::registry::ProviderInfo;
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 use toml_edit::Value;
 
@@ -127,6 +127,8 @@ pub(crate) struct ImportedSource {
     pub(crate) scalar: NamedScalar,
     /// The section whose records use it.
     pub(crate) section: usize,
+    /// Whether it is on this machine, and the other program publishes a private address from it.
+    pub(crate) accepts_private: bool,
 }
 
 /// The kinds of address sources.
@@ -169,6 +171,19 @@ pub(crate) struct RecordIndex {
     pub(crate) further_accounts: BTreeMap<(usize, String), usize>,
 }
 
+/// The network in which the other client runs, from the most to the least like Dynflare's.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ClientNetwork {
+    /// That of the machine.
+    Host,
+    /// The files do not say whether it runs in a container.
+    Unknown,
+    /// A network of its container, with IPv6.
+    WithIpv6,
+    /// A network of its container, for which IPv6 is not turned on.
+    WithoutIpv6,
+}
+
 /// What the result of an import is used for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum ImportPurpose {
@@ -199,8 +214,9 @@ pub(crate) struct ImportDraft {
     pub(crate) tools: Vec<Vec<Tool>>,
     /// Whether one of the files is a Compose file.
     pub(crate) has_compose_file: bool,
-    /// The programs whose containers probably have no IPv6. Their settings can be in another file.
-    pub(crate) tools_without_ipv6: HashSet<Tool>,
+    /// The networks of the programs' containers, whose settings can be in another file. If a program
+    /// has several, the one that is least like Dynflare's.
+    pub(crate) networks: HashMap<Tool, ClientNetwork>,
     /// The mark in the comments of all records.
     pub(crate) owner: OwnerMark,
     pub(crate) settings: Vec<DraftSetting>,

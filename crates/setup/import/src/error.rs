@@ -1,5 +1,6 @@
 //! The error for files that cannot be imported.
 
+use crate::finding::single_line;
 use crate::place::ImportPlace;
 use dynflare_core::encoding::UNREADABLE;
 
@@ -33,7 +34,7 @@ impl ImportError {
 
     /// An error that concerns the whole file.
     pub(crate) fn about_file(message: impl Into<String>) -> Self {
-        Self { message: message.into(), ..Self::default() }
+        Self { message: single_line(&message.into()), ..Self::default() }
     }
 
     /// Adds a hint.

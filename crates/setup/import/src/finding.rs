@@ -1,7 +1,7 @@
 //! Findings: what the user should know about the import.
 
 use crate::place::ImportPlace;
-use dynflare_messages::problem::ProblemLevel;
+use dynflare_messages::clean::Cleaner;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -19,8 +19,17 @@ pub struct ImportFinding {
     /// Whether Dynflare could update other records without the setting, or use another address.
     /// This is assumed of unknown settings as well.
     pub affects_records: bool,
-    /// The level of its notice, if the user must also see it when the file is used directly.
-    pub notice_level: Option<ProblemLevel>,
+    /// The kind of its note, if the user must also see it when the file is used directly.
+    pub note_kind: Option<ImportNoteKind>,
+}
+
+/// What the note about a file that is used directly is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ImportNoteKind {
+    /// A record may change in another way than with the other client.
+    Record,
+    /// A script or a webhook gets other input than from the other client.
+    Hook,
 }
 
 impl ImportFinding {
@@ -30,9 +39,10 @@ impl ImportFinding {
     }
 }
 
-/// A text without control characters, for a terminal or a comment.
+/// A text for a terminal or a comment: without control characters, and without the invisible ones
+/// that reverse the direction of what follows.
 pub(crate) fn single_line(text: &str) -> String {
-    text.replace(char::is_control, " ")
+    Cleaner::default().clean(text)
 }
 
 /// What the user must know about a setting.
@@ -47,8 +57,8 @@ pub(crate) enum ImportRemark {
     /// It was imported, but can change a record in another way, depending on the machine, the
     /// existing records, or the kind of a secret.
     Caution,
-    /// It was imported, but a script or a service that it calls gets other input than before.
-    Warning,
+    /// It was imported, but a script or a webhook that it calls gets other input than before.
+    HookInput,
     /// It was imported, but the records or their addresses may not be those of the other program.
     Uncertain,
     /// It was not imported, and affects neither records nor addresses.
@@ -75,7 +85,7 @@ impl ImportRemark {
         let (kind, affects_records) = match self {
             Self::None => return None,
             Self::Needless => (ImportFindingKind::Needless, false),
-            Self::Changed | Self::Caution | Self::Warning => (ImportFindingKind::Changed, false),
+            Self::Changed | Self::Caution | Self::HookInput => (ImportFindingKind::Changed, false),
             Self::Uncertain => (ImportFindingKind::Changed, true),
             Self::Ignored => (ImportFindingKind::Lost, false),
             Self::Lost => (ImportFindingKind::Lost, true),
@@ -83,9 +93,9 @@ impl ImportRemark {
             Self::Conditional => (ImportFindingKind::Missing, false),
             Self::Unknown => (ImportFindingKind::Unknown, true),
         };
-        let notice_level = match self {
-            Self::Caution => Some(ProblemLevel::Note),
-            Self::Warning => Some(ProblemLevel::Warning),
+        let note_kind = match self {
+            Self::Caution => Some(ImportNoteKind::Record),
+            Self::HookInput => Some(ImportNoteKind::Hook),
             _ => None,
         };
 
@@ -95,7 +105,7 @@ impl ImportRemark {
             kind,
             reason: single_line(reason),
             affects_records,
-            notice_level,
+            note_kind,
         })
     }
 }

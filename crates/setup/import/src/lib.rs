@@ -7,7 +7,7 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
-mod added_ipv6;
+mod client_network;
 mod container;
 mod direct_use;
 mod draft;
@@ -49,7 +49,7 @@ mod zone;
 
 pub use error::ImportError;
 pub use files::{ImportFile, LIMIT};
-pub use finding::{ImportFinding, ImportFindingKind};
+pub use finding::{ImportFinding, ImportFindingKind, ImportNoteKind};
 pub use notification_urls::{NotificationTable, notification_tables};
 pub use place::ImportPlace;
 pub use render::{ExtractedSecret, ImportedConfig, SecretPlacement};

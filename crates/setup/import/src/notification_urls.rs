@@ -30,8 +30,8 @@ impl NotificationTable {
     }
 }
 
-/// Converts URLs that are separated by spaces, line breaks or commas. The error contains no
-/// secrets.
+/// Converts URLs that are separated by spaces, line breaks or commas, and skips comments. The error
+/// contains no secrets.
 pub fn notification_tables(urls: &str) -> Result<Vec<NotificationTable>, String> {
     let mut tables = Vec::new();
     for text in separate(urls) {
@@ -80,7 +80,7 @@ fn table_text(target: &DraftTarget) -> Result<String, &'static str> {
 /// Separates URLs. A URL can contain commas, so they only count before the scheme of another one.
 fn separate(text: &str) -> Vec<String> {
     let mut urls: Vec<String> = Vec::new();
-    for word in text.split_whitespace() {
+    for word in text.lines().flat_map(words_before_comment) {
         for (index, part) in word.split(',').enumerate() {
             match urls.last_mut() {
                 _ if has_scheme(part) => urls.push(part.to_owned()),
@@ -94,6 +94,17 @@ fn separate(text: &str) -> Vec<String> {
 
     let urls = urls.iter().map(|url| url.trim_matches(',').to_owned());
     urls.filter(|url| !url.is_empty()).collect()
+}
+
+/// The words of a line, up to one that begins with `#`. A mail URL may contain spaces, so after
+/// one, only a `#` that stands alone begins a comment.
+fn words_before_comment(line: &str) -> impl Iterator<Item = &str> {
+    let mut follows_mail = false;
+    line.split_whitespace().take_while(move |word| {
+        let is_comment = if follows_mail { *word == "#" } else { word.starts_with('#') };
+        follows_mail |= word.split(',').any(is_mail);
+        !is_comment
+    })
 }
 
 fn is_mail(url: &str) -> bool {
@@ -124,6 +135,14 @@ mod tests {
             );
         }
         assert!(separate(" , \n").is_empty());
+    }
+
+    #[test]
+    fn skips_comments_but_keeps_a_number_sign_in_a_url() {
+        let text = "# phones\n  #ntfy://old\nntfy://a#b #mine\nmailtos://u:x #y@a.example # at \
+                    work\n#end";
+
+        assert_eq!(separate(text), ["ntfy://a#b", "mailtos://u:x%20#y@a.example"]);
     }
 
     #[test]

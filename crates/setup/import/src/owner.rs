@@ -1,7 +1,6 @@
 //! The owner mark, by which Dynflare recognizes its records: a word in their comments.
 
 use crate::draft::ImportDraft;
-use crate::finding::single_line;
 use crate::tree::NamedScalar;
 use dynflare_core::desired::{OwnerMark, Ownership};
 
@@ -29,7 +28,7 @@ impl ImportDraft {
 
     /// The comment of a record, with the mark.
     pub(crate) fn marked_comment(&mut self, scalar: &NamedScalar) -> Option<String> {
-        let text = single_line(&scalar.text);
+        let text = scalar.text.replace(char::is_control, " ");
         match self.owner.ownership_of(&text) {
             Ownership::Ours => return Some(text),
             Ownership::Others => {

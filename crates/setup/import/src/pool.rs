@@ -199,14 +199,16 @@ impl ImportDraft {
             self.report_changed(&source.scalar, reason);
         }
 
-        for ImportedSource { source, scalar, .. } in &used {
-            let is_interface =
-                matches!(source, AddressSource::Custom(spec) if spec.starts_with("interface:"));
-            if is_interface && !self.public_only.contains(source) {
-                let reason = "if this interface has a private address, as in a VPN, add its \
-                              network to `allow`";
-                self.report_changed(scalar, reason);
-            }
+        self.report_private_addresses(&used);
+    }
+
+    /// Reports those of these sources from which the other program accepts a private address. The
+    /// caller knows that Dynflare will refuse one.
+    fn report_private_addresses(&mut self, sources: &[ImportedSource]) {
+        let reason = "if this source reports a private address, as in a LAN or a VPN, the update \
+                      fails until you add its network to `allow`";
+        for source in sources.iter().filter(|source| source.accepts_private) {
+            self.report_changed(&source.scalar, reason);
         }
     }
 
@@ -243,6 +245,12 @@ impl ImportDraft {
             record.options.push(("source", pool.option_value(source)));
             self.records.push(record);
         }
+
+        // ddns-go accepts a private IPv4 address from an interface, but no private IPv6 address.
+        // If both come from the same interface, its table refuses both.
+        let mut refusing = self.sources_of(&self.records);
+        refusing.retain(|imported| pool.public_only.contains(&imported.source));
+        self.report_private_addresses(&refusing);
     }
 
     /// An uplink is named after its interface, which requests to providers use as well.

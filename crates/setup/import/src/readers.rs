@@ -21,9 +21,8 @@ mod recognition;
 mod timothymiller;
 mod update_url;
 
-use crate::added_ipv6::ClientNetwork;
 use crate::container::{self, ClientContainer};
-use crate::draft::{DraftSetting, ImportDraft};
+use crate::draft::{ClientNetwork, DraftSetting, ImportDraft};
 use crate::env::{self, EnvFileSyntax};
 use crate::error::ImportError;
 use crate::finding::ImportRemark;
@@ -76,9 +75,8 @@ pub(crate) fn read_files(draft: &mut ImportDraft, from: Option<Tool>) -> Result<
         };
         for client in &clients {
             note_variables(draft, client);
-            if client.network == ClientNetwork::WithoutIpv6 {
-                draft.tools_without_ipv6.insert(client.tool);
-            }
+            let network = draft.networks.entry(client.tool).or_insert(client.network);
+            *network = client.network.max(*network);
         }
         draft.tools.push(tools_of_file(kind, &clients));
         clients_by_file.push(clients);
@@ -220,7 +218,7 @@ fn read_variables(
 ) -> Result<(), ImportError> {
     draft.tool = tool;
     draft.begin_input_section();
-    let first_record = draft.records.len();
+    let start = draft.client_start();
 
     let known = match tool {
         Tool::Ddns => ddns::read_variables(draft, variables),
@@ -235,7 +233,7 @@ fn read_variables(
         }
     };
 
-    draft.report_network(network, first_record);
+    draft.report_network(network, start);
     draft.close_ledger(&[known, COMMON_VARIABLES], tool.name())
 }
 
@@ -243,7 +241,7 @@ fn read_variables(
 fn read_settings(draft: &mut ImportDraft, tool: Tool, text: &str) -> Result<(), ImportError> {
     draft.tool = tool;
     draft.begin_input_section();
-    let first_record = draft.records.len();
+    let start = draft.client_start();
 
     let known = match tool {
         Tool::Curl => curl::read(draft, text),
@@ -262,9 +260,9 @@ fn read_settings(draft: &mut ImportDraft, tool: Tool, text: &str) -> Result<(), 
         }
     }?;
 
-    if draft.tools_without_ipv6.contains(&tool) {
-        draft.report_network(ClientNetwork::WithoutIpv6, first_record);
-    }
+    let network = draft.networks.get(&tool).copied().unwrap_or(ClientNetwork::Unknown);
+    draft.report_network(network, start);
+
     let common = if tool == Tool::Dynflare { COMMON_VARIABLES } else { &[] };
     draft.close_ledger(&[known, common], tool.name())
 }

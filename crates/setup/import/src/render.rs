@@ -261,7 +261,7 @@ impl Writer<'_> {
 
         self.commented_line("", &heading);
         self.line(
-            "# Run `dynflare check` to check this file, then `dynflare plan` to see pending \
+            "# Check this file with `dynflare check --config FILE`; `plan` then shows pending \
              changes.",
         );
         self.line("version = 1");
@@ -388,7 +388,7 @@ impl Writer<'_> {
             }
             DraftValue::Absent(description) => {
                 self.commented_line("", &format!("Fill in: {description}."));
-                (None, description.clone())
+                (None, single_line(description))
             }
         };
 

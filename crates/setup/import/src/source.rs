@@ -14,6 +14,7 @@ use crate::shell::base_name;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use crate::url::{host, server_and_path, split_login};
+use dynflare_core::address::check_publishable;
 use dynflare_net::encoding::to_base64;
 use std::net::IpAddr;
 
@@ -179,6 +180,15 @@ pub(crate) fn classify_command(text: &str) -> AddressSource {
     })
 }
 
+/// Whether the source is a file, or has a fixed address that is not public.
+fn may_name_private_address(source: &AddressSource) -> bool {
+    let AddressSource::Custom(spec) = source else { return false };
+    let Some(addresses) = spec.strip_prefix("static:") else { return spec.starts_with("file:") };
+
+    let mut addresses = addresses.split(',').filter_map(|text| text.parse().ok());
+    addresses.any(|address| check_publishable(address).is_err())
+}
+
 impl ImportDraft {
     /// A setting that selects the source of the current section. If its value is unknown, the
     /// records get no source.
@@ -243,7 +253,9 @@ impl ImportDraft {
         }
 
         let scalar = scalar.with_text("");
-        self.sources.push(ImportedSource { families, source, scalar, section: self.section });
+        let accepts_private = (is_local && !refuses_private) || may_name_private_address(&source);
+        let section = self.section;
+        self.sources.push(ImportedSource { families, source, scalar, section, accepts_private });
     }
 
     /// The source with placeholders for what cannot be copied: secrets, and commands for a shell.

@@ -154,8 +154,8 @@ impl ImportDraft {
         let is_first = !self.has_check_times();
         self.set_schedule(&times);
         if is_first && self.has_check_times() {
-            let reason = "only `dynflare run` uses these times; if you keep using cron, the \
-                          command is just `dynflare`";
+            let reason = "only the command `run` uses these times; if you keep using cron, let it \
+                          run `dynflare update`";
             self.report_changed(&times, reason);
         }
     }

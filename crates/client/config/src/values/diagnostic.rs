@@ -20,6 +20,7 @@ use std::fmt;
 /// One error or note about the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, derive_more::Display)]
 #[display("{}", self.render(ColourMode::Never))]
+#[expect(clippy::struct_excessive_bools, reason = "the marks are independent of each other")]
 pub struct Diagnostic {
     /// The message and its hint. An error stops the program.
     pub problem: Problem,
@@ -29,6 +30,8 @@ pub struct Diagnostic {
     pub exposes_secret: bool,
     /// Whether the user must know about it before any record is changed.
     pub precedes_changes: bool,
+    /// Whether `doctor` shows this note without `-v`.
+    pub is_prominent: bool,
     /// Whether a run with other variables, options or rights may not have this error.
     pub depends_on_run: bool,
 }
@@ -54,6 +57,7 @@ impl Diagnostic {
             location: None,
             exposes_secret: false,
             precedes_changes: false,
+            is_prominent: false,
             depends_on_run: false,
         }
     }
@@ -70,11 +74,11 @@ impl Diagnostic {
         self
     }
 
-    /// The same as a warning, which does not stop the program either.
+    /// Marks the note as one that `doctor` shows without `-v`. There are no warnings about a valid
+    /// configuration, because they would change the exit code of `doctor` for a set-up that works.
     #[must_use]
-    pub fn into_warning(mut self) -> Self {
-        self.problem.level = ProblemLevel::Warning;
-        self
+    pub fn prominent(self) -> Self {
+        Self { is_prominent: true, ..self }
     }
 
     /// The message, in lower case and without a final period.

@@ -31,6 +31,7 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
         let hint = notice.hint().unwrap_or("no action needed; `dynflare check` shows the line");
         let message = cleaner.clean(&notice.sentence());
         let finding = Finding::new(notice.problem.level, Configuration, message);
+        let finding = Finding { is_prominent: notice.is_prominent, ..finding };
         findings.push(finding.hint(cleaner.clean(hint)));
     }
 

@@ -5,6 +5,7 @@ use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
 use dynflare_config::Diagnostic;
 use dynflare_import::ImportedConfig;
 use dynflare_install::generate::absolute_path;
+use dynflare_messages::shell::adapt_commands;
 use dynflare_net::atomic_file::make_directory;
 use dynflare_net::error::os_error_text;
 use std::fs;
@@ -91,7 +92,7 @@ pub(super) fn save(
 /// The file that `--report` requests.
 fn report_file(imported: &ImportedConfig, arguments: &ImportArgs) -> Option<FileToWrite> {
     let path = arguments.report.clone()?;
-    let text = format!("{}{}", heading(imported, &arguments.files), imported.report());
+    let text = heading(imported, &arguments.files) + &adapt_commands(&imported.report());
     Some(FileToWrite::usual(path, text).without_backup())
 }
 

@@ -10,7 +10,7 @@ use dynflare_command::output::Output;
 use dynflare_config::Diagnostic;
 use dynflare_import::{ExtractedSecret, ImportFinding, ImportFindingKind, ImportedConfig};
 use dynflare_messages::container;
-use dynflare_messages::shell::quote_path;
+use dynflare_messages::shell::{adapt_commands, quote_path};
 use itertools::Itertools as _;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
@@ -22,19 +22,23 @@ pub(super) fn print(
     arguments: &ImportArgs,
     output: &Output,
 ) {
+    // This comes first, because the report contains commands, too.
+    let variables = imported.variables.iter().cloned().collect();
+    let passes_variables = container::host().is_some_and(|host| host.pass_variables(variables));
+
     match (output.format, outcome) {
         (OutputFormat::Json, _) => {
             output.json(&json_result(imported, configuration, arguments, outcome));
         }
         (OutputFormat::Text, Outcome::Complete) => {
             print_result(imported, configuration, arguments, output);
-            print_next_steps(&[], imported, arguments, output);
+            print_next_steps(&[], passes_variables, imported, arguments, output);
         }
         (OutputFormat::Text, Outcome::Incomplete(errors)) => {
             print_result(imported, configuration, arguments, output);
             output.error("\nThe configuration is not complete yet:");
             report_errors(errors, output.format);
-            print_next_steps(errors, imported, arguments, output);
+            print_next_steps(errors, passes_variables, imported, arguments, output);
         }
         (OutputFormat::Text, Outcome::Failed) => {
             print_failure(imported, configuration, arguments, output);
@@ -125,6 +129,7 @@ fn is_in_existing_file(secret: &ExtractedSecret, arguments: &ImportArgs) -> bool
 /// container, so it is also needed if the user has something to correct first.
 fn print_next_steps(
     errors: &[Diagnostic],
+    passes_variables: bool,
     imported: &ImportedConfig,
     arguments: &ImportArgs,
     output: &Output,
@@ -133,12 +138,10 @@ fn print_next_steps(
     let has_service_steps = arguments.generate.is_some();
     let config = format!("--config {}", quote_path(path));
 
-    if let Some(host) = container::host()
-        && host.pass_variables(imported.variables.iter().cloned().collect())
-    {
+    if passes_variables {
         let assignments = imported.variables.iter().map(|name| format!("{name}=…")).join(" ");
         output.hint(&format!(
-            "the configuration reads variables, which the commands below take from your shell; \
+            "the configuration reads variables, which these commands take from your shell; \
              unless they are set there, run `export {assignments}` with their values"
         ));
     }
@@ -243,7 +246,7 @@ fn json_result(
             "file": given_path.as_ref().unwrap_or(&imported.files[finding.place.file]),
             "line": finding.place.line,
             "setting": finding.setting,
-            "why": finding.reason,
+            "why": adapt_commands(&finding.reason),
         })
     };
     let secret_json = |secret: &ExtractedSecret| {

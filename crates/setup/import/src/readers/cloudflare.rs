@@ -30,7 +30,7 @@ const KNOWN: KnownSettings = &[
     ),
     ("QUIET", Needless, LOG),
     ("REJECT_CLOUDFLARE_IPS", Needless, "Dynflare never publishes Cloudflare's own addresses"),
-    ("UPDATE_ON_START", Needless, "`dynflare run` always checks when it starts"),
+    ("UPDATE_ON_START", Needless, "the command `run` always checks when it starts"),
     ("UPDATE_TIMEOUT", Needless, "every request has a timeout"),
     (
         "MANAGED_WAF_LIST_ITEMS_COMMENT_REGEX",

@@ -35,14 +35,14 @@ const KNOWN: KnownSettings = &[
     (
         "force",
         Needless,
-        "`dynflare update` always compares the records and updates those that are out of date",
+        "every update check compares the records and updates those that are out of date",
     ),
-    ("foreground", Needless, "`dynflare run` always stays in the foreground"),
+    ("foreground", Needless, "the command `run` always stays in the foreground"),
     ("max-warn", Needless, "each failure is reported once"),
     ("min-error-interval retry", Needless, RETRIES),
     ("min-interval", Needless, RATE),
     ("on-root-domain", Needless, "Dynflare determines this from the zone"),
-    ("pid", Needless, "`dynflare run` needs no PID file"),
+    ("pid", Needless, "the command `run` needs no PID file"),
     ("static", Needless, "Dynflare does not change this setting at the provider"),
     ("timeout", Needless, TIMEOUT),
     ("use-personal-access-token", Needless, "Gandi's `token` is always a personal access token"),
@@ -171,7 +171,7 @@ fn read_global_settings(draft: &mut ImportDraft, settings: &SettingTable) {
         let reason = "the script no longer gets the new IP address as its argument, so it must \
                       read $DYNFLARE_TO; it now runs once for each changed record, and Dynflare's \
                       service does not run it as root";
-        draft.report(ImportRemark::Warning, &scalar, reason);
+        draft.report(ImportRemark::HookInput, &scalar, reason);
     }
 }
 

@@ -190,7 +190,7 @@ fn read_webhook(draft: &mut ImportDraft, keys: &SettingTable) {
     }
 
     draft.report(
-        ImportRemark::Warning,
+        ImportRemark::HookInput,
         &url,
         "each message is about one record, so the placeholders for IPv4 and IPv6 are now the same: \
          {to}, {kind} and {name}",

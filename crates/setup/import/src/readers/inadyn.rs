@@ -30,7 +30,7 @@ const KNOWN: KnownSettings = &[
     ("broken-rtc", Needless, "certificates are always checked"),
     ("cache-dir", Needless, STATE),
     ("user-agent", Needless, USER_AGENT),
-    ("startup-delay", Needless, "`dynflare run` waits for the network by itself"),
+    ("startup-delay", Needless, "the command `run` waits for the network by itself"),
     ("append-myip", Needless, "Dynflare always sends the address"),
     ("ddns-response", Needless, "Dynflare knows the responses of the dyndns2 protocol"),
     (

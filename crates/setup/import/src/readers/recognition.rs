@@ -141,6 +141,9 @@ fn independent_kind(
                 Ok(ImportFileKind::Settings(tool))
             }
         }
+        (Ok(ImportFileKind::SharedVariables) | Err(_), None) if is_script(&file.text) => {
+            Err(unreadable_script())
+        }
         (Ok(ImportFileKind::SharedVariables), None) => Err(unrecognized("this file")),
         (found, None) => found,
     }
@@ -231,7 +234,18 @@ fn recognise_assignments(
     let is_mostly_valid =
         |file: &&env::EnvFile| is_env_file || file.variables.len() > file.invalid_lines.len();
     let valid_variables = variables.as_ref().ok().filter(is_mostly_valid);
-    if let Some(tool) = valid_variables.and_then(|file| Tool::of_variables(&file.variables)) {
+    let tool = valid_variables.and_then(|file| Tool::of_variables(&file.variables));
+    if is_script(text) {
+        // A script that sends its own requests starts no client, even if it has a line such as
+        // `zone=…` or `ZONE=…`, which looks like a client's setting.
+        let sends_requests = text.contains("curl ") || text.contains("wget ");
+        return match tool {
+            Some(tool) if !sends_requests => Ok(ImportFileKind::Variables(tool)),
+            _ if valid_variables.is_some() => Ok(ImportFileKind::SharedVariables),
+            _ => Err(unrecognized("this file")),
+        };
+    }
+    if let Some(tool) = tool {
         return Ok(ImportFileKind::Variables(tool));
     }
 
@@ -277,6 +291,22 @@ fn unrecognized(description: &str) -> ImportError {
         ImportError::about_file(format!("it is unclear which client {description} belongs to"))
             .with_hint(format!("name the client with --from: {words}"));
     ImportError { is_unknown_client: true, ..error }
+}
+
+/// Whether the text names its interpreter, or defines a function of the shell.
+fn is_script(text: &str) -> bool {
+    let defines_function = |line: &str| {
+        let line = text_before(line, '#').trim_end();
+        line.strip_suffix('{').is_some_and(|head| head.trim_end().ends_with("()"))
+    };
+    text.starts_with("#!") || text.lines().any(defines_function)
+}
+
+fn unreadable_script() -> ImportError {
+    ImportError::about_file("it is a script without a known update request").with_hint(
+        "enter the hostnames with `dynflare init`; if the script starts a client, import that \
+             client's configuration file",
+    )
 }
 
 /// Recognizes a program by the top-level keys of a document.

@@ -264,3 +264,39 @@ proptest! {
         prop_assert!(!debug.contains(&secret));
     }
 }
+
+#[test]
+fn a_script_is_not_mistaken_for_the_settings_of_a_client() {
+    let function = "api() {\n  curl -s -H \"Authorization: Bearer $token\" \"$base/$1\"\n}\n";
+    let message = "it is a script without a known update request";
+
+    for script in [
+        format!("#!/bin/sh\nzone=example.org\n{function}api zones\n"),
+        format!("zone=example.org\n{function}api zones\n"),
+        "#!/usr/bin/env python3\nimport requests\npassword = 'x'\n".to_owned(),
+        "#!/bin/sh\nAPI_KEY=x\nZONE=example.org\nNAME=home\ncurl \"$URL\"\n".to_owned(),
+    ] {
+        let file = ImportFile { path: "update.sh".into(), bytes: script.clone().into() };
+        let (_, error) = import(&[file], &ImportOptions::default()).expect_err(&script);
+
+        assert_eq!(error.message, message, "{script}");
+        assert!(error.hint.is_some_and(|hint| hint.contains("`dynflare init`")), "{script}");
+    }
+}
+
+#[test]
+fn a_script_that_only_sets_the_variables_of_a_client_is_imported() {
+    let script = "#!/bin/sh\nexport CF_API_TOKEN=t\nexport DOMAINS=a.example.org\nexec ddns\n";
+    assert_eq!(read(script, None).expect("variables").tools, [[Tool::Favonia]]);
+}
+
+#[test]
+fn no_direction_mark_of_the_input_is_shown() {
+    let json = "{\"settings\": [], \"a\u{202e}b\u{2066}c\": 1}";
+    let imported = read(json, None).expect("a file of ddns-updater");
+    assert!(imported.report().contains("`abc`"), "{}", imported.report());
+    assert!(!imported.configuration(&SecretPlacement::Inline).contains('\u{202e}'));
+
+    let (_, message) = mistake("services:\n  a:\n    image: my/dd\u{202e}x-ddns\n");
+    assert_eq!(message, "Dynflare cannot read the settings of `my/ddx-ddns`");
+}

@@ -1,6 +1,6 @@
 //! An import keeps the behaviour of the other client, or says what will change.
 
-use crate::common::{configuration, files, one, problems, records};
+use crate::common::{configuration, files, one, problems, records, try_files};
 
 const FAVONIA: &str = "CLOUDFLARE_API_TOKEN=t\nDOMAINS=vpn.example.com\n";
 const OZNU: &str = "API_KEY=t\nZONE=example.com\n";
@@ -8,6 +8,12 @@ const INADYN: &str =
     "provider cloudflare.com {\nusername = example.com\npassword = t\nhostname = vpn.example.com\n";
 const AT_PORKBUN: &str = "use=web\nprotocol=porkbun, apikey=a, secretapikey=b, \
                           root-domain=example.com vpn.example.com\n";
+const INTERFACE: &str = "gettype: netInterface, netinterface: eth0";
+
+fn ddns_go_with_both(ipv4_source: &str, ipv6_source: &str) -> String {
+    let ipv4 = format!("ipv4: {{enable: true, {ipv4_source}, domains: [vpn.example.com]}}");
+    format!("{}  {ipv4}\n", ddns_go(ipv6_source, ""))
+}
 
 fn ddns_go(source: &str, parameters: &str) -> String {
     format!(
@@ -27,7 +33,7 @@ fn remarks(text: &str) -> Vec<(String, bool)> {
 
     let findings =
         imported.findings.into_iter().filter(|finding| finding.reason.contains("existing"));
-    findings.map(|finding| (finding.reason, finding.notice_level.is_some())).collect()
+    findings.map(|finding| (finding.reason, finding.note_kind.is_some())).collect()
 }
 
 #[test]
@@ -99,14 +105,85 @@ fn a_client_that_probably_had_no_ipv6_gets_the_setting_for_ipv4_only() {
     }
 }
 
-#[test]
-fn the_network_of_a_container_also_applies_to_its_file_with_settings() {
-    let settings = r#"{"dns": "cloudflare", "token": "t", "ipv4": ["a.example.com"], "ipv6": ["a.example.com"]}"#;
-    for (network, has_remark) in [("bridge", true), ("host", false)] {
+/// The reports for a client's settings: alone, in Docker's own network, and in the host's.
+fn reports_by_network(image: &str, settings: &str) -> [String; 3] {
+    let with_compose = |network: &str| {
         let compose =
-            format!("services:\n  ddns:\n    image: newfuture/ddns\n    network_mode: {network}\n");
-        let report = files(&[("config.json", settings), ("compose.yml", &compose)]).report();
-        assert_eq!(report.contains("probably had no IPv6"), has_remark, "{report}");
+            format!("services:\n  ddns:\n    image: {image}\n    network_mode: {network}\n");
+        files(&[("settings", settings), ("compose.yml", &compose)]).report()
+    };
+    [one(settings).report(), with_compose("bridge"), with_compose("host")]
+}
+
+#[test]
+fn a_file_with_settings_gets_the_remark_about_ipv6_unless_its_container_used_the_hosts_network() {
+    let newfuture = r#"{"dns": "cloudflare", "token": "t", "ipv4": ["a.example.com"], "ipv6": ["a.example.com"]}"#;
+    let timothymiller = r#"{"cloudflare": [{"authentication": {"api_token": "t"}, "zone_id": "1", "subdomains": ["a"]}], "a": true, "aaaa": true}"#;
+    let ddclient = "usev4=webv4, usev6=webv6\nprotocol=duckdns, password=t a.duckdns.org\n";
+    let ddns_go = ddns_go_with_both("gettype: url", "gettype: url");
+
+    for (image, settings) in [
+        ("newfuture/ddns", newfuture),
+        ("linuxserver/ddclient", ddclient),
+        ("jeessy/ddns-go", &ddns_go),
+    ] {
+        let reports = reports_by_network(image, settings);
+        let found = reports.each_ref().map(|report| report.contains("probably had no IPv6"));
+        assert_eq!(found, [true, true, false], "{reports:#?}");
+    }
+
+    let imported = try_files(&[("config.json", timothymiller.as_bytes())], &["example.com"]);
+    let report = imported.expect("a valid file").report();
+    assert!(report.contains("probably had no IPv6"), "{report}");
+}
+
+#[test]
+fn a_hostname_with_only_ipv6_gets_a_remark_if_its_client_may_have_had_none() {
+    let only_ipv6 = ddns_go("gettype: url", "");
+    let with_ipv4 = format!("{only_ipv6}  ipv4: {{enable: true, domains: [b.example.com]}}\n");
+
+    for (settings, expected) in
+        [(only_ipv6, [false, true, false]), (with_ipv4, [true, true, false])]
+    {
+        let reports = reports_by_network("jeessy/ddns-go", &settings);
+        let found = reports.each_ref().map(|report| report.contains("may add this AAAA record"));
+        assert_eq!(found, expected, "{reports:#?}");
+    }
+}
+
+#[test]
+fn an_interface_of_a_container_with_its_own_network_gets_a_remark() {
+    let reports = reports_by_network("jeessy/ddns-go", &ddns_go(INTERFACE, ""));
+
+    let found = reports.each_ref().map(|report| report.contains("its own network interfaces"));
+    assert_eq!(found, [false, true, false], "{reports:#?}");
+}
+
+#[test]
+fn a_private_address_that_only_the_other_client_accepts_gets_a_remark() {
+    let ddclient = |source: &str| format!("{source}\nprotocol=duckdns, password=t a.duckdns.org\n");
+    let one_interface = ddns_go_with_both(INTERFACE, INTERFACE);
+    let second_account = "- ipv4: {enable: true, gettype: url, domains: [b.example.com]}\n  dns: \
+                          {name: cloudflare, secret: u}\n";
+
+    for (text, has_remark) in [
+        (one_interface.clone(), true),
+        (format!("{one_interface}{second_account}"), true),
+        (ddclient("use=if, if=eth0"), true),
+        (ddclient("use=cmd, cmd=/bin/address"), true),
+        (ddclient("use=ip, ip=192.168.1.5"), true),
+        (ddclient("use=ip, ip=100.64.1.5"), true),
+        (format!("{FAVONIA}IP4_PROVIDER=local\nIP6_PROVIDER=none"), true),
+        // Dynflare accepts the private address, too.
+        (ddns_go_with_both(INTERFACE, "gettype: url"), false),
+        // Neither client gets or accepts one.
+        (ddclient("use=ip, ip=93.184.215.14"), false),
+        (ddclient("use=web"), false),
+        (ddns_go(INTERFACE, ""), false),
+        (format!("iface = eth0\n{INADYN}}}"), false),
+    ] {
+        let report = one(&text).report();
+        assert_eq!(report.contains("add its network to `allow`"), has_remark, "{text}: {report}");
     }
 }
 

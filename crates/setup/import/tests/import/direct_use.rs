@@ -4,6 +4,7 @@ use dynflare_config::{
     ConfigArguments, ConfigNotice, Diagnostic, Environment, SecretsToRead, Settings, load,
     load_text,
 };
+use dynflare_messages::problem::ProblemLevel;
 use std::io::Write as _;
 use std::path::Path;
 
@@ -168,4 +169,28 @@ fn loads_the_samples_like_their_import_and_never_shows_their_secrets() {
         assert!(!shown.contains("made"), "{name}: {shown}");
     }
     assert!(loaded_names.len() >= 3, "{loaded_names:?}");
+}
+
+/// `doctor` exits with 5 for a warning.
+#[test]
+fn a_script_or_a_webhook_gets_a_prominent_note_instead_of_a_warning() {
+    let ddns_go = "webhookurl: https://example.org/hook\ndnsconf:\n- ipv4: {enable: true, \
+                   domains: [a.example.org]}\n  dns: {name: cloudflare, secret: t}\n";
+    let ddclient = format!("postscript=/bin/true\n{DDCLIENT}");
+
+    for (text, key) in [(ddns_go, "`webhookurl`"), (&ddclient, "`postscript`")] {
+        let (_, notices) = load_named("old.conf", text).expect(text);
+        let notice = notices.iter().find(|notice| notice.message().starts_with(key)).expect(text);
+
+        assert_eq!(notice.problem.level, ProblemLevel::Note);
+        assert!(notice.is_prominent && notice.precedes_changes, "{notice:?}");
+    }
+}
+
+#[test]
+fn the_error_for_a_script_names_a_new_file_for_the_setup() {
+    let errors = load_named("update.sh", "#!/bin/sh\nzone=example.org\n").expect_err("a script");
+
+    let hint = errors[0].hint().expect("a hint");
+    assert!(hint.contains("`dynflare init --config dynflare.toml`"), "{hint}");
 }

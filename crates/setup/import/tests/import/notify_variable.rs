@@ -80,7 +80,7 @@ fn the_monitor_of_another_client_moves_to_the_variable() {
 fn the_urls_can_be_in_a_file() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("urls");
-    std::fs::write(&path, "discord://s3cret@1\nntfy://topic\n")
+    std::fs::write(&path, "# alerts\ndiscord://s3cret@1\nntfy://topic # phone\n")
         .expect("a scratch file can be written");
     let path_text = path.to_string_lossy();
     let result = settings("DYNFLARE_NOTIFY_FILE", &path_text, SecretsToRead::Run);

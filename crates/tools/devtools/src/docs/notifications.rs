@@ -112,8 +112,8 @@ const URLS: &str = "
 ## URLs
 
 If you have notification URLs for Apprise or Shoutrrr, set the variable `DYNFLARE_NOTIFY` to one \
-or more of them, separated by spaces. With `DYNFLARE_NOTIFY_FILE`, they are in a file. These \
-targets are added to those in the configuration file.
+or more of them, separated by spaces. With `DYNFLARE_NOTIFY_FILE`, they are in a file, which \
+may contain `#` comments. These targets are added to those in the configuration file.
 
 A target receives all events, unless its URL selects some, as in \
 `ntfy://TOPIC?on=failing,recovered,refused`. With an unknown event, you get a note and all events. \
