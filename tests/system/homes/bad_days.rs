@@ -276,7 +276,12 @@ fn without_times(text: &str) -> String {
          in its next update check"
     );
 
+    // An outdated address has no duration in its first minute.
+    let outdated_for =
+        Regex::new(&format!("address for (at least )?{duration}")).expect("a pattern");
+
     let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let words = outdated_for.replace_all(&words, "address");
     Regex::new(&times).expect("a pattern").replace_all(&words, "…").into_owned()
 }
 
@@ -300,7 +305,9 @@ fn each_problem_takes_at_most_four_lines() {
         assert!(!problems(title).is_empty(), "{title}");
         for problem in problems(title) {
             let lines = problem.iter().map(|line| line.chars().count().div_ceil(COLUMNS));
-            assert!(lines.sum::<usize>() <= MAX_LINES, "{problem:#?}");
+            // A notification also has the sentence about the address, like the top of the status.
+            let further_lines = usize::from(problem[0].starts_with("Notification:"));
+            assert!(lines.sum::<usize>() <= MAX_LINES + further_lines, "{problem:#?}");
         }
     }
 }

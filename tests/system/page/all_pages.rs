@@ -110,7 +110,9 @@ async fn every_page_fits_and_an_expired_token_has_its_button() {
 
         fill(browser, "0.token", NEW_TOKEN).await;
         activate(browser, "Check and save", "Replaced the credentials").await;
-        browser.wait_until("document.querySelector('#records').innerText.includes('.113.8')").await;
+        // On a phone, a long table hides the addresses.
+        let table = "document.querySelector('#records').textContent";
+        browser.wait_until(&format!("{table}.includes('.113.8')")).await;
         browser.wait_until("document.title === 'Up to date · Dynflare'").await;
     }
 }

@@ -89,12 +89,12 @@ async fn the_pictures_work_without_scripts_on_a_phone_and_in_the_dark() {
                 "no-names" => "",
                 "first-day" => "The IP address has not changed. No problems reported",
                 "daily-changes" => {
-                    "The IP address has changed 30 times. The shade changes with each new address. \
+                    "The IP address has changed 30 times. A new shade is a new address. \
                      No problems reported"
                 }
                 _ => {
-                    "IPv4 has changed 3 times, and IPv6 once. The shade changes with each new \
-                      address. 3 problems reported"
+                    "IPv4 has changed 3 times, and IPv6 once. A new shade is a new address. \
+                      3 problems reported"
                 }
             };
             assert_eq!(browser.text(".legend li").await.join(". "), expected, "{name}");

@@ -52,7 +52,7 @@ pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
             ul.legend {
                 @if !periods.is_empty() { li { (summarize_changes(page, &periods, scale)) } }
                 @if parts.iter().any(|part| part_class(part) == "alternate") {
-                    li.alternate { "The shade changes with each new address" }
+                    li.alternate { "A new shade is a new address" }
                 }
                 li.failed[!incidents.is_empty()].none[incidents.is_empty()] {
                     (summarize_incidents(&incidents))
