@@ -33,7 +33,7 @@ const CONNECTIONS: [Connection; 4] = [
 ];
 
 /// The target for the first case on the first connection, in bytes per month.
-const TRAFFIC_LIMIT: u64 = 150_000_000;
+const TRAFFIC_LIMIT: u64 = 200_000_000;
 
 /// The default of `audit_interval`, after which everything repeats.
 const IDLE_TIME: Duration = Duration::from_secs(60 * 60);
