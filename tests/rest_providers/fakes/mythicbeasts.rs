@@ -125,8 +125,8 @@ impl Fake for MythicBeasts {
 
 const TEMPLATE_ADDRESSES: [(&str, &str); 2] = [("A", "192.0.2.111"), ("AAAA", "2001:db8:82::6:1")];
 
-/// A domain with the template for web hosting. The tests of dns-lexicon have recorded such a listing
-/// on 19 March 2021, with other addresses.
+/// A domain with the template for web hosting. The tests of dns-lexicon have recorded such a
+/// listing on 19 March 2021, with other addresses.
 async fn user_with_template() -> User {
     let fill = |store: &mut Store| {
         for name in ["example.org", "www.example.org"] {

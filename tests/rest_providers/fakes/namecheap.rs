@@ -36,8 +36,8 @@ fn error(number: &str, text: &str) -> Reply {
     xml("ERROR", &format!("<Error Number=\"{number}\">{text}</Error>"), "", "")
 }
 
-/// The records of a new domain, as in the exchanges of 2020 in `recorded/namecheap.toml`. In 2026,
-/// Namecheap's own client still expects them:
+/// The records of a new domain, as in the exchanges of 2020 in `recorded/namecheap.toml`.
+/// Namecheap's own client expects them, too:
 /// <https://github.com/namecheap/terraform-provider-namecheap/blob/1bfa196/namecheap/data_source_namecheap_domain_records.go>.
 fn park(store: &mut Store) {
     store.add("www.example.org", "CNAME", "parkingpage.namecheap.com.", 1800);

@@ -1,9 +1,9 @@
 //! Finds the addresses that visitors get from a record besides this machine's. It only uses the
 //! listings and answers that the round has anyway.
 //!
-//! A provider's listing can lack such an address, for example that of a registrar's forwarding. Only
-//! a check that has both the listing and answers from DNS can find these *unlisted* addresses. All
-//! other checks keep the saved ones, so that the note does not come and go.
+//! A provider's listing can lack such an address, for example that of a registrar's forwarding.
+//! Only a check that has both the listing and answers from DNS can find these *unlisted* addresses.
+//! Other checks keep the saved ones, so that the note does not come and go.
 
 use crate::event::{OtherAddresses, RecordEvent, RecordOutcome};
 use crate::round::record::RoundRecord;
