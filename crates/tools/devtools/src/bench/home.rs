@@ -1,7 +1,7 @@
 //! Measures how long visitors keep an old address, in a home with default settings behind a router
 //! that announces nothing.
 
-use crate::bench::lab_home::{BenchHome, IpVersions, wan};
+use crate::bench::lab_home::{BenchHome, HomeStack, wan};
 use crate::bench::page::{PageRow, verdict};
 use crate::bench::runtime;
 use dynflare_testkit::lab::{DnsHierarchy, LabBind, LabHost, LabUnbound};
@@ -24,7 +24,7 @@ pub(super) fn measure(program: &Path) -> Result<PageRow, String> {
     std::thread::scope(|threads| {
         let visit = |number| {
             threads.spawn(move || {
-                visitor_times(&BenchHome::new(runtime, program, IpVersions::OnlyIpv4)?, number)
+                visitor_times(&BenchHome::new(runtime, program, HomeStack::OnlyIpv4)?, number)
             })
         };
         let homes: Vec<_> = (0..HOMES).map(visit).collect();

@@ -21,7 +21,7 @@ const FILLER_NAMES: usize = 110;
 const WAN6: Ipv6Addr = Ipv6Addr::new(0x2a00, 0x1122, 0x3344, 0x100, 0, 0, 0, 0x50);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum IpVersions {
+pub(super) enum HomeStack {
     OnlyIpv4,
     DualStack,
 }
@@ -48,17 +48,17 @@ impl<'r> BenchHome<'r> {
     pub(super) fn new(
         runtime: &'r tokio::runtime::Runtime,
         program: &'r Path,
-        versions: IpVersions,
+        versions: HomeStack,
     ) -> Result<Self, String> {
         let inside = runtime.enter();
         let lab = NetworkLab::new(LabTopology::Plain)
             .ok_or("cannot create network namespaces on this machine")?;
         lab.set_wan(wan(0));
         match versions {
-            IpVersions::OnlyIpv4 => {
+            HomeStack::OnlyIpv4 => {
                 lab.ip(LabHost::HOME, "route del ::/0\naddr flush dev lan0 to ::/0");
             }
-            IpVersions::DualStack => lab.set_wan(WAN6.into()),
+            HomeStack::DualStack => lab.set_wan(WAN6.into()),
         }
         lab.resolver(LabHost::HOME, LabBind::RESOLVER);
 

@@ -1,7 +1,7 @@
 //! Measures how much traffic an idle daemon causes, on several kinds of Internet connection, with
 //! the default settings and with those for a metered connection.
 
-use crate::bench::lab_home::{API_HOST, BenchHome, IpVersions};
+use crate::bench::lab_home::{API_HOST, BenchHome, HomeStack};
 use crate::bench::page::{PageRow, SEPARATOR, verdict};
 use crate::bench::runtime;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
@@ -26,10 +26,10 @@ pub(super) const CASES: [TrafficCase; 4] = [
 
 /// The columns of the page's table.
 const CONNECTIONS: [Connection; 4] = [
-    Connection { versions: IpVersions::OnlyIpv4, is_udp_blocked: false },
-    Connection { versions: IpVersions::DualStack, is_udp_blocked: false },
-    Connection { versions: IpVersions::OnlyIpv4, is_udp_blocked: true },
-    Connection { versions: IpVersions::DualStack, is_udp_blocked: true },
+    Connection { versions: HomeStack::OnlyIpv4, is_udp_blocked: false },
+    Connection { versions: HomeStack::DualStack, is_udp_blocked: false },
+    Connection { versions: HomeStack::OnlyIpv4, is_udp_blocked: true },
+    Connection { versions: HomeStack::DualStack, is_udp_blocked: true },
 ];
 
 /// The target for the first case on the first connection, in bytes per month.
@@ -50,7 +50,7 @@ pub(super) struct TrafficCase {
 
 #[derive(Clone, Copy)]
 struct Connection {
-    versions: IpVersions,
+    versions: HomeStack,
     /// Whether the router drops UDP, except for the queries to the resolver.
     is_udp_blocked: bool,
 }
@@ -96,7 +96,7 @@ fn idle_hour(
 ) -> Result<u64, String> {
     let name = format!("home.{ZONE}");
     let mut records = vec![("A", home.lab.wan().to_string())];
-    if connection.versions == IpVersions::DualStack {
+    if connection.versions == HomeStack::DualStack {
         records.push(("AAAA", home.lab.wan6().to_string()));
     }
 
@@ -113,8 +113,8 @@ fn idle_hour(
     let _api = TestHttpServer::https_on(listener, &home.identity, cloudflare.handler());
     home.lab.hosts(LabHost::HOME, &[(API_HOST, API_ADDRESS)]);
     let resolver = match connection.versions {
-        IpVersions::OnlyIpv4 => LabUnbound::start(&home.lab),
-        IpVersions::DualStack => LabUnbound::without_cache(&home.lab),
+        HomeStack::OnlyIpv4 => LabUnbound::start(&home.lab),
+        HomeStack::DualStack => LabUnbound::without_cache(&home.lab),
     };
     let _resolver = resolver.ok_or("Unbound is not installed")?;
     if connection.is_udp_blocked {
