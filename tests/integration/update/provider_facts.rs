@@ -417,3 +417,92 @@ async fn namik_keeps_a_record_that_the_configuration_wants_to_delete() {
         assert!(machine.take_queries().is_empty(), "{ran:?}");
     }
 }
+
+/// The reply for an existing record. `dondominio.toml` names its source.
+fn dondominio_success(address: &str) -> String {
+    let host =
+        format!(r#""name":"home.example.org","value":"{address}","type":"A","updated":true"#);
+    format!(r#"{{"success":true,"messages":[],"user":"me","host":{{{host}}}}}"#)
+}
+
+#[dynflare_testkit::test]
+async fn dondominio_gets_the_key_as_password_and_must_repeat_the_address() {
+    let records = ["dondominio:auto:A:home.example.org"];
+    for (address, exit) in [(IPV4, 0), ("198.51.100.1", 75)] {
+        let machine = Machine::new("dondominio", &records, &dondominio_success(address)).await;
+        machine.run("update").await.exits(exit);
+
+        let expected =
+            format!("user=s3cr3t&password=s3cr3t&host=home.example.org&ip={IPV4}&lang=en");
+        assert_eq!(machine.take_queries(), [expected]);
+    }
+}
+
+/// A reply of easyDNS. `easydns-dyndns.toml` names its sources.
+fn easydns_page(code: &str, text: &str) -> String {
+    format!(
+        "<HTML><BODY><FONT FACE=\"sans-serif\" SIZE=\"-1\">{code}<br />\n\
+         <hr noshade size=\"1\">\n{text}<br />\n</FONT></BODY></HTML>"
+    )
+}
+
+#[dynflare_testkit::test]
+async fn the_html_pages_of_easydns_are_understood() {
+    let updated = format!("home.example.org updated to {IPV4}");
+    for (code, text, exit, expected) in [
+        ("OK", updated.as_str(), 0, IPV4),
+        ("NO_AUTH", "Failed login attempt logged", 1, "easyDNS rejected the credentials"),
+        ("TOO_FREQ", "Increase your time between updates", 75, "easyDNS asks Dynflare to wait"),
+    ] {
+        let records = ["easydns-dyndns:auto:A:home.example.org"];
+        let machine = Machine::new("easydns-dyndns", &records, &easydns_page(code, text)).await;
+
+        let output = machine.run("update").await.exits(exit).text();
+        assert!(output.contains(expected) && !output.contains("<FONT"), "{output}");
+    }
+}
+
+#[dynflare_testkit::test]
+async fn an_update_of_ipv6_repeats_ipv4_where_the_provider_would_take_the_senders_address() {
+    for (id, name, success) in [
+        ("ddnss", "home.ddnss.de", "Updated 1 hostname."),
+        ("goip", "home.goip.de", "home.goip.de (203.0.113.7)"),
+        ("nicru", "home.example.org", "good"),
+    ] {
+        let machine = Machine::new(id, &[&format!("{id}:auto:A+AAAA:{name}")], success).await;
+        for ipv6 in ["2001:db8::7", "2001:db8::8"] {
+            machine.folder.file("address", &format!("{IPV4}\n{ipv6}\n"));
+            machine.run("update").await.exits(0).warns("");
+            machine.pass_time(HOUR);
+
+            let queries = machine.take_queries();
+            assert!(matches!(&queries[..], [one] if one.contains(IPV4)), "{id}: {queries:?}");
+        }
+    }
+}
+
+#[dynflare_testkit::test]
+async fn ipv6_alone_succeeds_with_a_note_where_the_a_record_gets_the_senders_address() {
+    for (id, name, success) in [
+        ("goip", "home.goip.de", "home.goip.de (2001:db8::7)"),
+        ("nicru", "home.example.org", "good 198.51.100.1\ngood 2001:db8::7"),
+    ] {
+        let machine = Machine::new(id, &[&format!("{id}:auto:AAAA:{name}")], success).await;
+        machine.folder.file("address", "2001:db8::7");
+
+        let ran = machine.run("update").await.exits(0);
+        assert_warns(&ran, "sets its A record to the address that the request comes from");
+    }
+}
+
+#[dynflare_testkit::test]
+async fn ipv4_alone_gets_no_note_at_these_providers() {
+    for (id, name, success) in [
+        ("ddnss", "home.ddnss.de", "Updated 1 hostname."),
+        ("goip", "home.goip.de", "home.goip.de (203.0.113.7)"),
+        ("nicru", "home.example.org", "good"),
+    ] {
+        let machine = Machine::new(id, &[&format!("{id}:auto:A:{name}")], success).await;
+        machine.run("update").await.exits(0).warns("");
+    }
+}

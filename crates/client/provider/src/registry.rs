@@ -7,9 +7,10 @@ pub use crate::info::{
 };
 pub use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
 
-use crate::{cloudflare, custom_api, exec, rest, rfc2136, update_url};
+use crate::{ProviderAccount, cloudflare, custom_api, exec, rest, rfc2136, update_url};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
+use dynflare_net::BaseUrl;
 
 impl ProviderInfo {
     /// An example record string for this provider.
@@ -85,6 +86,22 @@ impl ProviderInfo {
     /// When the provider was shut down, as text; `None` if it exists.
     pub fn closed(&self) -> Option<String> {
         update_url::builtin(self.id)?.stored.closed.clone()
+    }
+
+    /// The servers that an account with the default settings contacts. Empty if each user has a
+    /// server of their own. A server for logins is missing if its request needs a private key.
+    pub fn fixed_servers(&'static self) -> Vec<BaseUrl> {
+        if let Some(definition) = update_url::builtin(self.id) {
+            return definition.fixed_servers();
+        }
+        if self.id == cloudflare::INFO.id {
+            return cloudflare::DEFAULT_BASE.parse().into_iter().collect();
+        }
+
+        if self.fields.iter().any(|field| matches!(field.key, "host" | "server" | "url")) {
+            return Vec::new();
+        }
+        rest::servers(&ProviderAccount { provider: self, base: None, fields: [].into() })
     }
 
     /// What to do if a record is for the zone's own name, but the provider does not support that.

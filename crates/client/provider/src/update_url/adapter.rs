@@ -15,7 +15,7 @@ use crate::update_url::call_plan;
 use crate::update_url::definition::{GRANULARITY, UpdateUrlDefinition};
 use crate::update_url::reply::ProviderReply;
 use crate::update_url::request::UpdateUrlRequestBuilder;
-use crate::update_url::request_variant::{RequestVariant, WildcardHandling};
+use crate::update_url::request_variant::RequestVariant;
 use crate::update_url::settings_text;
 use async_trait::async_trait;
 use dynflare_core::address::Family;
@@ -266,14 +266,7 @@ impl PushAdapter for UpdateUrlAdapter {
 
     fn settings_digest(&self, salt: u64) -> ShortDigest {
         // A changed definition of the user must change the digest, too.
-        let variant = if self.definition.stored.digest_without_wildcard {
-            settings_text::text_for_digest(&RequestVariant {
-                wildcard: WildcardHandling::None,
-                ..self.variant.clone()
-            })
-        } else {
-            settings_text::text_for_digest(&self.variant)
-        };
+        let variant = settings_text::text_for_digest(&self.definition.as_released(&self.variant));
         let label = self.definition.stored.label_parameter.as_deref().unwrap_or_default();
 
         let salted = [&salt.to_le_bytes(), variant.as_bytes(), label.as_bytes()].concat();

@@ -4,12 +4,13 @@
 //! `docs/reference/own-provider.md` explains.
 
 use crate::push::PushFamilyScope;
-use crate::update_url::request_variant::RequestVariant;
+use crate::update_url::request_variant::{PerFamily, RequestVariant, UrlBase, WildcardHandling};
 use crate::update_url::stored_definition::{StoredDefinition, UpdateUrlField};
 use crate::{ProviderAccount, RequestRate};
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
+use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
 use itertools::Itertools;
 use std::time::Duration;
@@ -65,6 +66,31 @@ impl UpdateUrlDefinition {
             .filter(|(key, _)| is_secret(key))
             .map(|(_, value)| value.clone())
             .collect()
+    }
+
+    /// A variant as it was when the first digests of the settings were saved.
+    pub(super) fn as_released(&self, variant: &RequestVariant) -> RequestVariant {
+        let mut released = variant.clone();
+        if self.stored.digest_without_wildcard {
+            released.wildcard = WildcardHandling::None;
+        }
+
+        if let Some(server) = self.stored.digest_server.as_ref().and_then(|url| url.parse().ok())
+            && let PerFamily::Same(url) = &mut released.urls
+        {
+            url.base = UrlBase::Fixed(server);
+        }
+        released
+    }
+
+    /// The servers that do not depend on an account's settings.
+    pub(crate) fn fixed_servers(&self) -> Vec<BaseUrl> {
+        let urls = self.variants.iter().flat_map(|variant| variant.urls.values());
+        urls.filter_map(|url| match &url.base {
+            UrlBase::Fixed(server) => Some(server.clone()),
+            UrlBase::Field(_) => None,
+        })
+        .collect()
     }
 
     pub(super) fn has_field(&self, key: &str) -> bool {

@@ -15,7 +15,6 @@ use crate::update_url::stored_values::duration;
 use dynflare_core::address::Family;
 use dynflare_core::quantity::pluralize;
 use dynflare_net::encoding::is_decimal;
-use itertools::Itertools;
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -130,8 +129,13 @@ pub(super) fn examples() -> [ReplyExample; 4] {
 /// The meaning of a reply for each name of a call; `None` if it is not a dyndns2 reply.
 pub(super) fn read(body: &str, names: usize, sent: &[IpAddr]) -> Option<Vec<ParsedReply>> {
     let lines: Vec<&str> = body.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-    let replies: Vec<ParsedReply> =
-        lines.iter().filter_map(|line| parse_line(line, sent)).collect();
+    let mut replies: Vec<ParsedReply> = lines.iter().filter_map(|line| parse_line(line)).collect();
+
+    // The lines about one name belong together, because some servers send one for each address.
+    let lines_per_name = if names == 1 { replies.len().max(1) } else { 1 };
+    for of_name in replies.chunks_mut(lines_per_name) {
+        check_echoes(of_name, sent);
+    }
     let first = replies.first()?;
 
     if let Some(about_account) =
@@ -141,7 +145,7 @@ pub(super) fn read(body: &str, names: usize, sent: &[IpAddr]) -> Option<Vec<Pars
     }
 
     if names == 1 {
-        // Some servers send one line per address. A failure takes precedence, then a change.
+        // A failure takes precedence, then a change.
         let precedence = |response: &&ParsedReply| match response.meaning {
             Some(ReplyMeaning::Unchanged) => 2,
             Some(ReplyMeaning::Updated) => 1,
@@ -160,10 +164,10 @@ pub(super) fn read(body: &str, names: usize, sent: &[IpAddr]) -> Option<Vec<Pars
     Some(vec![ParsedReply::new(None, ReplyScope::Name, &description, body); names])
 }
 
-fn parse_line(line: &str, sent: &[IpAddr]) -> Option<ParsedReply> {
-    let mut words = line.split_whitespace();
+fn parse_line(line: &str) -> Option<ParsedReply> {
     // Some servers add punctuation: `good:` or `good;`.
-    let code = words.next()?.trim_end_matches([':', ';', ',']).to_ascii_lowercase();
+    let code =
+        line.split_whitespace().next()?.trim_end_matches([':', ';', ',']).to_ascii_lowercase();
     if let Some(wait) = parse_wait(&code) {
         let meaning = Some(ReplyMeaning::RetryLater);
         let scope = ReplyScope::Account;
@@ -176,31 +180,43 @@ fn parse_line(line: &str, sent: &[IpAddr]) -> Option<ParsedReply> {
     let Code(_, meaning, scope, description) = CODES.iter().find(|Code(word, ..)| *word == code)?;
     let parsed = ParsedReply::new(Some(*meaning), *scope, description, line);
     Some(match meaning {
-        ReplyMeaning::Updated | ReplyMeaning::Unchanged => {
-            check_echo(parsed, &words.join(" "), sent)
-        }
         ReplyMeaning::RetryLater => ParsedReply { wait: Some(SERVER_ERROR_WAIT), ..parsed },
         _ => parsed,
     })
 }
 
-/// Checks that a successful reply contains an address that was sent. `good 127.0.0.1` means that
-/// the server ignored the request.
-fn check_echo(parsed: ParsedReply, rest: &str, sent: &[IpAddr]) -> ParsedReply {
-    let words = rest.split(|c: char| c.is_whitespace() || c == ',');
-    let named: Vec<IpAddr> = words.filter_map(|word| word.parse().ok()).collect();
+/// Checks that the successful lines about a name contain an address that was sent. Otherwise, the
+/// line with the wrong address is no longer a success.
+fn check_echoes(replies: &mut [ParsedReply], sent: &[IpAddr]) {
+    let named: Vec<IpAddr> = replies.iter().flat_map(echoed_addresses).collect();
+    let Some(wrong) = wrong_address(&named, sent) else { return };
 
-    match wrong_address(&named, sent) {
-        Some(address) if address.is_loopback() => ParsedReply {
-            meaning: Some(ReplyMeaning::RetryLater),
-            wait: Some(SERVER_ERROR_WAIT),
-            description: "{provider} ignored the request".to_owned(),
-            ..parsed
-        },
-        Some(address) => {
-            parsed.doubted(format!("{{provider}} reports that it published {address}"))
-        }
-        None => parsed,
+    for reply in replies.iter_mut().filter(|reply| echoed_addresses(reply).contains(&wrong)) {
+        *reply = with_wrong_address(reply.clone(), wrong);
+    }
+}
+
+/// The addresses in a line that reports a success.
+fn echoed_addresses(reply: &ParsedReply) -> Vec<IpAddr> {
+    if !matches!(reply.meaning, Some(ReplyMeaning::Updated | ReplyMeaning::Unchanged)) {
+        return Vec::new();
+    }
+    let words = reply.message.split(|c: char| c.is_whitespace() || c == ',');
+    words.filter_map(|word| word.parse().ok()).collect()
+}
+
+/// The meaning of a success with this address. `good 127.0.0.1` means that the server ignored the
+/// request.
+fn with_wrong_address(parsed: ParsedReply, address: IpAddr) -> ParsedReply {
+    if !address.is_loopback() {
+        return parsed.doubted(format!("{{provider}} reports that it published {address}"));
+    }
+
+    ParsedReply {
+        meaning: Some(ReplyMeaning::RetryLater),
+        wait: Some(SERVER_ERROR_WAIT),
+        description: "{provider} ignored the request".to_owned(),
+        ..parsed
     }
 }
 
@@ -320,6 +336,17 @@ mod tests {
             Some(vec![Some(ReplyMeaning::Updated)])
         );
         assert_eq!(meanings("good 2001:db8::1", 1), Some(vec![None]), "only the other family");
+    }
+
+    /// RU-CENTER replies in this way, according to its undated page
+    /// <https://www.nic.ru/help/dynamic-dns-for-developers_5810.html>.
+    #[test]
+    fn the_lines_about_one_name_are_judged_together() {
+        let updated = Some(ReplyMeaning::Updated);
+        assert_eq!(meanings("good 192.0.2.1\ngood 2001:db8::1", 1), Some(vec![updated]));
+        assert_eq!(meanings("good 2001:db8::1\ngood 192.0.2.1", 1), Some(vec![updated]));
+        assert_eq!(meanings("good 198.51.100.7\ngood 2001:db8::1", 1), Some(vec![None]));
+        assert_eq!(meanings("good 192.0.2.1\ngood 2001:db8::1", 2), Some(vec![updated, None]));
     }
 
     #[test]

@@ -60,6 +60,9 @@ pub(crate) struct StoredDefinition {
     /// sent again.
     #[serde(default)]
     pub(super) digest_without_wildcard: bool,
+    /// The server that the digest of the settings contains instead of the one in `url`. Set it when
+    /// you move a released definition to another server, or each record is sent again.
+    pub(super) digest_server: Option<String>,
     pub(super) offline: Option<OfflineRequest>,
     /// Whether a release had an `offline` request, so that configurations may ask for deletions.
     #[serde(default)]

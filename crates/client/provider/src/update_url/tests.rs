@@ -124,7 +124,7 @@ fn adapter(definition: &UpdateUrlDefinition) -> UpdateUrlAdapter {
 
 #[test]
 fn added_wildcards_do_not_change_the_saved_digests() {
-    for id in ["desec-dyndns", "dondominio", "dyn", "gigahostno", "njalla-dyndns"] {
+    for id in ["desec-dyndns", "dyn", "gigahostno", "njalla-dyndns"] {
         let definition = super::find(id).expect("a definition");
         let mut released = definition.clone();
         released.stored.digest_without_wildcard = false;
@@ -133,6 +133,18 @@ fn added_wildcards_do_not_change_the_saved_digests() {
         let digest = |definition| adapter(definition).settings_digest(7);
         assert_eq!(digest(&definition), digest(&released), "{id}");
     }
+}
+
+#[test]
+fn the_new_server_of_enom_does_not_change_the_saved_digests() {
+    let text = ROWS.iter().find(|row| row.0 == "enom").expect("a row").1;
+    let released = text
+        .replace("reseller.enom.com", "dynamic.name-services.com")
+        .replace("digest_server =", "#");
+
+    let digest =
+        |text| adapter(&UpdateUrlDefinition::parse(text).expect("a definition")).settings_digest(7);
+    assert_eq!(digest(text), digest(&released));
 }
 
 #[test]
@@ -477,6 +489,7 @@ fn the_services_get_the_documented_requests() {
     assert!(set("sitelutions", Family::V4, V4).contains("&pass="));
     assert_eq!(set("twodns", Family::V4, V4), "", "the service was shut down");
     for (id, url) in [
+        ("enom", "https://reseller.enom.com/interface.asp"),
         ("pubyun", "http://members.3322.net/dyndns/update"),
         ("ovh-dynhost", "https://dns.eu.ovhapis.com/nic/update"),
     ] {
