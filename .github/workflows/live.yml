@@ -1,4 +1,5 @@
-# Checks what Dynflare assumes about the default IP lookup services and Cloudflare, which change without a commit.
+# Checks what Dynflare assumes about the default IP lookup services, Cloudflare and the providers' hosts,
+# which change without a commit.
 # Without the two secrets, writing is not checked. Neither is IPv6, if the runner lacks it.
 name: live
 on:

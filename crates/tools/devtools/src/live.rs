@@ -1,8 +1,10 @@
-//! `cargo xtask live`: checks what Dynflare assumes about the default IP lookup services and about
-//! Cloudflare, and prints one table. Only an address service gets a second chance.
+//! `cargo xtask live`: checks what Dynflare assumes about the default IP lookup services, about
+//! Cloudflare and about the providers' hosts, and prints one table. Only an IP lookup service gets
+//! a second chance.
 
 mod cloudflare;
 mod program;
+mod provider_hosts;
 mod row;
 mod services;
 
@@ -18,6 +20,7 @@ pub(crate) fn run(program: &str) -> Result<(), String> {
     rows.push(LiveRow::new("Cloudflare, invalid token", cloudflare::check_refusal(&program)));
     rows.push(LiveRow::new("Cloudflare, address ranges", cloudflare::check_ranges()));
     rows.push(cloudflare::check_writing(&program));
+    rows.extend(provider_hosts::check());
 
     row::print_table(&rows);
 

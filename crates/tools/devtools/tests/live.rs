@@ -1,6 +1,7 @@
 //! Runs `cargo xtask live` in a lab whose servers have the names of the real services. The tests
 //! need the program, which `cargo test --workspace` builds.
 
+use dynflare_provider::registry;
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{
     FakeCloudflare, FakePermissions, FakeZone, RequestFilter, ScriptedFailure,
@@ -14,6 +15,7 @@ use dynflare_testkit::nameserver::ZONE;
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::fs;
 use std::future::ready;
 use std::path::Path;
@@ -32,6 +34,9 @@ const API_ADDRESSES: [&str; 2] = ["198.51.100.40", "2001:db8:cafe::40"];
 const TRACE_PATH: &str = "/cdn-cgi/trace";
 const RANGES_PATH: &str = "/client/v4/ips";
 
+/// An address for a further server on the Internet.
+const OTHER_SERVER: &str = "198.51.100.90";
+
 /// The list at <https://www.cloudflare.com/ips/>.
 const RANGES: &str = "173.245.48.0/20 103.21.244.0/22 103.22.200.0/22 103.31.4.0/22 \
     141.101.64.0/18 108.162.192.0/18 190.93.240.0/20 188.114.96.0/20 197.234.240.0/22 \
@@ -42,6 +47,7 @@ const RANGES: &str = "173.245.48.0/20 103.21.244.0/22 103.22.200.0/22 103.31.4.0
 const REFUSAL_ROW: &str = "Cloudflare, invalid token";
 const RANGES_ROW: &str = "Cloudflare, address ranges";
 const WRITE_ROW: &str = "Cloudflare, doctor --write";
+const HOSTS_ROW: &str = "provider hosts";
 
 /// What the host [`API`] answers apart from zones and records, and the paths of its requests.
 struct ApiState {
@@ -58,6 +64,7 @@ struct Setup {
     state: Arc<Mutex<ApiState>>,
     /// Replaces the machine's `/etc`.
     etc: Folder,
+    authority: CertificateAuthority,
     _servers: (PublicServices, [TestHttpServer; 2], LabBind, LabUnbound),
     lab: NetworkLab,
 }
@@ -86,7 +93,12 @@ impl Setup {
         let hosts: Vec<&str> =
             urls.filter_map(|url| url.split('/').nth(2)?.rsplit('#').next()).collect();
         let authority = CertificateAuthority::new();
-        let identity = authority.issue(&hosts, CertificateValidity::Current);
+        // The server of the host `API` also stands for the other providers.
+        let mut providers = provider_hosts();
+        providers.retain(|host| !hosts.contains(&host.as_str()));
+        let mut certified = hosts.clone();
+        certified.extend(providers.iter().map(String::as_str));
+        let identity = authority.issue(&certified, CertificateValidity::Current);
         let services = PublicServices::start(&lab, &identity);
 
         let cloudflare = FakeCloudflare::new();
@@ -115,16 +127,35 @@ impl Setup {
         }
         etc.file("dynflare/dynflare.toml", "this file must not be read");
         etc.file("host.conf", "multi on\n");
-        etc.file("hosts", &format!("{v4} {API}\n{v6} {API}\n"));
+        let mut lines = vec![format!("{v4} {API}\n{v6} {API}\n")];
+        lines.extend(providers.iter().map(|host| format!("{v4} {host}\n")));
+        etc.file("hosts", &lines.concat());
         etc.file("nsswitch.conf", "hosts: files dns\n");
         etc.file("resolv.conf", &format!("nameserver {}\n", LabBind::RESOLVER));
         etc.file("ssl/certs/ca-certificates.crt", authority.pem());
 
-        Some(Self { cloudflare, state, etc, _servers: (services, api, bind, resolver), lab })
+        Some(Self {
+            cloudflare,
+            state,
+            etc,
+            authority,
+            _servers: (services, api, bind, resolver),
+            lab,
+        })
     }
 
     fn state(&self) -> MutexGuard<'_, ApiState> {
         self.state.lock().expect("no handler panics")
+    }
+
+    /// Gives the host of a provider another address, or none.
+    fn move_host(&self, host: &str, address: Option<&str>) {
+        let hosts = fs::read_to_string(self.etc.path().join("hosts")).expect("the file exists");
+        let old = format!("{} {host}\n", API_ADDRESSES[0]);
+        assert!(hosts.contains(&old), "{host} is not checked");
+
+        let new = address.map(|address| format!("{address} {host}\n")).unwrap_or_default();
+        self.etc.file("hosts", &hosts.replace(&old, &new));
     }
 
     /// Runs the task, and checks that it prints no secret and that its exit code fits the table.
@@ -149,6 +180,14 @@ impl Setup {
         assert_eq!(output.status.success(), table.checks("FAILED").is_empty(), "{}", table.0);
         table
     }
+}
+
+/// The hosts that the lab needs for the providers.
+fn provider_hosts() -> BTreeSet<String> {
+    let open = registry::all().into_iter().filter(|info| info.closed().is_none());
+    let servers = open.flat_map(registry::ProviderInfo::fixed_servers);
+    let with_tls = servers.filter(|server| server.to_string().starts_with("https://"));
+    with_tls.map(|server| server.host().to_owned()).collect()
 }
 
 /// The host [`API`]. `family` is 0 for IPv4 and 1 for IPv6.
@@ -207,13 +246,16 @@ async fn every_default_service_and_cloudflare_pass() {
     let table = setup.run(TOKEN, NAME);
 
     let mut expected = service_checks().concat();
-    expected.extend([REFUSAL_ROW, RANGES_ROW, WRITE_ROW].map(str::to_owned));
+    expected.extend([REFUSAL_ROW, RANGES_ROW, WRITE_ROW, HOSTS_ROW].map(str::to_owned));
     expected.extend(["stun-google, IPv4", "stun-google, IPv6"].map(str::to_owned));
     let passed = table.checks("ok");
     assert!(expected.iter().all(|check| passed.contains(&check.as_str())), "{}", table.0);
     assert!(table.checks("FAILED").is_empty(), "{}", table.0);
     assert!(table.0.contains("create ok, change ok, name servers ok, delete ok"), "{}", table.0);
     assert!(setup.cloudflare.records(ZONE).is_empty());
+
+    let all_hosts = format!("{0} of {0} accept a TLS connection", provider_hosts().len());
+    assert!(table.0.contains(&all_hosts), "{}", table.0);
 }
 
 #[dynflare_testkit::test(multi_thread)]
@@ -258,7 +300,7 @@ async fn a_family_with_a_route_but_no_answers_fails_and_so_does_a_machine_withou
     let table = setup.run("", "");
     assert_eq!(
         table.checks("FAILED"),
-        ["IP lookup services", REFUSAL_ROW, RANGES_ROW],
+        ["IP lookup services", REFUSAL_ROW, RANGES_ROW, HOSTS_ROW],
         "{}",
         table.0
     );
@@ -303,4 +345,54 @@ async fn a_service_that_fails_once_passes_at_the_second_attempt() {
     let table = setup.run("", "");
     assert!(table.checks("FAILED").is_empty(), "{}", table.0);
     assert_eq!(table.0.matches("at the second attempt").count(), 1, "{}", table.0);
+}
+
+#[test]
+fn only_the_fixed_hosts_of_open_providers_are_checked() {
+    let hosts = provider_hosts();
+
+    for host in [API, "api.porkbun.com", "auth.mythic-beasts.com", "v6.sync.afraid.org"] {
+        assert!(hosts.contains(host), "{host}");
+    }
+    let placeholders = ["local", "akamai", "kubernetes", "pi.hole", "router.lan", "unifi"];
+    for word in placeholders.into_iter().chain(["twodns", "ddo.jp"]) {
+        assert!(!hosts.iter().any(|host| host.contains(word)), "{word}: {hosts:?}");
+    }
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn an_unreachable_provider_is_a_warning_but_a_wrong_certificate_fails() {
+    let Some(setup) = Setup::new() else { return };
+
+    setup.move_host("api.porkbun.com", Some("127.0.0.1"));
+    let table = setup.run("", "");
+    assert_eq!(table.checks("warning"), ["api.porkbun.com"], "{}", table.0);
+    assert!(table.checks("FAILED").is_empty(), "{}", table.0);
+
+    let identity = setup.authority.issue(&["other.example.net"], CertificateValidity::Current);
+    let listener = setup.lab.listen(LabHost::INTERNET, &format!("{OTHER_SERVER}:443"));
+    let server = TestHttpServer::https_on(listener, &identity, handler(|_| ready(reply(200, ""))));
+    setup.move_host("reseller.enom.com", Some(OTHER_SERVER));
+
+    let details = "the certificate of reseller.enom.com is for other.example.net (used by enom)";
+    setup.run("", "").assert_failure("reseller.enom.com", details);
+    assert_eq!(server.connection_count(), 1);
+}
+
+/// The lab's DNS has an address for every name, so these runs do without it. The IP lookup services
+/// then fail, too.
+#[dynflare_testkit::test(multi_thread)]
+async fn a_provider_host_that_does_not_exist_fails_but_a_silent_resolver_is_a_warning() {
+    const HOST: &str = "api.gandi.net";
+    let Some(setup) = Setup::new() else { return };
+    setup.move_host(HOST, None);
+
+    setup.etc.file("resolv.conf", "nameserver 127.0.0.1\n");
+    let table = setup.run("", "");
+    assert!(table.checks("warning").contains(&HOST), "{}", table.0);
+
+    setup.etc.file("nsswitch.conf", "hosts: files\n");
+    let table = setup.run("", "");
+    assert!(table.checks("FAILED").contains(&HOST), "{}", table.0);
+    assert!(table.0.contains("cannot resolve api.gandi.net"), "{}", table.0);
 }

@@ -4,6 +4,8 @@
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum LiveOutcome {
     Passed,
+    /// Something is wrong, but probably only for now. The run does not fail.
+    Warning,
     Failed,
     NotChecked,
 }
@@ -25,6 +27,10 @@ impl LiveRow {
         Self { check: check.to_owned(), outcome, details }
     }
 
+    pub(super) fn warning(check: &str, details: String) -> Self {
+        Self { check: check.to_owned(), outcome: LiveOutcome::Warning, details }
+    }
+
     pub(super) fn not_checked(check: &str, reason: String) -> Self {
         Self { check: check.to_owned(), outcome: LiveOutcome::NotChecked, details: reason }
     }
@@ -40,6 +46,7 @@ pub(super) fn print_table(rows: &[LiveRow]) {
     for row in rows {
         let outcome = match row.outcome {
             LiveOutcome::Passed => "ok",
+            LiveOutcome::Warning => "warning",
             LiveOutcome::Failed => "FAILED",
             LiveOutcome::NotChecked => "not checked",
         };
