@@ -164,8 +164,9 @@ async fn refuses_to_choose_between_several_unmanaged_records_and_lists_them() {
     let ran = lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(1);
     ran.says("").warns(
         "error: will not update home.example.org A at cloudflare\n  cause: it is unclear which of \
-         the existing records to update: 198.51.100.1 and 198.51.100.2\n  hint: write `dynflare` \
-         into the comment of the record to update, or delete all but one\n\
+         the existing records to update: 198.51.100.1 and 198.51.100.2\n  hint: delete all records \
+         but one at the provider; if the others must stay, write `dynflare` into the comment of \
+         the record to update\n\
          the record was not changed\n",
     );
     assert!(lab.cloudflare.writes().is_empty());
@@ -223,4 +224,14 @@ async fn deletes_only_created_records_on_shutdown_and_names_the_others() {
         output.contains("203.0.113.7 is no longer needed, but Dynflare does not delete it"),
         "{output}"
     );
+}
+
+#[dynflare_testkit::test]
+async fn the_parking_page_of_cloudflares_registrar_is_turned_off_instead_of_deleted() {
+    let parking = FakeRecord::new("CNAME", "example.org", "default-page.registrar.cloudflare.com");
+    let lab = world(vec![parking.proxied()]).await;
+
+    let ran = lab.update(&["cloudflare:example.org:A:@"], &[]).await.exits(1);
+    assert!(ran.stderr.contains("hint: turn off the parking page in the settings"), "{ran:?}");
+    assert!(lab.cloudflare.writes().is_empty());
 }

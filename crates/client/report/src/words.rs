@@ -247,7 +247,8 @@ pub fn refusal_hint(refusal: &PlanRefusal, event: &RecordEvent) -> String {
     match refusal {
         PlanRefusal::NoneOurs(observed) if observed.iter().all(|value| value.id.is_some()) => {
             format!(
-                "write `{mark}` into the comment of the record to update, or delete all but one"
+                "delete all records but one at the provider; if the others must stay, write \
+                 `{mark}` into the comment of the record to update"
             )
         }
         PlanRefusal::NoneOurs(_) => "delete all records but one at the provider".to_owned(),

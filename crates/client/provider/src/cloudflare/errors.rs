@@ -147,6 +147,9 @@ const CODES: &[Row] = &[
         "delete the CNAME record, or remove {record} from the configuration"),
     row(81057, "", FaultClass::Unconfirmed, "the record already exists", ""),
     row(81058, "", FaultClass::Unconfirmed, "an identical record already exists", ""),
+    row(81062, "", FaultClass::Invalid, "{record} belongs to a Cloudflare Worker",
+        "remove the hostname from that Worker in the dashboard, or remove {record} from the \
+         configuration"),
 ];
 
 /// The API has the same code for an invalid token and for one without a permission. A change is
@@ -214,7 +217,9 @@ impl CloudflareError {
             && self.fault.class == FaultClass::Invalid
             && !matches!(
                 self.code,
-                Some(1038 | 1043 | 9000 | 9003..=9006 | 9300 | 9313 | 81045 | 81053 | 81054)
+                Some(
+                    1038 | 1043 | 9000 | 9003..=9006 | 9300 | 9313 | 81045 | 81053 | 81054 | 81062
+                )
             )
     }
 

@@ -254,9 +254,13 @@ impl From<RefusedAlias> for EditError {
         };
 
         let cause = format!("the hostname is an alias (CNAME) of {target}{remark}");
-        let hint = format!(
-            "{way_out}; to give {alias} its own IP address, delete its CNAME record at the provider"
-        );
+        let hint = match dynflare_provider::alias_hint::for_locked_parking_page(&target) {
+            Some(hint) => hint.to_owned(),
+            None => format!(
+                "{way_out}; to give {alias} its own IP address, delete its CNAME record at the \
+                 provider"
+            ),
+        };
         Self::failed(&format!("cannot add {alias}"), &cause, Some(&hint))
     }
 }

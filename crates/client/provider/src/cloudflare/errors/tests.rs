@@ -171,6 +171,10 @@ const SENTENCES: &[Sentence] = &[
     (81058, "An identical record already exists.",
         "an identical record already exists",
         ""),
+    (81062, "A DNS record managed by Workers already exists on that host.",
+        "www.example.org A belongs to a Cloudflare Worker",
+        "remove the hostname from that Worker in the dashboard, or remove www.example.org A from \
+         the configuration"),
 ];
 
 #[test]
@@ -468,7 +472,7 @@ fn repeats_with_the_whole_record_only_if_no_other_cause_is_known() {
     for code in [1004, 9021, 9207, 4242] {
         assert!(wants(400, code), "{code}");
     }
-    for code in [1038, 9000, 9005, 9109, 10000, 81044, 81053, 81054, 81058] {
+    for code in [1038, 9000, 9005, 9109, 10000, 81044, 81053, 81054, 81058, 81062] {
         assert!(!wants(400, code), "{code}");
     }
     assert!(!wants(429, 9021) && !wants(500, 9021));
