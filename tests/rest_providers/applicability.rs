@@ -6,6 +6,7 @@
 //! | rule | the listed providers | the others |
 //! |---|---|---|
 //! | `only` | have the test | do not have it |
+//! | `locking` | have the test, which is in `busy_zone.rs` | do not have it |
 //! | `except` | do not have the test | have it |
 //! | `usually` | have the test | have an ignored test, whose name ends with `::long_run` |
 
@@ -34,6 +35,10 @@ macro_rules! test_by_rule {
     (except unlisted $case:ident $fake:ident) => {
         cases! { $fake, cases, run_case; $case }
     };
+    (locking listed $case:ident $fake:ident) => {
+        cases! { $fake, busy_zone, run_overload_case; $case }
+    };
+    (locking unlisted $case:ident $fake:ident) => {};
     (usually listed $case:ident $fake:ident) => {
         cases! { $fake, overload, run_overload_case; $case }
     };
@@ -158,6 +163,10 @@ table! {
         |fake| [Cname, Https, Mx, Srv].iter().any(|rtype| info(fake).types.contains(rtype)),
         only [desec designate edgedns externaldns gandi googleclouddns hetzner_cloud hostinger
             huaweicloud oci powerdns rcodezero route53 ultradns webhook];
+
+    updates_three_names_in_a_zone_that_each_change_locks:
+        |fake| fake.zone_busy().is_some(),
+        locking [alidns edgedns hetzner_cloud hostingde namesilo route53 transip];
 
     recovers_after_an_hour_of_503:
         is_typical,

@@ -73,6 +73,11 @@ pub(crate) trait Fake: Send + Sync {
         reply
     }
 
+    /// The response to a write while an earlier change still locks the zone, if the API has one.
+    fn zone_busy(&self) -> Option<Reply> {
+        None
+    }
+
     /// Whether the API can list or find zones.
     fn knows_zones(&self) -> bool {
         true

@@ -108,7 +108,7 @@ fn run_case(name: &str, fake: &'static dyn Fake, mut case: Case) {
     run_test(Builder::new_current_thread().start_paused(is_slow || waits), case.as_mut());
 }
 
-/// Runs a case of `overload.rs`, with a paused clock.
+/// Runs a case of `overload.rs` or `busy_zone.rs`, with a paused clock.
 fn run_overload_case(_: &str, _: &'static dyn Fake, mut case: Case) {
     run_test(Builder::new_current_thread().start_paused(true), case.as_mut());
 }

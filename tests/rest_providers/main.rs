@@ -7,6 +7,7 @@
 #[macro_use]
 mod applicability;
 mod added_aliases;
+mod busy_zone;
 mod cases;
 mod commands;
 mod example_configs;

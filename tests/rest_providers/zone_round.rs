@@ -6,7 +6,7 @@ use crate::running_fake::{RunningFake, key};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, OwnerMark, RecordTemplate};
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_engine::event::RecordOutcome;
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::{AddressInput, ManagedRecord};
 use dynflare_engine::state::StateHandle;
 use dynflare_provider::{Adapter, registry};
@@ -49,6 +49,11 @@ impl ZoneRounds {
 
     /// Runs a round, which looks up the zone if the provider can do that.
     pub(crate) async fn run(&self, addresses: Addresses) -> Vec<RecordOutcome> {
+        self.events(addresses).await.into_iter().map(|event| event.outcome).collect()
+    }
+
+    /// Like [`Self::run`], with the whole events.
+    pub(crate) async fn events(&self, addresses: Addresses) -> Vec<RecordEvent> {
         let mut round =
             basic_round(Adapter::RrSets(Arc::clone(&self.world.adapter)), self.state.clone());
         round.limits.allow.push("2001:db8::/32".parse().expect("a prefix"));
@@ -66,8 +71,7 @@ impl ZoneRounds {
             });
         }
 
-        let outcome = Box::pin(round.run()).await;
-        outcome.records.into_iter().map(|event| event.outcome).collect()
+        Box::pin(round.run()).await.records
     }
 
     /// Runs a round, after which each record must have exactly its address.

@@ -83,6 +83,10 @@ impl Fake for Alidns {
         !asked.header("x-acs-action").unwrap_or_default().starts_with("Describe")
     }
 
+    fn zone_busy(&self) -> Option<Reply> {
+        Some(failed(400, "LastOperationNotFinished", "The last operation is not finished."))
+    }
+
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         assert_eq!(asked.header("x-acs-version"), Some("2015-01-09"));
         let param = |key: &str| asked.asks(key).unwrap_or_default();

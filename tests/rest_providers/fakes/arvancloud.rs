@@ -2,7 +2,9 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
+use crate::intercepted::rewritten;
 use crate::store::{FakeRecord, Store, absolute, page, relative};
+use crate::zone_round::{NEW, ZoneRounds};
 use serde_json::{Value, json};
 
 pub(crate) struct Arvancloud;
@@ -145,5 +147,21 @@ impl Fake for Arvancloud {
             }
             _ => unknown(asked),
         }
+    }
+}
+
+#[dynflare_testkit::test]
+async fn a_record_with_cloud_is_behind_the_cdn() {
+    for has_cloud in [false, true] {
+        let fake = rewritten(&Arvancloud, move |reply| {
+            let cloud = format!(r#""cloud":{has_cloud}"#);
+            reply.map(|body| {
+                String::from_utf8_lossy(&body).replace(r#""cloud":false"#, &cloud).into()
+            })
+        });
+
+        let events = ZoneRounds::new(fake, 1, 1).await.events(NEW).await;
+        let found: Vec<bool> = events.iter().map(|event| event.provider.is_behind_cdn()).collect();
+        assert_eq!(found, [has_cloud; 2]);
     }
 }

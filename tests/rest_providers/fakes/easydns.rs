@@ -68,6 +68,7 @@ impl Fake for EasyDns {
                 });
                 with(200, &body)
             }
+            ("PUT" | "POST", _) if asked.ttl("/ttl") == Some(0) => error(400, "Invalid TTL"),
             ("PUT", ["zones", "records", "add", zone, rtype]) => {
                 if store.zone(zone).is_none() {
                     return error(404, "Not Found");

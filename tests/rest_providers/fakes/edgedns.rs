@@ -73,6 +73,10 @@ impl Fake for EdgeDns {
         problem(401, "Not authorized")
     }
 
+    fn zone_busy(&self) -> Option<Reply> {
+        Some(problem(409, "concurrentZoneModification"))
+    }
+
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         let (method, route) = asked.route();
         match (method, route.as_slice()) {

@@ -101,6 +101,10 @@ impl Fake for HetznerCloud {
         refused(401, "unauthorized")
     }
 
+    fn zone_busy(&self) -> Option<Reply> {
+        Some(refused(423, "locked"))
+    }
+
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         let (method, route) = asked.route();
         let zone = route.get(1).and_then(|zone| store.zone(zone)).cloned();

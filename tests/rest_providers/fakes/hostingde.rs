@@ -114,6 +114,12 @@ impl Fake for HostingDe {
         asked.path == "/zoneUpdate"
     }
 
+    fn zone_busy(&self) -> Option<Reply> {
+        let text = "The current status of an object you are trying to use does not allow that \
+                    operation.";
+        Some(error(10_205, text))
+    }
+
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         match asked.path.as_str() {
             "/zoneConfigsFind" => {

@@ -53,6 +53,10 @@ impl Fake for NameSilo {
         ["/dnsAddRecord", "/dnsUpdateRecord", "/dnsDeleteRecord"].contains(&asked.path.as_str())
     }
 
+    fn zone_busy(&self) -> Option<Reply> {
+        Some(xml(400, "Existing API request is still processing", ""))
+    }
+
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         if asked.path == "/listDomains" {
             let (number, size) =

@@ -3,13 +3,19 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
+use crate::intercepted::intercepted;
+use crate::running_fake::{NAME, RunningFake, key};
 use crate::signatures::sha1;
 use crate::store::{Store, absolute, relative};
+use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
 
 pub(crate) struct Nfsn;
 
 const KEY: &str = "s3cr3t-key";
+
+/// The time of the tests' adapters, and that of a server whose clock is ten seconds ahead of it.
+const TIMES: [&str; 2] = ["1780000000", "1780000010"];
 
 fn failed(status: u16, error: &str) -> Reply {
     with(status, &json!({ "error": error, "debug": "" }))
@@ -38,9 +44,12 @@ impl Fake for Nfsn {
     fn lets_in(&self, asked: &Asked) -> bool {
         let header = asked.header("x-nfsn-authentication").unwrap_or_default();
         let parts: Vec<&str> = header.split(';').collect();
-        let ["member", time @ "1780000000", salt, hash] = parts.as_slice() else { return false };
+        let ["member", time, salt, hash] = parts.as_slice() else { return false };
         let whole = format!("member;{time};{salt};{KEY};{};{}", asked.path, sha1(&asked.body));
-        salt.len() == 16 && salt.bytes().all(|b| b.is_ascii_alphanumeric()) && *hash == sha1(&whole)
+        TIMES.contains(time)
+            && salt.len() == 16
+            && salt.bytes().all(|b| b.is_ascii_alphanumeric())
+            && *hash == sha1(&whole)
     }
 
     fn shut_out(&self) -> Reply {
@@ -101,4 +110,24 @@ impl Fake for Nfsn {
             _ => unknown(asked),
         }
     }
+}
+
+#[dynflare_testkit::test]
+async fn signs_with_the_time_of_the_api_if_the_own_clock_is_ten_seconds_behind() {
+    let world = RunningFake::new(intercepted(&Nfsn, |asked| {
+        let body = json!({
+            "error": "The API request could not be authenticated.",
+            "debug": "The authentication timestamp is out of range.",
+        });
+        let mut refusal = with(401, &body);
+        let date = "Thu, 28 May 2026 20:26:50 GMT".parse().expect("a date");
+        refusal.headers_mut().insert("date", date);
+
+        let time = asked.header("x-nfsn-authentication")?.split(';').nth(1)?;
+        (time != TIMES[1]).then_some(refusal)
+    }))
+    .await;
+
+    assert_eq!(world.change(&key(NAME, RecordType::A), &["192.0.2.1"]).await, Ok(()));
+    assert_eq!(world.values(NAME, "A"), ["192.0.2.1"]);
 }

@@ -286,6 +286,12 @@ impl Fake for Route53 {
         )
     }
 
+    fn zone_busy(&self) -> Option<Reply> {
+        let text = "The request was rejected because Route 53 was still processing a prior \
+                    request.";
+        Some(error(400, "PriorRequestNotComplete", text))
+    }
+
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         let (method, route) = asked.route();
         match (method, route.as_slice()) {

@@ -62,6 +62,10 @@ impl Fake for Transip {
         asked.method != "GET" && asked.path != "/auth"
     }
 
+    fn zone_busy(&self) -> Option<Reply> {
+        Some(failed(409, "DNS Entries are currently being saved"))
+    }
+
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         let (method, route) = asked.route();
         let entry = asked.json.get("dnsEntry").cloned().unwrap_or(Value::Null);

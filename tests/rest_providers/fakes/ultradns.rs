@@ -87,11 +87,11 @@ impl Fake for UltraDns {
                 }
                 with(200, &json!({ "cursorInfo": cursor, "zones": zones }))
             }
-            (_, ["v2", "zones", zone, ..]) if zone_of(store, zone).is_none() => {
+            (_, ["zones", zone, ..]) if zone_of(store, zone).is_none() => {
                 failed(404, 1801, "Zone does not exist in the system.")
             }
-            ("GET", ["v2", "zones", zone]) => with(200, &json!({ "properties": { "name": zone } })),
-            (_, ["v2", "zones", zone, "rrsets", rtype, owner]) => {
+            ("GET", ["zones", zone]) => with(200, &json!({ "properties": { "name": zone } })),
+            (_, ["zones", zone, "rrsets", rtype, owner]) => {
                 let zone = zone_of(store, zone).expect("the zone exists");
                 let Some(name) = owner.strip_suffix('.') else {
                     return failed(400, 56009, "Invalid owner");

@@ -4,8 +4,11 @@ use crate::commands::{ADDRESS, User};
 use crate::interrupted::find_fake;
 use crate::running_fake::{NAME, RunningFake, ZONE, key};
 use crate::store::FakeRecord;
+use crate::zone_round::{self, ZoneRounds};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType::{A, Aaaa, Txt};
+use dynflare_edit::add::{self, AddAudience, AddError, AddOptions};
+use dynflare_messages::problem::ProblemLevel;
 
 const OLD: &str = "192.0.2.1";
 const NEW: &str = "192.0.2.2";
@@ -33,6 +36,37 @@ async fn a_new_domain_at_hostinger_needs_no_option() {
 
     user.run("add example.org --type A --yes").await.assert_success();
     assert_eq!(values_and_ttls(&user.world, ZONE), [(ADDRESS.to_owned(), 60)]);
+}
+
+/// The recordings of 2016 in `recorded/easydns.toml` have this record.
+#[dynflare_testkit::test(start_paused)]
+async fn the_parking_record_of_a_new_domain_at_easydns_is_replaced() {
+    let rounds = ZoneRounds::new(find_fake("easydns"), 1, 0).await;
+    let name = rounds.keys[0].name.as_str();
+    rounds.world.state.lock().expect("the mutex is not poisoned").store.add(name, "A", "PARK", 0);
+
+    rounds.complete(zone_round::NEW).await;
+    assert_eq!(values_and_ttls(&rounds.world, name), [(NEW.to_owned(), 300)]);
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn another_short_ttl_at_easydns_is_kept() {
+    let world = with_ttl("easydns", 60).await;
+
+    assert_eq!(world.change(&key(NAME, A), &[NEW]).await, Ok(()));
+    assert_eq!(values_and_ttls(&world, NAME), [(NEW.to_owned(), 60)]);
+}
+
+#[dynflare_testkit::test]
+async fn an_alias_of_the_apex_at_godaddy_is_named_in_full() {
+    let godaddy = find_fake("godaddy");
+    let world = RunningFake::filled(godaddy, |store| {
+        store.add("www.example.org", "CNAME", "@", 3600);
+    });
+    let user = User::at(godaddy, world.await);
+    user.configure(&["godaddy:example.org:A:www"], "confirm = false");
+
+    user.run("update").await.assert_shows("the hostname is an alias (CNAME) of example.org");
 }
 
 #[dynflare_testkit::test(start_paused)]
@@ -127,4 +161,27 @@ async fn an_address_record_next_to_such_an_alias_is_still_updated() {
 
     assert_eq!(world.change(&key(NAME, A), &[NEW]).await, Ok(()));
     assert_eq!(world.values(NAME, "A"), [NEW]);
+}
+
+/// The hint only depends on the target of the alias, so any provider shows it.
+#[dynflare_testkit::test]
+async fn add_does_not_advise_deleting_the_parking_page_of_cloudflares_registrar() {
+    let fake = find_fake("vultr");
+    let world = RunningFake::filled(fake, |store| {
+        store.add(ZONE, "CNAME", "default-page.registrar.cloudflare.com", 3600);
+    });
+    let user = User::at(fake, world.await);
+    user.configure(&[""; 0], "confirm = false");
+
+    let options = AddOptions {
+        records: vec![format!("vultr:{ZONE}:A:@")],
+        audience: AddAudience::Person,
+        ..AddOptions::default()
+    };
+    let Err(AddError::Other(error)) = Box::pin(add::prepare(user.draft(), &options)).await else {
+        panic!("the alias is refused")
+    };
+
+    let text = error.text(ProblemLevel::Error);
+    assert!(text.contains("turn off the parking page") && !text.contains("delete"), "{text}");
 }

@@ -103,7 +103,7 @@ pub fn confirmation_request(
 
     let is_dns = account.is_none_or(AccountSettings::has_dns_records);
     // Name servers return the addresses of the proxy.
-    if event.is_proxied() == Some(true) || !is_dns {
+    if event.is_proxied() == Some(true) || event.provider.is_behind_cdn() || !is_dns {
         return Some(Err(Confirmation::by_api()));
     }
     let values = event.desired.as_ref().map_or(&effect.added, |desired| &desired.values).clone();
@@ -123,6 +123,7 @@ mod tests {
     use dynflare_core::plan::{PlanEffect, RecordChange, Steps};
     use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
     use dynflare_engine::confirm::{ConfirmationSettings, ConfirmationState};
+    use dynflare_engine::event::{ProviderFacts, ReadableFacts};
     use dynflare_net::NetworkSettings;
     use std::path::Path;
 
@@ -162,6 +163,16 @@ mod tests {
     fn asked(step: RecordChange) -> Result<ConfirmationRequest, Confirmation> {
         confirmation_request(&settings(), &changed(vec![step], "203.0.113.7"))
             .expect("a change is confirmed")
+    }
+
+    #[test]
+    fn name_servers_are_not_asked_for_a_record_behind_a_cdn() {
+        let facts = ReadableFacts { is_behind_cdn: true, ..ReadableFacts::default() };
+        let provider = ProviderFacts::Readable(facts);
+        let event = RecordEvent { provider, ..changed(Vec::new(), "203.0.113.7") };
+
+        let request = confirmation_request(&settings(), &event).expect("a change is confirmed");
+        assert_eq!(request.err(), Some(Confirmation::by_api()));
     }
 
     #[test]

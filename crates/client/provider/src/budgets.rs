@@ -9,7 +9,7 @@
 //! Longer waits are errors. Under an unknown limit, its [`Throttle`] finds the pace.
 
 use crate::fingerprint::fingerprint;
-use crate::throttle::{Throttle, ThrottleDecision, ThrottleEpoch};
+use crate::throttle::{RefusedRequest, Throttle, ThrottleDecision, ThrottleEpoch};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::{MonotonicTime, RequestBudget};
 use dynflare_net::{RequestCounter, RequestEffect};
@@ -142,6 +142,8 @@ pub(super) enum LimitSignal {
     Wait(Duration),
     /// Too many requests, without a time. The request had no effect.
     TooManyRequests,
+    /// An earlier change still locks the zone. The request had no effect.
+    BusyZone,
     /// An unexplained refusal, which may be a limit or an outage. A write may have taken effect.
     Unavailable,
     /// Nothing, for example because there is no response.
@@ -215,7 +217,7 @@ impl CredentialRequestBudget {
 
             let is_repeated = match signal {
                 LimitSignal::Processed => {
-                    self.state.lock().throttle.note_success(epoch, self.now());
+                    self.state.lock().throttle.note_success(effect, epoch, self.now());
                     false
                 }
                 LimitSignal::Wait(wait) => {
@@ -228,6 +230,7 @@ impl CredentialRequestBudget {
                     self.note_too_many_requests(effect, epoch);
                     true
                 }
+                LimitSignal::BusyZone => self.note_busy_zone(effect, epoch),
                 LimitSignal::Unavailable => self.note_unavailable(effect, epoch),
                 LimitSignal::Unknown => false,
             };
@@ -268,10 +271,19 @@ impl CredentialRequestBudget {
     /// Slows down, and starts a pause if the throttle gives up.
     fn note_too_many_requests(&self, effect: RequestEffect, sent: ThrottleEpoch) {
         let now = self.now();
+        let request = RefusedRequest::without_effect(effect);
         let mut state = self.state.lock();
-        if state.throttle.note_refusal(effect, sent, now) == ThrottleDecision::GiveUp {
+        if state.throttle.note_refusal(request, sent, now) == ThrottleDecision::GiveUp {
             state.total.start_cooldown(now + RATE_LIMIT_PAUSE, now);
         }
+    }
+
+    /// Slows down, and returns whether the request is repeated. The account never pauses, because
+    /// a zone that stays locked says nothing about the other zones.
+    fn note_busy_zone(&self, effect: RequestEffect, sent: ThrottleEpoch) -> bool {
+        let request = RefusedRequest::without_effect(effect);
+        let decision = self.state.lock().throttle.note_refusal(request, sent, self.now());
+        decision == ThrottleDecision::Continue
     }
 
     /// Slows down, and returns whether the request is repeated. If the throttle gives up, the
@@ -281,7 +293,8 @@ impl CredentialRequestBudget {
         let now = self.now();
         let mut state = self.state.lock();
         let is_read = effect == RequestEffect::Read;
-        if state.throttle.note_refusal(effect, sent, now) == ThrottleDecision::Continue {
+        let request = if is_read { RefusedRequest::Read } else { RefusedRequest::UnclearWrite };
+        if state.throttle.note_refusal(request, sent, now) == ThrottleDecision::Continue {
             return is_read;
         }
 

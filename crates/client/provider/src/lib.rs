@@ -282,6 +282,13 @@ pub trait RrSetAdapter: Send + Sync {
         Vec::new()
     }
 
+    /// Whether the last read of this record showed that the name servers return the addresses of
+    /// the provider's CDN instead of its values. Unlike those of Cloudflare's proxy, these
+    /// addresses are unknown, so DNS cannot tell whether the record is right.
+    fn is_behind_cdn(&self, _key: &RrSetKey) -> bool {
+        false
+    }
+
     /// The value that the provider lists instead of an address while a name leads to its parking
     /// page.
     fn parking_value(&self) -> Option<&'static str> {

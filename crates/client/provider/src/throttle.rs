@@ -19,8 +19,8 @@ const MIN_GAP: Duration = Duration::from_millis(250);
 /// After this number of successes, a gap of at most [`FIRST_GAP`] is halved.
 const SUCCESSES_TO_HALVE: usize = 16;
 
-/// The number of refused requests in a row, and of refused writes, after which the throttle gives
-/// up.
+/// The throttle gives up after this number of refused requests in a row, of refused writes in a
+/// row, or of unclear writes in all.
 const MAX_REFUSALS: usize = 4;
 
 /// The additional wait of reads. It lets a write go first, which must soon follow the read that it
@@ -46,6 +46,25 @@ pub(super) struct Throttle {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct ThrottleEpoch(u64);
 
+/// A request that the provider has refused.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum RefusedRequest {
+    Read,
+    /// A write that had no effect.
+    Write,
+    /// A write that may have taken effect.
+    UnclearWrite,
+}
+
+impl RefusedRequest {
+    pub(super) fn without_effect(effect: RequestEffect) -> Self {
+        match effect {
+            RequestEffect::Read => Self::Read,
+            RequestEffect::Write => Self::Write,
+        }
+    }
+}
+
 /// What follows a refusal.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ThrottleDecision {
@@ -61,7 +80,9 @@ struct Slowdown {
     /// The successes since the gap last changed.
     successes: usize,
     refusals_in_a_row: usize,
-    refused_writes: usize,
+    /// Only a successful write resets this, because a provider may refuse nothing but writes.
+    refused_writes_in_a_row: usize,
+    unclear_writes: usize,
 }
 
 impl Throttle {
@@ -92,12 +113,20 @@ impl Throttle {
     }
 
     /// Notes that the provider has processed a request that was sent in this epoch.
-    pub(super) fn note_success(&mut self, sent: ThrottleEpoch, now: MonotonicTime) {
+    pub(super) fn note_success(
+        &mut self,
+        effect: RequestEffect,
+        sent: ThrottleEpoch,
+        now: MonotonicTime,
+    ) {
         self.last_success = Some(now);
         self.refusals_since_success = 0;
 
         let Some(slowdown) = &mut self.slowdown else { return };
         slowdown.last_activity = now;
+        if effect == RequestEffect::Write {
+            slowdown.refused_writes_in_a_row = 0;
+        }
         if sent != self.epoch {
             return;
         }
@@ -119,7 +148,7 @@ impl Throttle {
     /// Notes that the provider has refused a request that was sent in this epoch.
     pub(super) fn note_refusal(
         &mut self,
-        effect: RequestEffect,
+        request: RefusedRequest,
         sent: ThrottleEpoch,
         now: MonotonicTime,
     ) -> ThrottleDecision {
@@ -132,12 +161,15 @@ impl Throttle {
 
         let Some(slowdown) = &mut self.slowdown else { return ThrottleDecision::Continue };
         slowdown.last_activity = now;
-        // Each refused write counts, even if it was sent with others, because it may be unclear.
-        if effect == RequestEffect::Write {
-            slowdown.refused_writes += 1;
+        // Each refused write counts, even if it was sent with others.
+        if request != RefusedRequest::Read {
+            slowdown.refused_writes_in_a_row += 1;
+        }
+        if request == RefusedRequest::UnclearWrite {
+            slowdown.unclear_writes += 1;
         }
 
-        if slowdown.refusals_in_a_row < MAX_REFUSALS && slowdown.refused_writes < MAX_REFUSALS {
+        if !slowdown.has_too_many_refusals() {
             return ThrottleDecision::Continue;
         }
         self.slowdown = None;
@@ -146,6 +178,11 @@ impl Throttle {
 }
 
 impl Slowdown {
+    fn has_too_many_refusals(&self) -> bool {
+        let counts = [self.refusals_in_a_row, self.refused_writes_in_a_row, self.unclear_writes];
+        counts.iter().any(|count| *count >= MAX_REFUSALS)
+    }
+
     fn grow(&mut self) {
         self.gap = (self.gap * 2).clamp(FIRST_GAP, MAX_GAP);
         self.successes = 0;

@@ -31,6 +31,9 @@ pub struct ReadableFacts {
     pub non_addresses: Vec<String>,
     /// Whether an address record of this name is proxied after the round, if that is known.
     pub is_name_proxied: Option<bool>,
+    /// Whether the name servers return the addresses of the provider's CDN instead of the record's.
+    /// Cloudflare's proxy does not count.
+    pub is_behind_cdn: bool,
     /// Set if this new record reveals its address, although the user has not asked for that.
     pub revealed_address: Option<RevealedAddress>,
     /// What has happened to an app because its hostname existed before.
@@ -94,6 +97,11 @@ impl ProviderFacts {
     /// See [`ReadableFacts::is_name_proxied`].
     pub fn is_name_proxied(&self) -> Option<bool> {
         self.readable()?.is_name_proxied
+    }
+
+    /// See [`ReadableFacts::is_behind_cdn`].
+    pub fn is_behind_cdn(&self) -> bool {
+        self.readable().is_some_and(|facts| facts.is_behind_cdn)
     }
 
     /// See [`ReadableFacts::revealed_address`].

@@ -12,7 +12,6 @@ use crate::rest::records::{ApiRecord, NewRecord, RecordQuery, RecordWritability}
 use crate::rest::response::{ApiResponse, JsonExt};
 use crate::rest::row::ApiWrites;
 use crate::rest::shared_responses::SharedResponses;
-use crate::rest::short_ttl::TtlRaising;
 use crate::rest::zones::RestZoneCache;
 use crate::{
     ListedRecord, NEW_RECORD_TTL, ProviderZone, RestrictionRule, RrSetAdapter, ServedNames,
@@ -40,6 +39,8 @@ pub(super) struct RestAdapter {
     min_ttls: tokio::sync::Mutex<BTreeMap<ProviderZone, u32>>,
     /// The records that had routing lines when they were last read.
     routed_records: parking_lot::Mutex<BTreeSet<RrSetKey>>,
+    /// The records that were behind the provider's CDN when they were last read.
+    cdn_records: parking_lot::Mutex<BTreeSet<RrSetKey>>,
     aliases: BlockingAliases,
     provider_entries: ProviderEntries,
     /// The zones whose records had no effect when they were last read, with the reason.
@@ -63,6 +64,7 @@ impl RestAdapter {
             lister: RecordLister::default(),
             min_ttls: tokio::sync::Mutex::default(),
             routed_records: parking_lot::Mutex::default(),
+            cdn_records: parking_lot::Mutex::default(),
             aliases: BlockingAliases::default(),
             provider_entries: ProviderEntries::default(),
             ineffective_zones: parking_lot::Mutex::default(),
@@ -100,6 +102,7 @@ impl RestAdapter {
             }
         }
 
+        self.note_cdn(key, &records);
         let current = CurrentRecords::new(row, &query, without_repetitions(row.writes, records));
         self.note_routing_lines(key, &current);
         self.aliases.note(key, current.blocking_alias());
@@ -144,6 +147,15 @@ impl RestAdapter {
             routed.insert(key.clone());
         } else {
             routed.remove(key);
+        }
+    }
+
+    fn note_cdn(&self, key: &RrSetKey, records: &[ApiRecord]) {
+        let mut cdn_records = self.cdn_records.lock();
+        if records.iter().any(|record| self.client.api.extras.is_behind_cdn(record)) {
+            cdn_records.insert(key.clone());
+        } else {
+            cdn_records.remove(key);
         }
     }
 
@@ -323,6 +335,10 @@ impl RrSetAdapter for RestAdapter {
         self.routed_records.lock().contains(key)
     }
 
+    fn is_behind_cdn(&self, key: &RrSetKey) -> bool {
+        self.cdn_records.lock().contains(key)
+    }
+
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {
         self.replace_after(zone, step, None).await
     }
@@ -331,7 +347,7 @@ impl RrSetAdapter for RestAdapter {
         let raising = self.client.api.ttl_raising;
         let minimum = self.client.info.min_ttl;
         // The write would change the TTL.
-        if raising == TtlRaising::Always && set.ttl.is_some_and(|ttl| ttl < minimum) {
+        if set.ttl.is_some_and(|ttl| ttl < minimum && raising.applies_at_once(ttl)) {
             return Ok(false);
         }
 

@@ -416,7 +416,7 @@ impl ApiClient {
         };
         let signal = |result: &Result<Reply, Fault>| match result {
             Ok(Reply::Accepted(_)) => LimitSignal::Processed,
-            Ok(Reply::Refused(response, refusal)) => self.limit_signal(response, refusal.class),
+            Ok(Reply::Refused(response, refusal)) => self.limit_signal(response, refusal),
             Err(_) => LimitSignal::Unknown,
         };
 
@@ -424,10 +424,11 @@ impl ApiClient {
         last_attempt.map_err(|error| error.into_fault(self.info.name))?
     }
 
-    /// What a refusal of this class shows about the API's limits.
-    fn limit_signal(&self, response: &ApiResponse, class: FaultClass) -> LimitSignal {
-        match (class, self.requested_wait(response, class)) {
+    /// What a refusal shows about the API's limits.
+    fn limit_signal(&self, response: &ApiResponse, refusal: &ApiRefusal) -> LimitSignal {
+        match (refusal.class, self.requested_wait(response, refusal.class)) {
             (FaultClass::RateLimited, Some(wait)) => LimitSignal::Wait(wait),
+            (FaultClass::RateLimited, None) if refusal.is_zone_busy => LimitSignal::BusyZone,
             (FaultClass::RateLimited, None) => LimitSignal::TooManyRequests,
             (_, None) if response.is_unexplained_503() => LimitSignal::Unavailable,
             (FaultClass::Unavailable, _) => LimitSignal::Unknown,
@@ -596,7 +597,7 @@ impl ApiClient {
             refusal
         };
 
-        let ApiRefusal { class, message, code, cause, hint } = refusal;
+        let ApiRefusal { class, message, code, cause, hint, .. } = refusal;
         let is_unknown_reply = class == FaultClass::Unexpected;
         let (class, description) = describe(self.info.name, class, effect, subject);
         let status = match code {

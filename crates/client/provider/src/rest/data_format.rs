@@ -71,8 +71,12 @@ impl RestProvider {
         let Some(host) = host_name_range(rtype, &value) else { return value };
 
         let name = &value[host.clone()];
-        let is_relative =
-            self.api.host_names == HostNameFormat::TrailingDot && !name.ends_with('.');
+        let is_relative = match self.api.host_names {
+            HostNameFormat::TrailingDot => !name.ends_with('.'),
+            // The aliases of such a provider are still read, and GoDaddy lists `www` as one of `@`.
+            HostNameFormat::Unused => name == "@",
+            HostNameFormat::TrailingDotInSrv | HostNameFormat::Any => false,
+        };
         if !is_relative {
             return value;
         }

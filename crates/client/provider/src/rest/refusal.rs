@@ -15,11 +15,28 @@ pub(super) struct ApiRefusal {
     pub(super) cause: Option<&'static str>,
     /// What the user can do, if that is more precise than the general advice for the class.
     pub(super) hint: Option<&'static str>,
+    /// See [`Self::of_busy_zone`].
+    pub(super) is_zone_busy: bool,
 }
 
 impl ApiRefusal {
     pub(super) fn new(class: FaultClass, message: impl Into<String>) -> Self {
-        Self { class, message: message.into(), code: None, cause: None, hint: None }
+        Self {
+            class,
+            message: message.into(),
+            code: None,
+            cause: None,
+            hint: None,
+            is_zone_busy: false,
+        }
+    }
+
+    /// Marks the refusal of a zone that is still locked by an earlier change. The request is
+    /// repeated after a wait, so it must have had no effect.
+    #[must_use]
+    pub(super) fn of_busy_zone(self) -> Self {
+        let cause = Some("the provider is still saving another change to the zone");
+        Self { class: FaultClass::RateLimited, cause, is_zone_busy: true, ..self }
     }
 
     #[must_use]
@@ -115,13 +132,14 @@ impl ApiRefusal {
 }
 
 /// What the codes or messages for a wrong time contain at `OVHcloud`, Alibaba Cloud, Tencent Cloud,
-/// AWS and Huawei Cloud.
-const TIME_ERRORS: [&str; 5] = [
+/// AWS, Huawei Cloud and NearlyFreeSpeech.NET.
+const TIME_ERRORS: [&str; 6] = [
     "query out of time",
     "invalidtimestamp.expired",
     "authfailure.signatureexpire",
     "signature expired",
     "signature not yet current",
+    "timestamp is out of range",
 ];
 
 /// Where APIs put their error messages, most specific first.

@@ -223,6 +223,11 @@ pub(super) trait ApiExtras: Sync {
         None
     }
 
+    /// See [`RrSetAdapter::is_behind_cdn`](crate::RrSetAdapter::is_behind_cdn).
+    fn is_behind_cdn(&self, _record: &ApiRecord) -> bool {
+        false
+    }
+
     /// Why the records of a zone have no effect, if an accepted request about them shows that.
     fn ineffective_zone_fault(&self, _response: &ApiResponse) -> Option<Fault> {
         None

@@ -14,11 +14,24 @@ pub(super) enum TtlRaising {
     Never,
     /// The API refuses a shorter TTL for all accounts.
     Always,
+    /// The API lists a TTL of 0 for its own records, but writes need another. Other short TTLs are
+    /// sent back as they are.
+    IfZero,
     /// Only some plans allow a shorter TTL, so it is sent first. The others get this error code.
     AfterCode(&'static str),
 }
 
 impl TtlRaising {
+    /// Whether this short TTL is raised without trying it first.
+    pub(super) fn applies_at_once(self, seconds: u32) -> bool {
+        self == Self::Always || (self == Self::IfZero && seconds == 0)
+    }
+
+    /// Whether a refused write gets the hint about its short TTL, because nothing raises it.
+    pub(super) fn leaves(self, seconds: u32) -> bool {
+        self == Self::Never || (self == Self::IfZero && seconds > 0)
+    }
+
     /// Whether a write that has failed in this way is repeated with the minimum TTL. If a part of
     /// it has succeeded, the fault has another class, and the caller reads the records again first.
     pub(super) fn applies_after(self, fault: &Fault) -> bool {

@@ -126,7 +126,12 @@ impl RoundRecord<'_> {
             }
             Adapter::Records(_) => (DnsProvider::Readable, false),
             Adapter::RrSets(adapter) => {
-                (DnsProvider::Readable, adapter.has_routing_lines(self.key()))
+                // Like a routing line, a CDN makes the name servers return other values.
+                let key = self.key();
+                (
+                    DnsProvider::Readable,
+                    adapter.has_routing_lines(key) || adapter.is_behind_cdn(key),
+                )
             }
             Adapter::Push(_) => (DnsProvider::WriteOnly, false),
         };

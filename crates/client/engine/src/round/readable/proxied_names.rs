@@ -1,5 +1,6 @@
 //! Cloudflare's proxy belongs to the name: if one of its address records is proxied, DNS hides all
 //! of them (<https://developers.cloudflare.com/dns/proxy-status/#mix-proxied-and-unproxied>).
+//! The CDN of another provider belongs to the single record.
 
 use crate::event::ProviderFacts;
 use crate::event::{OutcomeSeverity, RecordEvent, RecordOutcome};
@@ -7,10 +8,12 @@ use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::record::RecordEvents;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
+use dynflare_provider::Adapter;
 use std::collections::BTreeMap;
 
 /// Notes in the events of address records whether their name is proxied after all changes.
 pub(super) fn note_proxied_names(listing: &ExistingRecords, events: &mut RecordEvents) {
+    note_cdn(events);
     let ExistingRecords::Records(Ok(listed)) = listing else { return };
 
     // For each name, whether each of its address records is proxied. A new record has its value in
@@ -42,6 +45,16 @@ pub(super) fn note_proxied_names(listing: &ExistingRecords, events: &mut RecordE
         {
             facts.is_name_proxied =
                 names.get(&event.key.name).and_then(|records| records.values().copied().max());
+        }
+    }
+}
+
+fn note_cdn(events: &mut RecordEvents) {
+    for (record, event) in events {
+        if let Adapter::RrSets(adapter) = record.adapter()
+            && let ProviderFacts::Readable(facts) = &mut event.provider
+        {
+            facts.is_behind_cdn = adapter.is_behind_cdn(&event.key);
         }
     }
 }

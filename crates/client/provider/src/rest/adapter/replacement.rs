@@ -8,7 +8,6 @@ use crate::rest::records::{NewRrSet, RecordQuery};
 use crate::rest::row::{ApiWrites, BulkRequest};
 use crate::rest::rrset_writes::{new_sets, write_rrsets};
 use crate::rest::shared_responses::SharedResponses;
-use crate::rest::short_ttl::TtlRaising;
 use crate::{AccountPlan, ProviderZone, RrSetAdapter, ServedNames, find_restriction};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
@@ -36,7 +35,9 @@ impl RestAdapter {
         let raising = client.api.ttl_raising;
 
         let step = match short_ttl {
-            Some(_) if raising == TtlRaising::Always => &current.raise_short_ttls(step),
+            Some(short_ttl) if raising.applies_at_once(short_ttl.seconds) => {
+                &current.raise_short_ttls(step)
+            }
             _ => step,
         };
         let edits = current.edits(step, |ttl| client.valid_ttl(ttl))?;
@@ -55,7 +56,7 @@ impl RestAdapter {
                 let edits = current.edits(&step, |ttl| client.valid_ttl(ttl))?;
                 self.write_edits(&query, &edits, &other_data).await
             }
-            (Err(fault), Some(short_ttl)) if raising == TtlRaising::Never => {
+            (Err(fault), Some(short_ttl)) if raising.leaves(short_ttl.seconds) => {
                 Err(short_ttl.explain(fault))
             }
             (written, _) => written,

@@ -126,7 +126,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         by_status.class
     };
     let output = response.text_or_empty("/Message");
-    Some(ApiRefusal::new(class, output).with_code(code))
+    let refusal = ApiRefusal::new(class, output).with_code(code);
+    Some(if code == "LastOperationNotFinished" { refusal.of_busy_zone() } else { refusal })
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {

@@ -32,6 +32,7 @@ pub(super) const ROW: RestProvider = RestProvider {
             request.header("authorization", format!("Apikey {key}"));
         }),
         nearest_ttl: |ttl| nearest(&TTLS, ttl),
+        extras: &Extras,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -60,6 +61,14 @@ const TTLS: [u32; 9] = [120, 180, 300, 600, 900, 1800, 3600, 7200, 86_400];
 
 /// The fields of a record that only the API can set.
 const READ_ONLY_FIELDS: [&str; 5] = ["id", "usage", "is_protected", "created_at", "updated_at"];
+
+struct Extras;
+
+impl ApiExtras for Extras {
+    fn is_behind_cdn(&self, record: &ApiRecord) -> bool {
+        record.json.is_true("/record/cloud")
+    }
+}
 
 fn records(zone: &ProviderZone) -> String {
     format!("/domains/{}/dns-records", zone.id)

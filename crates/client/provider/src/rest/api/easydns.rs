@@ -5,6 +5,8 @@
 //! of the account, so records must contain their zone. A record can be limited to the clients in a
 //! region (`geozone_id`).
 //!
+//! A new domain has an A record with the value `PARK` and TTL 0, although writes need 300.
+//!
 //! Wrong credentials also result in status 420
 //! (<https://github.com/acmesh-official/acme.sh/issues/2647>).
 
@@ -44,6 +46,8 @@ pub(super) const ROW: RestProvider = RestProvider {
             request.basic(account.value("token"), account.value("key"));
         }),
         refusal,
+        ttl_raising: TtlRaising::IfZero,
+        extras: &Extras,
         ..RestApi::DEFAULT
     },
     zones: None,
@@ -65,6 +69,14 @@ pub(super) const ROW: RestProvider = RestProvider {
         },
     }),
 };
+
+struct Extras;
+
+impl ApiExtras for Extras {
+    fn parking_value(&self) -> Option<&'static str> {
+        Some("PARK")
+    }
+}
 
 fn record(new: &NewRecord<'_>) -> Value {
     new.usual_body("rdata").with("host", new.relative_name("@")).with("ttl", new.ttl_text())

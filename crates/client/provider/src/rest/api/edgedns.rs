@@ -44,6 +44,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         host_names: HostNameFormat::TrailingDot,
         base_url: |account| Some(server_base_url(account.find_value("host")?, "/config-dns/v2")),
         auth: ApiAuth::Custom(authorize),
+        refusal,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -116,6 +117,15 @@ fn authorization(
     let text = format!("{}\t\t{content}\t{header}", target.join("\t"));
     let key = keyed(account.value("client_secret"), time);
     format!("{header}signature={}", keyed(&key, &text))
+}
+
+fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
+    let refusal = ApiRefusal::from_status(response)?;
+
+    // It is not known which member of the response has this code.
+    let is_busy =
+        response.status == 409 && response.body_text().contains("concurrentZoneModification");
+    Some(if is_busy { refusal.of_busy_zone() } else { refusal })
 }
 
 fn path(query: &RecordQuery<'_>) -> String {

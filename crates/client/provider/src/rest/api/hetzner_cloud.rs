@@ -120,6 +120,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = refusal.with_class(class).with_code(code.unwrap_or_default());
 
     Some(match code {
+        // An action that has failed stays failed, so asking for its status again would not help.
+        Some("locked") if !action => refusal.of_busy_zone(),
         Some("protected") => refusal.with_hint(PROTECTION_HINT),
         Some("token_readonly") => refusal.explained(
             "Hetzner rejected the credentials, because the token is read-only",

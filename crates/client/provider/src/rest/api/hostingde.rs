@@ -1,8 +1,8 @@
 //! hosting.de: <https://www.hosting.de/api/?json#dns>.
 //!
 //! Every request is a POST with the key in its body, and every response has HTTP status 200. A
-//! change contains the records to add and to delete, and the unchanged settings of the zone. For
-//! some seconds after a change, the zone accepts no other.
+//! change contains the records to add and to delete, and the unchanged settings of the zone. After
+//! a change, the zone accepts no other for two or three seconds, and sometimes for five.
 
 use crate::rest::prelude::*;
 
@@ -44,6 +44,9 @@ pub(super) const ROW: RestProvider = RestProvider {
     writes: ApiWrites::WholeZone(write_request),
 };
 
+/// The error code while the previous change still locks the zone.
+const ZONE_BLOCKED: u64 = 10_205;
+
 /// The page size.
 const PAGE: usize = 100;
 const NEXT_PAGE: NextPage = NextPage::UpToLast("/response/page", "/response/totalPages");
@@ -67,8 +70,6 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let code = response.number("/errors/0/code");
     let class = match code {
         None => FaultClass::Unexpected,
-        // The previous change still locks the zone.
-        Some(10_205) => FaultClass::Unavailable,
         Some(_)
             if ["authent", "authoriz", "permission", "authtoken"]
                 .iter()
@@ -78,7 +79,8 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
         }
         Some(_) => FaultClass::Invalid,
     };
-    Some(ApiRefusal::new(class, text).with_optional_code(code))
+    let refusal = ApiRefusal::new(class, text).with_optional_code(code);
+    Some(if code == Some(ZONE_BLOCKED) { refusal.of_busy_zone() } else { refusal })
 }
 
 /// First reads the settings of the zone, then the pages of its records.

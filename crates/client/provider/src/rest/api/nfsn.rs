@@ -32,7 +32,11 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.nearlyfreespeech.net",
-    api: RestApi { auth: ApiAuth::Signature(sign, "login", "api_key"), ..RestApi::DEFAULT },
+    api: RestApi {
+        auth: ApiAuth::Signature(sign, "login", "api_key"),
+        refusal,
+        ..RestApi::DEFAULT
+    },
     zones: None,
     // An empty name matches all names.
     list_records: |query| call("listRRs", query),
@@ -53,6 +57,15 @@ const RECORD: RecordPointers = RecordPointers {
     },
     ..RecordPointers::DEFAULT
 };
+
+/// The member `error` is general, and `debug` has the reason, such as a wrong clock.
+fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
+    let mut refusal = ApiRefusal::from_status(response)?;
+    if let Some(reason) = response.non_empty_text("/debug") {
+        refusal.message = format!("{} {reason}", refusal.message);
+    }
+    Some(refusal)
+}
 
 /// The value of the header `X-NFSN-Authentication`. `salt` consists of 16 random letters or digits.
 fn signature(

@@ -189,7 +189,6 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         "Throttling" | "ThrottlingException" | "TooManyRequestsException" => {
             FaultClass::RateLimited
         }
-        "PriorRequestNotComplete" => FaultClass::Unavailable,
         "InvalidChangeBatch" if output.contains("but it already exists") => FaultClass::Unconfirmed,
         "InvalidChangeBatch" if output.contains("not found") || output.contains("do not match") => {
             FaultClass::Unconfirmed
@@ -197,6 +196,9 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         _ => refusal.class,
     };
     let refusal = ApiRefusal::new(class, output).with_code(code);
+    if code == "PriorRequestNotComplete" {
+        return Some(refusal.of_busy_zone());
+    }
     if code == "AccessDenied" && output.contains("route53:ListHostedZones") {
         return Some(refusal.explained(
             "the access key has no permission to list hosted zones",

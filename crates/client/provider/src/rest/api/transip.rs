@@ -103,10 +103,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
             "enable the API at https://www.transip.nl/cp/account/api/",
         )
     } else if message.contains("currently being saved") {
-        // This class repeats the request soon, so that the old entry does not stay next to the new
-        // one.
-        let cause = Some("TransIP is still saving another change to the zone");
-        ApiRefusal { class: FaultClass::RateLimited, cause, ..refusal }
+        refusal.of_busy_zone()
     } else if response.status == 409 {
         refusal.with_class(FaultClass::Unavailable)
     } else {

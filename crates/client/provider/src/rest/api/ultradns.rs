@@ -1,5 +1,7 @@
 //! UltraDNS (DigiCert): <https://docs.ultradns.com/Content/REST%20API/REST%20API.htm>. Some paths
-//! and fields are known from its official client `ultradns-go-sdk`.
+//! and fields are known from its official client `ultradns-go-sdk`. Only the list of zones has a
+//! version in its path, because the prefix `/v2` is deprecated
+//! (<https://github.com/octodns/octodns-ultra/commit/c8be489>).
 //!
 //! A session starts with user name and password. Error responses are lists of codes: 60001 for an
 //! invalid token or password, 70002 and 56001 for missing data, 1801 for a missing zone.
@@ -39,7 +41,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
-        search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/v2/zones/{name}."))),
+        search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/zones/{name}."))),
         request: |query| {
             ApiRequest::get("/v3/zones").query("limit", PAGE).optional_query("cursor", query.page)
         },
@@ -70,7 +72,7 @@ const PAGE: usize = 100;
 
 fn path(query: &RecordQuery<'_>) -> String {
     format!(
-        "/v2/zones/{}/rrsets/{}/{}.",
+        "/zones/{}/rrsets/{}/{}.",
         query.zone.id,
         query.key.rtype,
         name_segment(query.full_name())
