@@ -104,31 +104,27 @@ pub(crate) async fn accept_until<L: ConnectionListener, F: Future<Output = ()> +
 mod tests {
     use super::*;
     use tokio::io::AsyncReadExt;
+    use tokio::time::Instant;
 
-    #[dynflare_testkit::test]
+    #[dynflare_testkit::test(start_paused)]
     async fn a_connection_above_the_limit_waits_until_another_one_times_out() {
         let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("loopback has free ports");
         let address = listener.local_addr().expect("a bound listener has an address");
-        let (sender, mut receiver) = tokio::sync::mpsc::unbounded_channel();
-        let limits = AcceptLimits { connections: 1, timeout: Duration::from_secs(5) };
+        // Both wait in the kernel's queue, so only the limit can delay the second one.
+        let _first = TcpStream::connect(address).await.expect("the kernel queues it");
+        let _second = TcpStream::connect(address).await.expect("the kernel queues it");
+
+        let (sender, mut starts) = tokio::sync::mpsc::unbounded_channel();
         let serve = move |mut stream: TcpStream, _| {
-            let sender = sender.clone();
-            async move {
-                sender.send("begun").expect("the receiver is open");
-                // No data ever arrives, so this lasts until the time limit.
-                let _nothing = stream.read_u8().await;
-            }
+            sender.send(Instant::now()).expect("the receiver is open");
+            // No data ever arrives, so this lasts until the time limit.
+            async move { drop(stream.read_u8().await) }
         };
-        let server = tokio::spawn(accept_connections(listener, limits, serve));
-        let first = TcpStream::connect(address).await.expect("the first connection is accepted");
-        assert_eq!(receiver.recv().await, Some("begun"));
-        let _second =
-            TcpStream::connect(address).await.expect("the kernel queues the second connection");
-        assert!(receiver.try_recv().is_err());
-        tokio::time::pause();
-        tokio::time::advance(Duration::from_secs(6)).await;
-        tokio::time::resume();
-        assert_eq!(receiver.recv().await, Some("begun"), "the first connection has timed out");
-        drop((first, server));
+        let timeout = Duration::from_secs(5);
+        tokio::spawn(accept_connections(listener, AcceptLimits { connections: 1, timeout }, serve));
+
+        let first = starts.recv().await.expect("the first connection is served");
+        let second = starts.recv().await.expect("the second connection is served");
+        assert_eq!((second - first).as_secs(), timeout.as_secs());
     }
 }
