@@ -4,6 +4,9 @@
 //! time limit covers the whole exchange, from resolving the name to the last byte. There are no
 //! redirects and no decompression. The only retry is for a persistent connection that has closed:
 //! the request is sent again on a new one if it was not sent or changes nothing.
+//!
+//! It uses hyper, but opens the connections itself, unlike the usual client libraries. A write can
+//! only be repeated safely if it is known whether the request was sent.
 
 pub(crate) mod connection_pool;
 pub mod header_spelling;

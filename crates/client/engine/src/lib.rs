@@ -4,6 +4,9 @@
 //! sources, and returns [`event`]s and [`detection`]s. [`confirm`] asks the name servers for the
 //! result, and [`state`] contains what later rounds must know.
 //!
+//! Most decisions are in `dynflare_core`. Two kinds are here instead: those that need this
+//! machine's network interfaces, and those about providers that cannot list their records.
+//!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
 pub mod config_lock;

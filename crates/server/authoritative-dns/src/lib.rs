@@ -8,6 +8,9 @@
 //! It applies waiting changes together, writes them with one sync, and then answers. Readers see a
 //! change from then on and never wait for the disk.
 //!
+//! No library can replace this crate without a migration: it stores the zones in a released file
+//! format, which every later version must read.
+//!
 //! Limits:
 //!
 //! * It does not sign zones (DNSSEC). A secondary can do that, for example Knot or BIND with inline

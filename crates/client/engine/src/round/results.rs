@@ -1,5 +1,6 @@
 //! Delivers the outcomes of the records as their groups finish. The caller decides how long it
-//! waits.
+//! waits. The daemon reports each record at once, so a slow provider does not delay the status and
+//! the notifications of the others.
 
 use crate::detection::DetectionReport;
 use crate::event::RecordEvent;
