@@ -16,35 +16,56 @@ use dynflare_config::{RecordSelector, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
-use dynflare_provider::registry::{AdapterKind, AttributeKind};
+use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_provider::update_url::{CredentialReach, credential_reach};
 use itertools::Itertools as _;
 
+/// What remains to be done for the entries that one account has accepted.
+pub(super) struct WrittenEntries {
+    /// The hostnames whose records could not be read.
+    untested: Vec<DomainName>,
+    /// The address records whose TTL only the name servers show.
+    with_zone_ttl: Vec<FoundRecords>,
+    moves: EntryMoves,
+}
+
+impl WrittenEntries {
+    pub(super) fn at(info: &'static ProviderInfo) -> Self {
+        Self { untested: Vec::new(), with_zone_ttl: Vec::new(), moves: EntryMoves::to(info) }
+    }
+}
+
 impl AccountTrial<'_> {
-    /// Each candidate comes with the results of reading its records.
-    pub(super) async fn write_entries(
+    /// Writes the entry of a candidate. `results` are those of reading its records.
+    pub(super) fn accept(
         &self,
         edit: &mut PreparedEdit,
-        accepted: Vec<(EntryCandidate, Vec<LookupResult>)>,
-        settings: &Settings,
+        candidate: &EntryCandidate,
+        results: Vec<LookupResult>,
+        written: &mut WrittenEntries,
     ) -> Result<(), EditError> {
-        let has_zone_ttl = !self.info.supports(AttributeKind::Ttl) && self.info.has_public_zones();
-
-        let mut untested = Vec::new();
-        let mut with_zone_ttl = Vec::new();
-        let mut moves = EntryMoves::to(self.info);
-        for (candidate, results) in accepted {
-            if results.iter().any(Result::is_err) {
-                untested.push(candidate.entry.name().clone());
-            }
-
-            let found = results.into_iter().flatten().flatten().collect_vec();
-            self.write_entry(edit, &candidate, &found, &mut moves)?;
-            if has_zone_ttl && candidate.entry.record.is_compared_with_dns {
-                with_zone_ttl.extend(found.into_iter().filter(|set| set.key.rtype.is_address()));
-            }
+        if results.iter().any(Result::is_err) {
+            written.untested.push(candidate.entry.name().clone());
         }
 
+        let found = results.into_iter().flatten().flatten().collect_vec();
+        self.write_entry(edit, candidate, &found, &mut written.moves)?;
+
+        let has_zone_ttl = !self.info.supports(AttributeKind::Ttl) && self.info.has_public_zones();
+        if has_zone_ttl && candidate.entry.record.is_compared_with_dns {
+            let addresses = found.into_iter().filter(|set| set.key.rtype.is_address());
+            written.with_zone_ttl.extend(addresses);
+        }
+        Ok(())
+    }
+
+    /// Moves the existing entries, and adds the notes about all of them.
+    pub(super) async fn finish_entries(
+        &self,
+        edit: &mut PreparedEdit,
+        WrittenEntries { untested, with_zone_ttl, moves }: WrittenEntries,
+        settings: &Settings,
+    ) -> Result<(), EditError> {
         moves.apply(self.account, edit)?;
         self.note_untested(edit, &untested);
         self.note_reused_credentials(edit);

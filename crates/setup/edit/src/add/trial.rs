@@ -3,6 +3,7 @@
 
 use crate::EditError;
 use crate::add::candidates::EntryCandidate;
+use crate::add::first_entries::WrittenEntries;
 use crate::add::{AccountRefusal, AddAudience, AddOptions, NewEntry};
 use crate::lookup::{self, LookupResult, RecordPlace};
 use crate::prepared::PreparedEdit;
@@ -69,7 +70,9 @@ impl AccountTrial<'_> {
         let results = self.read_and_adapt(edit, &mut candidates, adapter.as_ref(), &settings);
         let mut results = Box::pin(results).await?.into_iter();
 
-        let mut accepted = Vec::new();
+        // Each entry is written at once, because credentials for one domain or one hostname must
+        // refuse a later candidate.
+        let mut written = WrittenEntries::at(self.info);
         for mut candidate in candidates {
             let found = results.by_ref().take(candidate.types.len()).collect_vec();
             match self.find_refusal(edit, &candidate, &found, adapter.as_ref(), &settings)? {
@@ -77,11 +80,11 @@ impl AccountTrial<'_> {
                     candidate.entry.refusals.push(refusal);
                     rest.push(candidate.entry);
                 }
-                None => accepted.push((candidate, found)),
+                None => self.accept(edit, &candidate, found, &mut written)?,
             }
         }
 
-        Box::pin(self.write_entries(edit, accepted, &settings)).await?;
+        Box::pin(self.finish_entries(edit, written, &settings)).await?;
         Ok(rest)
     }
 
