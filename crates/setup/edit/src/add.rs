@@ -87,7 +87,8 @@ pub struct AddOptions {
     pub is_limited_to_zone: bool,
     /// A, AAAA or both. Without them, the other names and the addresses of this machine decide.
     pub types: Option<Vec<RecordType>>,
-    /// Whether a name is also added if its provider does not answer.
+    /// Whether a name is also added if its provider does not answer. That is so in the setup, which
+    /// leaves the first update to a check.
     pub accepts_untested: bool,
     /// Whether a new account must show now that it can write, because the task updates no records.
     pub tests_writing: bool,
@@ -130,6 +131,8 @@ pub enum AddError {
 /// Prepares the new entries. A name that the account has already only gets the given options.
 pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Addition, AddError> {
     let mut edit = PreparedEdit::of_kind(TaskKind::Add, draft.clone());
+    edit.is_left_to_checks = options.accepts_untested;
+
     let before = edit.draft.settings_without_secrets()?;
     let accounts = accounts::all(&edit.draft)?;
     let requests = sort_requests(&mut edit, options, &accounts, &before)?;

@@ -60,6 +60,16 @@ impl DnsEffect {
         self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::GivesUpRecord))
     }
 
+    /// Whether a record gets an address beside a value that stands for one of the provider's own
+    /// products, such as a website builder. The lines have a warning with that value.
+    pub fn adds_beside_other_server(&self) -> bool {
+        self.events.iter().any(|event| {
+            let RecordOutcome::Pending(_, effect) = &event.outcome else { return false };
+            let is_first_address = !effect.added.is_empty() && effect.removed.is_empty();
+            is_first_address && !event.provider.non_addresses().is_empty()
+        })
+    }
+
     /// Whether it changes further hostnames, or has further concerns, than an earlier plan.
     pub fn goes_beyond(&self, earlier: &Self) -> bool {
         let known: BTreeSet<_> = earlier.concerns.iter().map(|concern| &concern.message).collect();

@@ -79,6 +79,8 @@ pub struct PreparedEdit {
     pub long_ttls: Vec<LongTtl>,
     /// Those for which the user has accepted the recommended one.
     pub(super) shortened_ttls: Vec<LongTtl>,
+    /// Whether the setup only saves the configuration, and leaves the first update to a check.
+    pub(super) is_left_to_checks: bool,
     /// A round that has planned the current draft. The next [plan](Self::plan) uses it instead of
     /// asking the providers again.
     planned: Option<Vec<RecordEvent>>,

@@ -57,7 +57,10 @@ impl PageTask {
     pub(super) async fn apply_answers(&mut self, form: &FormData) -> Result<(), EditError> {
         let Some(addition) = self.addition.take() else { return Ok(()) };
         let answers = zone_fields::read_answers(&addition.questions, form);
-        self.edit = addition.answer(answers).await?;
+        let mut edit = addition.answer(answers).await?;
+        edit.limit_ttl_offer(&self.edit.long_ttls);
+
+        self.edit = edit;
         self.confirmation = summary_sentence(&self.edit);
         Ok(())
     }
@@ -68,7 +71,7 @@ impl PageTask {
         let is_person =
             self.addition.as_ref().is_some_and(|one| one.audience == AddAudience::Person);
 
-        let question = if planned.reveals_address() {
+        let mut question = if planned.reveals_address() {
             PageQuestion::new("Make your IP address public?", "Make it public")
         } else if planned.deletes_records {
             PageQuestion::new("Delete these DNS records?", "Delete the records")
@@ -81,10 +84,12 @@ impl PageTask {
             PageQuestion::new("Change where this hostname points?", "Replace the address")
         } else if planned.gives_up_record() {
             PageQuestion::new("Stop updating a record?", "Stop updating it")
+        } else if is_person && planned.adds_beside_other_server() {
+            PageQuestion::new("Add your IP address beside another server?", "Add the address")
         } else if zone_questions.is_some_and(|questions| !questions.proxies.is_empty()) {
             PageQuestion::new("Keep your IP address hidden?", "Save")
         } else if zone_questions.is_some() {
-            PageQuestion::new("Update your other hostnames too?", "Save")
+            return Some(PageQuestion::new("Update your other hostnames too?", "Save"));
         } else if !planned.concerns.is_empty() {
             PageQuestion::new("This hostname also has another IP address", "Save")
         } else if let Some(question) = &self.question {
@@ -98,6 +103,11 @@ impl PageTask {
         } else {
             return None;
         };
+
+        if zone_questions.is_some_and(|questions| !questions.offered.is_empty()) {
+            let first = question.title.trim_end_matches('?');
+            question.title = format!("{first}, and update your other hostnames too?");
+        }
         Some(question)
     }
 }

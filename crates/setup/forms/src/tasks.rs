@@ -228,6 +228,8 @@ impl TaskPages {
 
         let edit = &task.edit;
         let id = sessions::random_text().expose().to_owned();
+        // If the records have changed, a ticked box may now belong to another record.
+        let keeps_deletions = task.zone_questions().is_some() && !task.is_asked_again;
         let fields = html! {
             @if task.is_asked_again { p { strong { "The records have changed in the meantime, so \
                 nothing was done yet." } } }
@@ -237,10 +239,12 @@ impl TaskPages {
             @for (index, concern) in planned.concerns.iter().enumerate() {
                 (layout::concern(concern))
                 @if let Some(offer) = concern.deletion_offer() {
-                    (choice("checkbox", &deletion_field(index), "true", false, &offer))
+                    @let field = deletion_field(index);
+                    @let is_checked = keeps_deletions && page.form.has(&field);
+                    (choice("checkbox", &field, "true", is_checked, &offer))
                 }
             }
-            (ttl_choice(edit))
+            (ttl_choice(edit, page))
             (zone_fields::render(edit, task.zone_questions(), page))
             (hidden("id", &id))
             div.buttons {
@@ -273,6 +277,11 @@ impl TaskPages {
         if planned.lines != shown.lines || planned.previews != shown.previews {
             task.question = Some(PageQuestion::new("Continue?", "Continue"));
             task.is_asked_again = true;
+            return self.review(task, page).await;
+        }
+
+        if task.zone_questions().is_some_and(|one| zone_fields::lacks_selection(one, &page.form)) {
+            task.is_asked_again = false;
             return self.review(task, page).await;
         }
 
@@ -357,7 +366,7 @@ fn deletion_field(index: usize) -> String {
 }
 
 /// The offer to shorten long TTLs, if there are any.
-pub fn ttl_choice(edit: &PreparedEdit) -> Markup {
+pub fn ttl_choice(edit: &PreparedEdit, page: &FormPage) -> Markup {
     let Some(first) = edit.long_ttls.first() else { return html! {} };
     let ttl = first.recommended;
     let effect = if edit.long_ttls.len() == 1 {
@@ -370,9 +379,10 @@ pub fn ttl_choice(edit: &PreparedEdit) -> Markup {
         )
     };
 
+    let is_checked = !zone_fields::is_shown_again(page) || page.form.has("shorten_ttl");
     html! {
         p { (capitalize(&effect)) "." }
         @let offer = format!("Shorten the TTL to {ttl} seconds");
-        (choice("checkbox", "shorten_ttl", "true", true, &offer))
+        (choice("checkbox", "shorten_ttl", "true", is_checked, &offer))
     }
 }

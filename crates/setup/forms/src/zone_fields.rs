@@ -2,6 +2,7 @@
 
 use crate::form::FormData;
 use crate::layout::{self, FormPage, choice};
+use dynflare_core::name::DomainName;
 use dynflare_daemon::page::{GUIDED_FIELD, PageRoute, hidden, prose};
 use dynflare_edit::add::questions::{AddAnswers, AddQuestions, OfferedName, PROXY_EXPLANATION};
 use dynflare_edit::prepared::PreparedEdit;
@@ -15,6 +16,7 @@ const OFFERED_FIELD: &str = "also";
 const SELECTION_FIELD: &str = "update";
 const ALL_OFFERED: &str = "all";
 const ONLY_TICKED: &str = "ticked";
+const NONE_OFFERED: &str = "none";
 
 /// The checkbox that turns on the proxy. Its value is the new hostname.
 const PROXY_FIELD: &str = "use_proxy";
@@ -34,26 +36,45 @@ pub fn explanations(edit: &PreparedEdit) -> Markup {
 }
 
 /// The button with this label, unless the user must decide about an offer. The Enter key presses
-/// the first button, so that one only takes the hostnames that the user sees ticked.
+/// the first button, so that one only takes the hostnames that the user sees ticked, and
+/// [needs at least one](lacks_selection).
 pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str) -> Markup {
     let is_open = |one: &AddQuestions| !one.offered.is_empty() && one.offer_default.is_none();
     html! {
         @if questions.is_some_and(is_open) {
             button.primary name=(SELECTION_FIELD) value=(ONLY_TICKED) { "Update the ticked ones" }
             button.secondary name=(SELECTION_FIELD) value=(ALL_OFFERED) { "Update all" }
+            button.secondary name=(SELECTION_FIELD) value=(NONE_OFFERED) { "None of them" }
         } @else {
             button.primary { (label) }
         }
     }
 }
 
+/// Whether the user has chosen the ticked hostnames, but has ticked none. That is usually an Enter
+/// meant for another question, which would leave every site behind, so the form is shown again.
+pub fn lacks_selection(questions: &AddQuestions, form: &FormData) -> bool {
+    !questions.offered.is_empty()
+        && form.has_value(SELECTION_FIELD, ONLY_TICKED)
+        && read_answers(questions, form).selected.is_empty()
+}
+
+/// Whether the request has the user's answers to the form that is now shown again.
+pub(super) fn is_shown_again(page: &FormPage) -> bool {
+    page.is_submitted && page.frame.route != PageRoute::Add
+}
+
 /// The answers in a submitted form.
 pub fn read_answers(questions: &AddQuestions, form: &FormData) -> AddAnswers {
-    let takes_all = form.has_value(SELECTION_FIELD, ALL_OFFERED);
+    let is_selected = |name: &DomainName| match form.text(SELECTION_FIELD) {
+        ALL_OFFERED => true,
+        NONE_OFFERED => false,
+        _ => form.has_value(OFFERED_FIELD, name.as_str()),
+    };
 
     let mut answers = AddAnswers::default();
     for name in questions.offered.iter().map(OfferedName::name) {
-        if takes_all || form.has_value(OFFERED_FIELD, name.as_str()) {
+        if is_selected(name) {
             answers.selected.insert(name.clone());
         }
     }
@@ -79,7 +100,7 @@ pub(super) fn warnings(edit: &PreparedEdit) -> Markup {
 
 fn question_fields(questions: &AddQuestions, page: &FormPage) -> Markup {
     // A form that is shown again keeps the user's answers.
-    let answers = if page.is_submitted && page.frame.route != PageRoute::Add {
+    let answers = if is_shown_again(page) {
         read_answers(questions, &page.form)
     } else {
         questions.preselected_answers()
@@ -87,7 +108,7 @@ fn question_fields(questions: &AddQuestions, page: &FormPage) -> Markup {
 
     html! {
         @if !questions.proxies.is_empty() { (proxy_fields(questions, &answers)) }
-        @if !questions.offered.is_empty() { (offered_fields(questions, &answers)) }
+        @if !questions.offered.is_empty() { (offered_fields(questions, &answers, &page.form)) }
     }
 }
 
@@ -101,14 +122,15 @@ fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers) -> Markup {
                 @let label = format!("Use the proxy for {}", to_unicode(name));
                 @let is_checked = !answers.without_proxy.contains(&proxy.name);
                 (choice("checkbox", PROXY_FIELD, name, is_checked, &label))
-                @if let Some(warning) = proxy.certificate_warning() { p.quiet { (warning) } }
+                @for remark in proxy.remarks() { p.quiet { (remark) } }
             }
         }
     }
 }
 
-fn offered_fields(questions: &AddQuestions, answers: &AddAnswers) -> Markup {
+fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormData) -> Markup {
     html! {
+        @if lacks_selection(questions, form) { (selection_request(form)) }
         fieldset.hostnames {
             legend { "Other hostnames to update" }
             p.quiet { (questions.offer_introduction()) }
@@ -119,6 +141,18 @@ fn offered_fields(questions: &AddQuestions, answers: &AddAnswers) -> Markup {
                     (choice("checkbox", OFFERED_FIELD, name.as_str(), is_checked, &offered.label()))
                 }
             }
+        }
+    }
+}
+
+/// It has the focus, so that the browser scrolls to the offer.
+fn selection_request(form: &FormData) -> Markup {
+    html! {
+        div.problem #selection role="alert" tabindex="-1" autofocus {
+            p { strong { "Nothing was saved yet, because none of the hostnames below is ticked" } }
+            p { "Tick the hostnames to update, or choose \"Update all\" or \"None of them\"." }
+            // Secrets are never sent back to the browser.
+            @if !form.text("password").is_empty() { p { "Also enter your password again." } }
         }
     }
 }

@@ -25,9 +25,10 @@ impl TerminalSession<'_> {
     ) -> Result<DnsEffect, EditError> {
         let may_ask = self.may_ask(is_confirmed);
 
-        if may_ask
-            && (planned.is_destructive() || self.is_interactive && !planned.concerns.is_empty())
-        {
+        let has_question = planned.is_destructive()
+            || self.is_interactive && !planned.concerns.is_empty()
+            || self.asks_about_other_server(&planned);
+        if may_ask && has_question {
             self.say(&plain_text(&planned.lines));
         }
         self.warn(&planned.concerns);
@@ -79,6 +80,11 @@ impl TerminalSession<'_> {
         !is_confirmed && !self.is_dry_run()
     }
 
+    /// A script that sends its answers in advance does not expect this question.
+    fn asks_about_other_server(&self, planned: &DnsEffect) -> bool {
+        self.is_interactive && self.has_person && planned.adds_beside_other_server()
+    }
+
     /// This comes before the change, so that a command that is killed has warned, too.
     pub(crate) fn warn(&self, concerns: &[NameConcern]) {
         for NameConcern { message, hint, .. } in concerns {
@@ -106,6 +112,9 @@ impl TerminalSession<'_> {
             require_yes("This changes where the hostname points. Continue?").await?;
         }
 
+        if self.asks_about_other_server(planned) {
+            require_yes("Some visitors would still reach the other server. Continue?").await?;
+        }
         if self.is_interactive && planned.gives_up_record() && !planned.deletes_records {
             require_yes("A record will no longer be updated. Continue?").await?;
         }

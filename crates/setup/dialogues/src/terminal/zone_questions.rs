@@ -100,8 +100,8 @@ impl TerminalSession<'_> {
         let mut declined = BTreeSet::new();
         for question in questions {
             let name = &question.name;
-            if let Some(warning) = question.certificate_warning() {
-                self.say(&warning);
+            for remark in question.remarks() {
+                self.say(&remark);
             }
             if prompt::confirm(&format!("Bypass it for {name}, and make the address public?"))
                 .await?

@@ -10,7 +10,7 @@ use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::unlisted_names::UnlistedName;
 use dynflare_config::RecordSelector;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// `edit` has the entries as the search for their accounts has written them.
 pub(super) fn apply(
@@ -18,6 +18,7 @@ pub(super) fn apply(
     mut edit: PreparedEdit,
 ) -> Result<PreparedEdit, EditError> {
     change_typed_entries(&decision.entries, &mut edit)?;
+    withdraw_ttl_offers(&decision.entries, &mut edit);
     add_further_entries(&decision.further, &mut edit)?;
     notes::add(decision, &mut edit)?;
     Ok(edit)
@@ -40,11 +41,15 @@ fn change_typed_entries(
         };
 
         for entry in entries.find(&selector) {
-            let named = update_named_records(decided, &entry, edit);
-            let change = EntryEdit {
-                head: new_head(decided, &entry),
-                options: proxy_options(decided.proxy, &named),
-            };
+            let mut named = take_named_record(&entry, edit);
+            let options = proxy_options(decided.proxy, &named);
+            named.note_options(&options);
+            named.has_matching_wildcard = decided.has_matching_wildcard;
+
+            // The task updates the decided types instead of the planned ones.
+            edit.named.extend(decided.types.iter().map(|rtype| (entry.key(*rtype), named.clone())));
+
+            let change = EntryEdit { head: new_head(decided, &entry), options };
             if change.head.is_some() || !change.options.is_empty() {
                 changes.extend(entry.edits(change));
             }
@@ -54,22 +59,11 @@ fn change_typed_entries(
     if changes.is_empty() { Ok(()) } else { edit.apply(&FileEdit::ChangeEntries(changes)) }
 }
 
-/// Makes the task update the decided types of an entry instead of the planned ones.
-fn update_named_records(
-    decided: &DecidedEntry<'_>,
-    entry: &ConfigEntry<'_>,
-    edit: &mut PreparedEdit,
-) -> NamedRecord {
-    // The records of one entry all have the same facts.
+/// Removes the records of an entry from the task, and returns the facts that they all have.
+fn take_named_record(entry: &ConfigEntry<'_>, edit: &mut PreparedEdit) -> NamedRecord {
     let mut named = NamedRecord::default();
     for rtype in &entry.types {
         named = edit.named.remove(&entry.key(*rtype)).unwrap_or(named);
-    }
-    named.turns_proxy_off |= decided.proxy == ProxyDecision::Declined;
-    named.has_matching_wildcard = decided.has_matching_wildcard;
-
-    for rtype in &decided.types {
-        edit.named.insert(entry.key(*rtype), named.clone());
     }
     named
 }
@@ -99,6 +93,13 @@ fn proxy_options(proxy: ProxyDecision, named: &NamedRecord) -> EntryOptions {
         options.push("ttl", "");
     }
     options
+}
+
+/// Visitors of a proxied hostname never get its address, so its TTL does not delay a change.
+fn withdraw_ttl_offers(decided_entries: &[DecidedEntry<'_>], edit: &mut PreparedEdit) {
+    let proxied = decided_entries.iter().filter(|entry| entry.is_proxied());
+    let names: BTreeSet<_> = proxied.map(|entry| entry.hostname.name.as_str()).collect();
+    edit.long_ttls.retain(|long| !names.contains(long.selector.name.as_str()));
 }
 
 /// These entries get none of the typed options, so that their records stay as they are.

@@ -217,7 +217,7 @@ impl<'f> DecidedEntry<'f> {
         }
     }
 
-    fn is_proxied(&self) -> bool {
+    pub(super) fn is_proxied(&self) -> bool {
         self.hostname.is_proxied || self.proxy == ProxyDecision::On
     }
 

@@ -58,6 +58,8 @@ pub struct ProxyQuestion {
     pub(super) zone: DomainName,
     /// The hostname.
     pub name: DomainName,
+    /// Whether it gets no A record with the proxy, but does without.
+    pub(super) decides_ipv4: bool,
 }
 
 impl AddQuestions {
@@ -100,9 +102,19 @@ impl AddQuestions {
 }
 
 impl ProxyQuestion {
+    /// What else depends on the answer.
+    pub fn remarks(&self) -> Vec<String> {
+        let mut remarks = Vec::from_iter(self.certificate_warning());
+        if self.decides_ipv4 {
+            let name = &self.name;
+            remarks.push(format!("{name} only gets your IPv4 address if it bypasses the proxy."));
+        }
+        remarks
+    }
+
     /// A warning if browsers would get a TLS error through the proxy.
-    pub fn certificate_warning(&self) -> Option<String> {
-        let Self { name, zone } = self;
+    fn certificate_warning(&self) -> Option<String> {
+        let Self { name, zone, .. } = self;
         if !name.relative_to(zone)?.contains('.') {
             return None;
         }

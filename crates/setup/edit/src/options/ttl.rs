@@ -16,9 +16,17 @@ use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::RoundMode;
 use dynflare_messages::problem::{Problem, ProblemLevel};
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 impl PreparedEdit {
+    /// Limits the offer to the hostnames of the one that the user has seen, and gives the others a
+    /// note. A form has no offer for a hostname whose proxy the user declines in the same form.
+    pub fn limit_ttl_offer(&mut self, shown: &[LongTtl]) {
+        let names: BTreeSet<_> = shown.iter().map(|long| &long.selector.name).collect();
+        let unseen = self.long_ttls.extract_if(.., |long| !names.contains(&long.selector.name));
+        self.notes.extend(unseen.map(|long| long.note()));
+    }
+
     /// Gives the entries with a long TTL the recommended one.
     pub fn shorten_ttls(&mut self) -> Result<(), EditError> {
         let mut requests = Vec::new();
@@ -45,8 +53,11 @@ impl PreparedEdit {
     async fn write_ttls(&self) -> Result<Vec<Problem>, EditError> {
         let settings = self.round_settings()?;
 
-        // Only a plan that has not failed shows which records are Dynflare's.
-        let events = self.plan_round(&settings).await?;
+        // Only a plan that has not failed shows which records are Dynflare's. Unlike that of a
+        // check, it must include the TTLs.
+        let mut task = self.clone();
+        task.is_left_to_checks = false;
+        let events = task.plan_round(&settings).await?;
         self.describe(&events, RoundMode::Plan, &settings)?;
         let events = events_by_key(&events);
 

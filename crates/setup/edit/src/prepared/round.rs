@@ -68,7 +68,10 @@ impl PreparedEdit {
         round.skip_waiting_times();
         round.interrupt = interrupt.clone();
 
-        self.forget_named_options(settings, &mut state.lock());
+        // A check does not know what the user has named, so its plan must not promise that.
+        if !self.is_left_to_checks {
+            self.forget_named_options(settings, &mut state.lock());
+        }
         self.lift_suspensions(&mut state.lock());
         self.repeat_returning_families(&mut state.lock());
         Arc::make_mut(&mut round.credential_sources)
@@ -107,7 +110,7 @@ impl PreparedEdit {
     }
 
     /// Makes the named options look new, so that the round applies them. Other options stay as they
-    /// are at the provider.
+    /// are at the provider, except for the proxy of a record's first update.
     fn forget_named_options(&self, settings: &Settings, state: &mut SavedState) {
         for record in &settings.records {
             let key = record.account_rrset_key();
@@ -115,8 +118,12 @@ impl PreparedEdit {
                 continue;
             };
 
-            let saved =
-                state.details_mut(&key).options.get_or_insert_with(|| record.attributes.clone());
+            let mut applied = record.attributes.clone();
+            if state.published(&key).is_none() && applied.proxied == Some(true) {
+                applied.proxied = None;
+            }
+
+            let saved = state.details_mut(&key).options.get_or_insert(applied);
             for option in &named.options {
                 match option.as_str() {
                     "comment" => saved.comment = None,

@@ -60,11 +60,12 @@ impl LastPage<'_> {
         let Some(prepared) = &self.prepared else {
             return SetupResponse::Continue(layout::redirect(PageRoute::Add.address()));
         };
-        if !page.is_submitted {
+        let questions = &prepared.addition.questions;
+        if !page.is_submitted || zone_fields::lacks_selection(questions, &page.form) {
             return SetupResponse::Continue(self.render(page, prepared, &[]));
         }
 
-        let mut result = match self.save(&prepared.addition, page).await {
+        let mut result = match self.save(prepared, page).await {
             Ok(result) => result,
             Err(error) => {
                 return SetupResponse::Continue(self.render(page, prepared, &error.problems()));
@@ -78,10 +79,15 @@ impl LastPage<'_> {
         SetupResponse::End(render_result(page, &result, service), exit)
     }
 
-    async fn save(&self, addition: &Addition, page: &FormPage) -> Result<SetupResult, EditError> {
+    async fn save(
+        &self,
+        PlannedNames { addition, edit: shown, .. }: &PlannedNames,
+        page: &FormPage,
+    ) -> Result<SetupResult, EditError> {
         let form = &page.form;
         let mut edit =
             addition.answer(zone_fields::read_answers(&addition.questions, form)).await?;
+        edit.limit_ttl_offer(&shown.long_ttls);
         if form.has("shorten_ttl") {
             edit.shorten_ttls()?;
         }
@@ -125,7 +131,7 @@ impl LastPage<'_> {
                 },
                 Err(error) => (page.problems(&error.problems())),
             }
-            (ttl_choice(edit))
+            (ttl_choice(edit, page))
             (zone_fields::render(edit, Some(&addition.questions), page))
             p.quiet {
                 "Nothing has been changed yet. " a href=(PageRoute::Add.address()) { "Start again" }

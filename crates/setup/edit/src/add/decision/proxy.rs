@@ -4,7 +4,7 @@
 //! A person is therefore asked whether the new hostname should use the proxy too, and a script gets
 //! a warning. [`find_exposures`] decides which hostnames this concerns, as it does for each update.
 
-use crate::add::decision::{AddDecision, AddNote, DecidedEntry, ProxyDecision, TypeLimit};
+use crate::add::decision::{AddDecision, AddNote, DecidedEntry, ProxyDecision, TypeLimit, types};
 use crate::add::facts::{AddFacts, TypeRequest};
 use crate::add::questions::{AddAnswers, ProxyQuestion};
 use crate::zone_listing::ZoneListing;
@@ -42,8 +42,11 @@ pub(super) fn ask<'f>(
         } else {
             let is_declined = answers.is_some_and(|answers| answers.without_proxy.contains(name));
             entry.proxy = if is_declined { ProxyDecision::Declined } else { ProxyDecision::On };
-            let question = ProxyQuestion { zone: listing.zone.clone(), name: name.clone() };
-            decision.questions.proxies.push(question);
+            decision.questions.proxies.push(ProxyQuestion {
+                zone: listing.zone.clone(),
+                name: name.clone(),
+                decides_ipv4: types::choose_for_proxy(entry.hostname, facts).is_some(),
+            });
         }
     }
 
