@@ -16,12 +16,14 @@ mod decision;
 mod facts;
 mod first_entries;
 mod gather;
+mod inactive_zones;
 mod missing_account;
 mod moves;
 mod new_entry;
 mod notes;
 pub mod questions;
 mod trial;
+mod www;
 mod zone_access;
 
 use crate::accounts::{self, NewAccount};
@@ -148,6 +150,9 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Additio
         edit = PreparedEdit::of_kind(TaskKind::Add, draft);
         edit.notes = notes;
     }
+
+    let notes = inactive_zones::of_saved_accounts(&edit).await;
+    edit.note_all(notes);
 
     let mut addition = Addition::new(edit, options);
     if needs_facts(&addition.typed, options) {

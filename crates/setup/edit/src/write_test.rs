@@ -51,7 +51,8 @@ pub(super) async fn run(
         }
     }
 
-    let mut notes = inactive_zone_notes(&zones, &events);
+    let used_zones = events.iter().filter_map(|event| event.zone.as_ref());
+    let mut notes = inactive_zone_notes(&zones, used_zones);
     notes.extend(expiry.map(|warning| format!("{}; {}", warning.cause, warning.hint)));
     if !untested.is_empty() {
         let names = list_names(untested);
@@ -172,11 +173,14 @@ fn read_only_error(name: &DomainName, fault: &Fault, settings: &Settings) -> Edi
     )
 }
 
-/// A note for each zone of these records in which writes succeed without an effect.
-fn inactive_zone_notes(zones: &[ZonePermissions], events: &[&RecordEvent]) -> Vec<String> {
+/// A note for each of the `used` zones in which writes succeed without an effect.
+pub(super) fn inactive_zone_notes<'z>(
+    zones: &[ZonePermissions],
+    used: impl Iterator<Item = &'z DomainName>,
+) -> Vec<String> {
     let by_name = zones.iter().into_group_map_by(|zone| &zone.name);
     let mut notes = Vec::new();
-    for name in events.iter().filter_map(|event| event.zone.as_ref()).unique() {
+    for name in used.unique() {
         if by_name
             .get(name)
             .is_some_and(|copies| copies.iter().all(|zone| zone.inactive_status.is_some()))

@@ -131,10 +131,7 @@ impl AccountTrial<'_> {
         candidates: &[EntryCandidate],
         adapter: Option<&Adapter>,
     ) -> BTreeMap<String, FoundRecords> {
-        // Most providers show aliases, although Dynflare cannot write them there.
-        let is_listed =
-            matches!(adapter, Some(Adapter::RrSets(rrsets)) if rrsets.lists_aliases_separately());
-        if !is_listed && !self.info.types.contains(&RecordType::Cname) {
+        if !can_read_aliases(self.info, adapter) {
             return BTreeMap::new();
         }
 
@@ -272,9 +269,15 @@ fn note_left_out(alias: &DomainName, target: &DomainName, edit: &mut PreparedEdi
     ));
 }
 
+/// Most providers show aliases, although Dynflare cannot write them there.
+pub(super) fn can_read_aliases(info: &ProviderInfo, adapter: Option<&Adapter>) -> bool {
+    matches!(adapter, Some(Adapter::RrSets(rrsets)) if rrsets.lists_aliases_separately())
+        || info.types.contains(&RecordType::Cname)
+}
+
 /// Some providers write a target relative to the zone, such as `@` at GoDaddy. In the home network,
 /// a single label can also be a complete hostname.
-fn alias_target(set: &FoundRecords) -> Option<DomainName> {
+pub(super) fn alias_target(set: &FoundRecords) -> Option<DomainName> {
     let target = &set.records.first()?.content;
     let is_public = matches!(&set.adapter, Adapter::RrSets(rrsets) if rrsets.has_public_zones());
     if is_public && !target.contains('.') {

@@ -17,6 +17,7 @@ use crate::add::AddAudience;
 use crate::add::aliases::{AliasRefusal, RefusedAlias};
 use crate::add::facts::{AddFacts, NewHostname, NewRecordFacts, RecordContent};
 use crate::add::questions::{AddAnswers, AddQuestions};
+use crate::add::www::RemainingWww;
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
@@ -77,6 +78,8 @@ pub(super) enum AddNote<'f> {
     UnreadZone(&'f DomainName, &'f str),
     /// These hostnames have one of our addresses, and are not added.
     Unlisted(Vec<&'f UnlistedName>),
+    /// This hostname does not follow its domain to this machine.
+    RemainingWww(&'f RemainingWww),
     /// The connection may keep visitors from reaching the A record of this hostname.
     Connection(&'f NatReport, &'f NewHostname),
 }
@@ -110,6 +113,7 @@ pub(super) fn decide<'f>(
             }
 
             offer::ask(&mut decision, facts, answers);
+            decision.notes.extend(facts.remaining_www.iter().map(AddNote::RemainingWww));
             decision.mark_matching_wildcards(facts);
         }
         AddAudience::Script => {

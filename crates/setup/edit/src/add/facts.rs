@@ -4,6 +4,7 @@
 //! [`gather`]: crate::add::gather
 //! [`decision`]: crate::add::decision
 
+use crate::add::www::RemainingWww;
 use crate::further_zones::FurtherZones;
 use crate::own_addresses::OwnAddresses;
 use crate::unlisted_names::UnlistedName;
@@ -27,6 +28,8 @@ pub(super) struct AddFacts {
     pub(super) further_zones: FurtherZones,
     /// The other hostnames with one of our addresses, in the zones that were not in use before.
     pub(super) unlisted: Vec<UnlistedName>,
+    /// The `www` hostnames that do not follow a typed domain to this machine.
+    pub(super) remaining_www: Vec<RemainingWww>,
     /// They also have an IP version that only the unlisted hostnames use.
     pub(super) addresses: OwnAddresses,
     /// Whether an interface has a public IPv6 address, or the user's own sources may report one. This
@@ -64,8 +67,10 @@ pub(super) struct NewHostname {
 pub(super) enum TypeRequest {
     /// The user has named them.
     Given,
-    /// The user has named none, but the provider or the option `host_id` leaves no choice.
+    /// The user has named none, but the provider leaves no choice.
     Implied,
+    /// The option `host_id` needs AAAA, so Dynflare only chooses whether there is also an A record.
+    WithIpv6,
     /// Dynflare chooses between A, AAAA and both.
     Automatic,
 }
@@ -152,6 +157,13 @@ impl NewHostname {
     /// Whether it has no address records of its own yet.
     pub(super) fn is_new(&self) -> bool {
         self.records.values().all(|record| record.content == RecordContent::Nothing)
+    }
+}
+
+impl TypeRequest {
+    /// Whether Dynflare may leave out the A record.
+    pub(super) fn allows_only_ipv6(self) -> bool {
+        matches!(self, Self::WithIpv6 | Self::Automatic)
     }
 }
 

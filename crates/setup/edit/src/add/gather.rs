@@ -6,7 +6,7 @@ use crate::add::candidates::{address_types, has_only_ipv4};
 use crate::add::facts::{
     AddFacts, NewHostname, NewRecordFacts, RecordContent, TypeRequest, ZoneFacts,
 };
-use crate::add::{AddAudience, AddOptions};
+use crate::add::{AddAudience, AddOptions, www};
 use crate::entries::{ConfigEntries, ConfigEntry};
 use crate::further_zones::{self, FurtherZones};
 use crate::name_answer::read_from_dns;
@@ -73,6 +73,7 @@ impl FactSources<'_> {
             unread_zones: unread.collect(),
             further_zones: further,
             unlisted,
+            remaining_www: Vec::new(),
             addresses,
             may_have_ipv6: self.settings.pool.origin != Origin::Default
                 || has_public_ipv6_interface().await,
@@ -84,6 +85,9 @@ impl FactSources<'_> {
         // Behind CGNAT, a proxied hostname needs IPv6, even if no other hostname has it.
         if self.options.audience == AddAudience::Person && facts.is_behind_cgnat() {
             facts.addresses.look_up(Family::V6, self.settings, &state).await;
+        }
+        if self.options.audience == AddAudience::Person {
+            facts.remaining_www = www::find(&facts, self.settings, &self.edit.draft).await;
         }
         Ok(facts)
     }
@@ -145,8 +149,10 @@ impl FactSources<'_> {
 
         if !named.has_automatic_types {
             TypeRequest::Given
-        } else if has_one_type || named.has_option("host_id") {
+        } else if has_one_type {
             TypeRequest::Implied
+        } else if named.has_option("host_id") {
+            TypeRequest::WithIpv6
         } else {
             TypeRequest::Automatic
         }
@@ -175,7 +181,7 @@ impl FactSources<'_> {
             let may_reveal_address =
                 hostname.records.values().any(|record| record.first_update.may_reveal_address());
             let may_lose_ipv4 = self.options.audience == AddAudience::Person
-                && hostname.type_request == TypeRequest::Automatic
+                && hostname.type_request.allows_only_ipv6()
                 && hostname.is_proxied
                 && hostname.is_new();
 

@@ -2,6 +2,7 @@
 
 use crate::add::decision::{AddDecision, AddNote, TypeLimit};
 use crate::add::facts::NewHostname;
+use crate::add::www::{RemainingWww, WwwTarget};
 use crate::entries::list_names;
 use crate::further_zones::{FurtherZones, MAX_ZONES};
 use crate::long_ttl::{LongTtl, MAX_USUAL_TTL};
@@ -18,6 +19,7 @@ use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::quote;
 use dynflare_provider::NEW_RECORD_TTL;
 use dynflare_report::warning::{OptionPlace, explain_revealed, record_warning};
+use dynflare_report::words::join_some;
 use itertools::Itertools as _;
 
 /// Adds them to the edit. The user sees the warnings before the change, and the notes afterwards.
@@ -41,6 +43,7 @@ pub(super) fn add(decision: &AddDecision<'_>, edit: &mut PreparedEdit) -> Result
                     edit.note(Hint::from(note.message).and(note.hint));
                 }
             }
+            AddNote::RemainingWww(www) => edit.note(remaining_www(www, &settings.cleaner())),
             AddNote::Connection(nat, hostname) => {
                 let key = hostname.key(RecordType::A);
                 let record = settings.records.iter().find(|one| one.account_rrset_key() == key);
@@ -87,6 +90,21 @@ fn proxy_turned_on(label: &str) -> Hint {
     );
     let command = format!("to turn it off, run `dynflare set {} proxied=false`", quote(label));
     Hint::from(note).and_command(command, HintAction::set(label, "proxied", "false"))
+}
+
+fn remaining_www(RemainingWww { name, domain, target }: &RemainingWww, cleaner: &Cleaner) -> Hint {
+    let purpose = "if it should lead to this machine, too";
+    match target {
+        WwwTarget::Alias(target) => Hint::from(format!(
+            "{name} is still an alias (CNAME) of {target}; {purpose}, change it to an alias of \
+             {domain} at the provider"
+        )),
+        WwwTarget::Values(values) => {
+            let note = format!("{name} still points to {}", cleaner.excerpt(&join_some(values)));
+            let command = format!("{purpose}, run `dynflare add {}`", quote(name.as_str()));
+            Hint::from(note).and_command(command, HintAction::AddName(name.to_string()))
+        }
+    }
 }
 
 fn unread_zone(zone: &DomainName, cause: &str) -> Problem {

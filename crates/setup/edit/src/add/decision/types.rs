@@ -47,6 +47,17 @@ pub(super) fn choose(
     facts: &AddFacts,
     audience: AddAudience,
 ) -> Option<TypeLimit> {
+    if hostname.type_request == TypeRequest::WithIpv6 {
+        // An A record would lead to the router, and not to the device with this host ID.
+        let has_only_ipv6 = hostname.content(RecordType::A) == RecordContent::Nothing
+            && matches!(
+                hostname.content(RecordType::Aaaa),
+                RecordContent::OwnAddress | RecordContent::OtherAddress
+            );
+        let keeps_type = audience == AddAudience::Person && has_only_ipv6;
+        return keeps_type.then_some(TypeLimit::AsBefore(RecordType::Aaaa));
+    }
+
     if hostname.type_request == TypeRequest::Automatic {
         if audience == AddAudience::Person
             && let Some(limit) = for_existing_records(hostname, facts)
@@ -71,7 +82,7 @@ pub(super) fn choose(
 pub(super) fn choose_for_proxy(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimit> {
     let zone = facts.zone_of(hostname)?;
     let is_new = !zone.listing.names.contains_key(&hostname.name);
-    if !is_new || hostname.type_request != TypeRequest::Automatic {
+    if !is_new || !hostname.type_request.allows_only_ipv6() {
         return None;
     }
 
