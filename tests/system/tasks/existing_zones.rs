@@ -2,7 +2,10 @@
 
 mod aliases;
 mod answers;
+mod confirmed_plans;
 mod further_zones;
+mod new_domains;
+mod open_offer;
 mod owner;
 mod random_homes;
 mod table;

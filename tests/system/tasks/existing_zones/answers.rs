@@ -254,6 +254,83 @@ async fn a_hostname_that_needs_other_credentials_is_left_for_later() {
     assert!(owner.config().contains("records = [\"example.org?ttl=60\"]"));
 }
 
+#[dynflare_testkit::test]
+async fn credentials_for_one_domain_or_hostname_leave_the_second_one_for_later() {
+    for (account, first, second) in [
+        ("namecheap-dynamic --credential password=file:", "example.org", "example.net"),
+        ("freemyip --credential token=file:", "a.freemyip.com", "b.freemyip.com"),
+    ] {
+        let Some(owner) = at_terminal("").await else { return };
+        let addresses = owner.lab.folder.path().join("addresses");
+        let secret = owner.lab.folder.file("secret", "made-up-secret");
+        let line = format!(
+            "init {first} {second} --type A --force --generate none --provider {account}{} \
+             --source file:{} --quorum 1 --allow 203.0.113.0/24",
+            secret.display(),
+            addresses.display()
+        );
+        assert_says(&owner.run(&line).await.exits(2), "add it separately afterwards");
+
+        let shown = owner.talk(&line, &[("press Enter to leave it out: ", "")], 0).await;
+        assert!(shown.contains(&format!("{second} was left out; to add it")), "{shown}");
+        assert!(shown.contains("is valid: 1 record"), "{shown}");
+    }
+}
+
+#[dynflare_testkit::test]
+async fn a_host_id_does_not_give_an_existing_hostname_the_address_of_the_router() {
+    for (zone, expected) in [
+        ("nas=6", &["2001:db8:1::1234"][..]),
+        ("nas=OLD6", &["2001:db8:1::1234"]),
+        ("nas=4", &["203.0.113.7", "2001:db8:1::1234"]),
+    ] {
+        let Some(owner) = at_terminal(zone).await else { return };
+        let line = "add nas.example.org host_id=::1234";
+        let (shown, code) = owner.answer_any(line, &[("Continue? [y/N]: ", "y")]).await;
+
+        let contents = owner.records().into_iter().map(|record| record.content).collect_vec();
+        assert!(code == 0 && contents == expected, "{contents:?}: {shown}");
+    }
+}
+
+/// An owner who has written this entry into the file, for an existing record with a long TTL.
+async fn with_entry(address: &str, entry: &str) -> ZoneOwner {
+    let record = FakeRecord::new("A", "nas.example.org", address).ttl(3600);
+    let owner = ZoneOwner::with_records(vec![record]).await;
+    let config = owner.config().replace("records = []", &format!("records = ['{entry}']"));
+    owner.lab.folder.file("dynflare.toml", &config);
+    owner
+}
+
+#[dynflare_testkit::test]
+async fn a_ttl_that_the_first_update_has_left_out_needs_set_which_ends_the_warning() {
+    let owner = with_entry("203.0.113.7", "cloudflare:example.org:A:nas?ttl=60").await;
+    owner.run("update").await.exits(0);
+    owner.change_addresses().await;
+    assert_eq!(owner.records()[0].ttl, 3600);
+    assert_says(&owner.run("status").await, "set cloudflare:nas.example.org ttl=60");
+
+    owner.run("set nas.example.org ttl=60").await.exits(0);
+    assert_eq!(owner.records()[0].ttl, 60);
+    let status = owner.run("status").await.exits(0).text();
+    assert!(!status.contains("ttl=60") && !status.contains("not up to date"), "{status}");
+}
+
+#[dynflare_testkit::test]
+async fn a_first_update_by_set_does_not_skip_the_proxy() {
+    let owner = with_entry("192.168.1.2", "cloudflare:example.org:A:nas?proxied=true").await;
+    owner.run("set nas.example.org comment=dynflare --yes").await.exits(0);
+    assert_eq!(owner.zone(), "nas=4+");
+}
+
+#[dynflare_testkit::test]
+async fn the_question_about_the_proxy_says_if_it_also_decides_about_ipv4() {
+    let Some(owner) = at_terminal("@=6+").await else { return };
+    let steps = [(OPEN_OFFER, "n"), ("only gets your IPv4 address if it bypasses", "y")];
+    owner.talk("add new.example.org", &steps, 0).await;
+    assert_eq!(owner.zone(), "@=6+ new=4,6");
+}
+
 #[dynflare_testkit::test(multi_thread)]
 async fn nothing_is_preselected_behind_carrier_grade_nat() {
     let Some(home) = DaemonNetwork::new() else { return };

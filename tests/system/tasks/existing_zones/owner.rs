@@ -46,8 +46,11 @@ pub(super) struct ZoneOwner {
 impl ZoneOwner {
     /// `records` have the notation of [`home_zones`]. The second zone only exists if it has any.
     pub(super) async fn new(records: &str) -> Self {
+        Self::with_records(home_zones::parse(records)).await
+    }
+
+    pub(super) async fn with_records(records: Vec<FakeRecord>) -> Self {
         let lab = Lab::new().await;
-        let records = home_zones::parse(records);
         let used_zones = records.iter().filter_map(|record| zone_of(&record.name));
         let zones = used_zones.chain([ZONES[0]]).unique().collect_vec();
         for zone in &zones {
@@ -165,9 +168,13 @@ impl ZoneOwner {
         BrowserSetup::from_command(dynflare(self.words(&line))).await
     }
 
+    /// Runs an [`init_line`](Self::init_line) with `--browser`.
+    pub(super) async fn start_setup(&self, init: &str) -> BrowserSetup {
+        BrowserSetup::from_command(dynflare(self.words(init)).arg("--browser")).await
+    }
+
     async fn save_setup(&self, init: &str, answers: fn(&Response) -> String) {
-        let mut setup =
-            BrowserSetup::from_command(dynflare(self.words(init)).arg("--browser")).await;
+        let mut setup = self.start_setup(init).await;
         let form = setup.open().await;
         setup.visitor.submit(&form, "/save", &answers(&form)).await.shows(&["Dynflare is set up"]);
     }
@@ -196,10 +203,16 @@ impl ZoneOwner {
     /// Answers each of these questions at a terminal whenever it comes. Returns what the terminal
     /// has shown, and the exit code.
     pub(super) async fn answer_any(&self, line: &str, rules: &[(&str, &str)]) -> (String, i64) {
+        let (shown, code) = self.transcript(line, rules).await;
+        (shown.split_whitespace().join(" "), code)
+    }
+
+    /// The same with the line breaks.
+    pub(super) async fn transcript(&self, line: &str, rules: &[(&str, &str)]) -> (String, i64) {
         let steps = [&[(ANY_ORDER, "")], rules].concat();
         let (shown, code, _) =
             talk_through(&[], "dumb", &self.words(line), &steps).await.expect("Python");
-        (shown.split_whitespace().join(" "), code)
+        (shown, code)
     }
 
     pub(super) fn records(&self) -> Vec<FakeRecord> {

@@ -18,7 +18,7 @@ const ANSWERS: [(&str, &str); 5] = [
 ];
 
 /// CGNAT needs a simulated network, so it has tests of its own.
-fn sample() -> impl Iterator<Item = OrdinaryHome> {
+pub(super) fn sample() -> impl Iterator<Item = OrdinaryHome> {
     let homes = (0..).map(|seed| {
         let mut random = Random::new(seed);
         OrdinaryHome::generate(&mut |bound| random.below(bound))
@@ -35,7 +35,7 @@ async fn owner_of(home: &OrdinaryHome) -> Option<ZoneOwner> {
 }
 
 /// An alias of an outdated hostname is refused, and its hint names the hostname to type instead.
-fn accepted_name(home: &OrdinaryHome) -> String {
+pub(super) fn accepted_name(home: &OrdinaryHome) -> String {
     let target = home.typed_target();
     if home.values_of(target).starts_with("OLD") {
         return full_name(target);
