@@ -5,9 +5,10 @@
 //! They contain no secrets, because causes are cleaned before.
 
 use crate::detection::{DetectionReport, SourceOutcome, SourceReport};
-use crate::status::{FailureImpact, ImpactGroup, IpVersions};
+use crate::impact::{ImpactGroup, IpVersions};
 use crate::words;
 use dynflare_core::address::Family;
+use dynflare_core::failure_impact::FailureImpact;
 use dynflare_core::quorum::Opinion;
 use dynflare_engine::event::{RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_messages::clean::Cleaner;

@@ -22,6 +22,7 @@ pub mod forwarded_https;
 pub mod history;
 pub mod history_event;
 pub mod human;
+pub mod impact;
 pub mod journal;
 pub mod json;
 pub mod left_behind;

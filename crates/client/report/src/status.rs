@@ -36,10 +36,11 @@ mod states;
 mod tests;
 pub mod text;
 
+pub use crate::impact::{ImpactGroup, IpVersions};
 pub use condition::RecordCondition;
 pub use dynflare_core::failure_impact::FailureImpact;
 pub use dynflare_engine::confirm::{Confirmation, ConfirmationState};
-pub use impact::{ImpactGroup, IpVersions, RecordImpact, record_impacts};
+pub use impact::record_impacts;
 pub use problem::DaemonProblem;
 pub use states::{AddressVerdict, RecordState, ReplicaRole};
 

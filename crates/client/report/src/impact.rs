@@ -1,0 +1,180 @@
+//! What failing updates mean for the IP address in DNS.
+//!
+//! An expired token does no harm until the IP address changes. The error is the same before and
+//! after that, so alarms, `status` and the web UI also say which case it is. They only say what
+//! Dynflare has seen, and nothing about visitors: while Dynflare cannot read a record, the user may
+//! correct it in the dashboard, or the registrar may park the domain.
+
+use crate::words::{group, pluralize};
+use dynflare_core::address::Family;
+use dynflare_core::failure_impact::FailureImpact;
+use dynflare_messages::duration::format_rounded_duration;
+use dynflare_messages::record::RecordIdentity;
+use dynflare_net::idn::to_unicode;
+use itertools::Itertools as _;
+use std::mem::discriminant;
+
+/// How many seconds the results of one check can be apart.
+const ONE_CHECK: u64 = 60;
+
+/// An A or AAAA record with its impact.
+pub type RecordImpact<'a> = (&'a RecordIdentity, FailureImpact);
+
+/// Sorts the worst first: the address that has been wrong for longest.
+fn rank(impact: FailureImpact) -> (u8, u64) {
+    match impact {
+        FailureImpact::WrongAddress { since, .. } => (0, since),
+        FailureImpact::Unknown => (1, 0),
+        FailureImpact::RightAddress => (2, 0),
+    }
+}
+
+fn is_same_kind(one: FailureImpact, other: FailureImpact) -> bool {
+    discriminant(&one) == discriminant(&other)
+}
+
+/// Which IP versions the user has. Without IPv6, the IPv4 address is simply "your IP address".
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum IpVersions {
+    /// Only IPv4.
+    OnlyIpv4,
+    /// IPv6 too, or it is unknown.
+    Both,
+}
+
+impl IpVersions {
+    /// The IP version of all these records, if it is worth naming.
+    pub fn only_version<'a>(
+        self,
+        records: impl IntoIterator<Item = &'a RecordIdentity>,
+    ) -> Option<Family> {
+        match records.into_iter().map(|record| record.rtype.as_str()).all_equal_value() {
+            Ok("A") if self == Self::Both => Some(Family::V4),
+            Ok("AAAA") => Some(Family::V6),
+            _ => None,
+        }
+    }
+}
+
+/// The failing hostnames whose worst records have the same kind of impact.
+#[derive(Debug)]
+pub struct ImpactGroup<'a> {
+    /// If their addresses are wrong, this has the time since which all of them are.
+    pub impact: FailureImpact,
+    /// The IP version, if the impact only concerns one.
+    pub version: Option<Family>,
+    /// The hostnames.
+    pub names: Vec<&'a str>,
+    /// Whether other hostnames have another kind of impact.
+    has_others: bool,
+}
+
+impl<'a> ImpactGroup<'a> {
+    /// The groups of these records, the worst first.
+    pub fn of_records(
+        impacts: impl IntoIterator<Item = RecordImpact<'a>>,
+        versions: IpVersions,
+    ) -> Vec<Self> {
+        let by_name = group(impacts.into_iter().map(|one| (one.0.name.as_str(), one)));
+
+        let mut worst = Vec::new();
+        for (_, mut records) in by_name {
+            records.sort_by_key(|(_, impact)| rank(*impact));
+            let (_, first) = records[0];
+            worst.extend(records.into_iter().filter(|(_, impact)| is_same_kind(*impact, first)));
+        }
+        worst.sort_by_key(|(_, impact)| rank(*impact));
+
+        let kinds = worst.chunk_by(|(_, one), (_, other)| is_same_kind(*one, *other)).collect_vec();
+        let has_others = kinds.len() > 1;
+        kinds.into_iter().map(|members| Self::new(members, versions, has_others)).collect()
+    }
+
+    /// `members` are sorted, and there is at least one.
+    fn new(members: &[RecordImpact<'a>], versions: IpVersions, has_others: bool) -> Self {
+        let (_, first) = members[0];
+        let (_, mut impact) = members[members.len() - 1];
+        if let FailureImpact::WrongAddress { since, or_earlier } = &mut impact
+            && let FailureImpact::WrongAddress { since: earliest, .. } = first
+        {
+            *or_earlier |= *since - earliest > ONE_CHECK;
+        }
+
+        let records = members.iter().map(|(record, _)| *record);
+        let names = records.clone().map(|record| record.name.as_str()).unique().collect();
+        Self { impact, version: versions.only_version(records), names, has_others }
+    }
+
+    /// `IP address`, or `IPv6 address` if the impact only concerns that one.
+    pub fn address(&self) -> String {
+        match self.version {
+            Some(version) => format!("{version} address"),
+            None => "IP address".to_owned(),
+        }
+    }
+
+    /// `home.example.org`, or `3 hostnames`.
+    pub fn subject(&self) -> String {
+        match self.names.as_slice() {
+            [name] => to_unicode(name).into_owned(),
+            names => pluralize(names.len(), "hostname"),
+        }
+    }
+
+    /// For how long the address has been wrong, after a space. Empty in the first minute.
+    fn duration(&self, now: u64) -> String {
+        let FailureImpact::WrongAddress { since, or_earlier } = self.impact else {
+            return String::new();
+        };
+        let seconds = now.saturating_sub(since);
+        if seconds < ONE_CHECK {
+            return String::new();
+        }
+
+        let at_least = if or_earlier { "at least " } else { "" };
+        format!(" for {at_least}{}", format_rounded_duration(seconds))
+    }
+
+    /// The impact for the row of a hostname: `IP address not published for 25 minutes`.
+    pub fn label(&self, now: u64) -> String {
+        let address = self.address();
+        match self.impact {
+            FailureImpact::WrongAddress { .. } => {
+                format!("{address} not published{}", self.duration(now))
+            }
+            FailureImpact::RightAddress => format!("same {address}"),
+            FailureImpact::Unknown => format!("{address} may be wrong"),
+        }
+    }
+
+    /// What Dynflare has seen, as a sentence without a final period.
+    pub fn sentence(&self, now: u64) -> String {
+        self.sentence_with("is", now)
+    }
+
+    /// The same for a saved result. Without a daemon, nothing watches the address, so it may have
+    /// changed since.
+    pub fn saved_sentence(&self, now: u64) -> String {
+        self.sentence_with("was", now)
+    }
+
+    fn sentence_with(&self, is: &str, now: u64) -> String {
+        let address = self.address();
+        let subject = self.subject();
+        let scope = if self.has_others { format!("for {subject}, ") } else { String::new() };
+
+        match self.impact {
+            FailureImpact::WrongAddress { .. } => {
+                let duration = self.duration(now);
+                format!("{scope}Dynflare has been unable to publish your {address}{duration}")
+            }
+            FailureImpact::RightAddress => {
+                format!("{scope}your {address} {is} the same as at the last update")
+            }
+            FailureImpact::Unknown => {
+                let has = if self.names.len() == 1 { "has" } else { "have" };
+                format!("Dynflare cannot tell whether {subject} still {has} the right {address}")
+            }
+        }
+    }
+}
