@@ -64,7 +64,7 @@ async fn notes_about_www(fake: &'static dyn Fake, [name, rtype, value]: [&str; 3
         panic!("{} refuses the domain", fake.id());
     };
 
-    let notes = addition.preview().ok().expect("a change").notes.into_iter().map(String::from);
+    let notes = addition.preview().expect("a change").notes.into_iter().map(String::from);
     notes.filter(|note| note.starts_with("www.")).collect()
 }
 
