@@ -11,6 +11,7 @@ use crate::context::is_offline;
 use crate::losses::MessageLosses;
 use crate::losses::schedule::AlarmSchedule;
 use crate::message::is_left_behind;
+use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::incident::FORGOTTEN_AFTER;
 use dynflare_core::wording::Wording;
 use dynflare_messages::record::RecordIdentity;
@@ -86,6 +87,22 @@ impl MissingAlarm {
 
     fn has_expired(&self, now: u64) -> bool {
         self.event.details.is_recovered() && self.event.at.abs_diff(now) >= RECOVERY_LIFETIME
+    }
+
+    /// Whether the address has just become outdated. That causes a further alarm, and repeating this
+    /// one with the current facts would tell the target the same twice.
+    fn is_about_to_be_replaced(
+        &self,
+        record: Option<&RecordStatus>,
+        checked_at: Option<u64>,
+    ) -> bool {
+        let Some(FailureImpact::WrongAddress { since, .. }) = record.and_then(|one| one.impact)
+        else {
+            return false;
+        };
+
+        let is_recent = checked_at.is_some_and(|at| at.abs_diff(since) < PUBLICATION_TIME);
+        self.event.details.is_alarm() && !self.event.has_wrong_address() && is_recent
     }
 
     /// The address may have changed since the recovery, so it is never called the same.
@@ -228,7 +245,10 @@ impl MessageLosses {
                 } else {
                     alarm.schedule.note_online(now + reconnection_time);
                 }
-                if alarm.schedule.is_due(checked_at(status, record), now) {
+                let checked_at = checked_at(status, record);
+                if alarm.schedule.is_due(checked_at, now)
+                    && !alarm.is_about_to_be_replaced(record, checked_at)
+                {
                     alarm.schedule = AlarmSchedule::hourly(None, now);
                     if event.details.is_alarm() {
                         let impact = identity.and_then(|identity| impacts.get(identity));

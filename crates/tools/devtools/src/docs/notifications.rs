@@ -59,7 +59,7 @@ follows when the record is up to date again, or skipped. Runs from cron count to
 * Each alarm about an A or AAAA record says whether its address is outdated, and has that in the \
 JSON field [`impact`](health.md#whether-a-failing-record-is-outdated). If the address only becomes \
 outdated after the alarm, one more event of the same kind follows: at once if you have to act, \
-and otherwise after five minutes.
+and otherwise after five minutes. It also replaces an alarm that has not arrived.
 * For people, the last message names the hostnames, and also their address if the target receives \
 `changed`. It names the latest error that needed your action, or that has occurred twice in a row.
 * If the state file cannot be saved, for example on a full disk, runs from cron cannot count their \
