@@ -105,7 +105,11 @@ fn failures_of_the_provider() -> Vec<Scenario> {
         scenario(
             "provider down after the connection",
             &[Block(INTERNET), Wait(20), NewAddress, outage, Unblock, Wait(15)],
-            &summary("provider! ok-new", "offline! ok-new", events),
+            &summary(
+                "provider! ok-new",
+                "offline! provider! ok-new",
+                "failing failing changed recovered",
+            ),
         ),
         scenario(
             "revoked token",
@@ -145,11 +149,13 @@ fn failures_of_the_provider() -> Vec<Scenario> {
     ]
 }
 
+const CANNOT_PUBLISH: &str = "Cannot publish your IP address for 2 hostnames";
+
 /// The words for messages, each with the start of its title and a part of its text.
 const WORDS: [(&str, &str, &str); 7] = [
     ("offline", "Cannot update 2 hostnames", "cannot reach the Internet"),
-    ("provider", "Cannot update 2 hostnames", "Dynflare keeps trying."),
-    ("token", "Cannot update 2 hostnames", "Your Cloudflare token is expired"),
+    ("provider", CANNOT_PUBLISH, "Dynflare keeps trying."),
+    ("token", CANNOT_PUBLISH, "Your Cloudflare token is expired"),
     ("ok-same", "Updates work again", "the same IP address (203.0.113.100). The error was: this"),
     ("ok-new", "Updates work again", "(was 203.0.113.100). home.example.org and nas.example.org"),
     ("ok", "Updates work again", "the IP address 203.0.113.7. The error was: Cloudflare"),
