@@ -15,8 +15,8 @@
 //! `DYNFLARE_TEST_SEEDS=0..50` selects other days, and `DYNFLARE_TEST_PROGRAM` is the path of
 //! another build to test. [`transcript`] compares two builds.
 //!
-//! [`families`], [`incidents`], [`left_behind`] and [`wanted`] have other days, with the same clock
-//! and servers.
+//! [`families`], [`incidents`], [`left_behind`], [`messages`] and [`wanted`] have other days, with
+//! the same clock and servers.
 
 mod accounts;
 mod clock;
@@ -25,6 +25,7 @@ mod home;
 mod incidents;
 mod labs;
 mod left_behind;
+mod messages;
 mod processes;
 mod program;
 mod providers;

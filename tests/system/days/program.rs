@@ -67,6 +67,15 @@ impl Installation {
         self.read_state("memory.json")
     }
 
+    /// Creates `memory.json`, as if an earlier process had saved it. As in a transcript, `CONFIG`
+    /// stands for the folder of the configuration.
+    pub(super) fn write_state(&self, text: &str) {
+        let text = text.replace("CONFIG", &self.folder.path().to_string_lossy());
+        let directory = self.state.path().join("state");
+        fs::create_dir_all(&directory).expect("an own folder");
+        fs::write(directory.join("memory.json"), text).expect("an own folder");
+    }
+
     /// Applies to the processes that start later.
     pub(super) fn make_state_read_only(&self) {
         self.is_state_read_only.set(true);

@@ -11,8 +11,15 @@ use dynflare_testkit::cloudflare::{
 use dynflare_testkit::http_server::reply;
 use hyper::body::Bytes;
 use hyper::{Method, Request, Response};
-use serde_json::json;
-use std::net::{IpAddr, Ipv4Addr};
+use serde_json::{Value, json};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
+/// What DNS has for a name behind Cloudflare's proxy. The program knows the real ranges.
+const PROXY_ADDRESSES: [IpAddr; 3] = [
+    IpAddr::V4(Ipv4Addr::new(104, 16, 0, 1)),
+    IpAddr::V4(Ipv4Addr::new(104, 16, 0, 2)),
+    IpAddr::V6(Ipv6Addr::new(0x2606, 0x4700, 0, 0, 0, 0, 0, 1)),
+];
 
 /// An A or AAAA record. A name can have several of each type.
 #[derive(Clone, Debug)]
@@ -54,18 +61,32 @@ impl ProviderRequest {
 pub(super) struct Providers {
     faults: Vec<ProviderFault>,
     cloudflare: FakeCloudflare,
+    /// Answers instead while the zone is deleted.
+    cloudflare_without_zone: FakeCloudflare,
     zone_id: String,
     /// The records of the write-only providers.
     records: Vec<AddressRecord>,
+    /// What only the name servers have, for example because of a forwarding.
+    pub(super) further_addresses: Vec<(Name, IpAddr)>,
 }
 
 impl Providers {
     /// Providers without records.
     pub(super) fn new(faults: Vec<ProviderFault>) -> Self {
-        let cloudflare = FakeCloudflare::new();
-        cloudflare.add_token(TOKEN, FakePermissions::all());
+        let [cloudflare, cloudflare_without_zone] = [(); 2].map(|()| {
+            let fake = FakeCloudflare::new();
+            fake.add_token(TOKEN, FakePermissions::all());
+            fake
+        });
         let zone_id = cloudflare.add_zone(FakeZone::new(Account::Cloudflare.zone()));
-        Self { faults, cloudflare, zone_id, records: Vec::new() }
+        Self {
+            faults,
+            cloudflare,
+            cloudflare_without_zone,
+            zone_id,
+            records: Vec::new(),
+            further_addresses: Vec::new(),
+        }
     }
 
     /// For records that [`AddressRecord`] cannot describe, such as proxied ones.
@@ -75,6 +96,10 @@ impl Providers {
 
     pub(super) fn add_fault(&mut self, fault: ProviderFault) {
         self.faults.push(fault);
+    }
+
+    pub(super) fn end_faults(&mut self, account: Account) {
+        self.faults.retain(|fault| fault.account != account);
     }
 
     /// Deletes the records of a family at a write-only provider.
@@ -102,13 +127,41 @@ impl Providers {
             record.address = new;
         }
 
+        self.edit_at_cloudflare(
+            |record| record.content == old.to_string(),
+            &json!({ "content": new }),
+        );
+    }
+
+    /// Changes the existing record of the address's family, like the user in the dashboard.
+    pub(super) fn set_address(&mut self, name: Name, address: IpAddr) {
+        if !name.account.is_readable() {
+            self.update(name, address);
+            return;
+        }
+
+        let record_type = AddressRecord { name, address, comment: None }.record_type();
+        self.edit_at_cloudflare(
+            |record| record.name == name.to_string() && record.rtype == record_type,
+            &json!({ "content": address }),
+        );
+    }
+
+    pub(super) fn turn_on_proxy(&self, name: Name) {
+        self.edit_at_cloudflare(
+            |record| record.name == name.to_string(),
+            &json!({ "proxied": true }),
+        );
+    }
+
+    fn edit_at_cloudflare(&self, is_edited: impl Fn(&FakeRecord) -> bool, fields: &Value) {
         let mut records = self.cloudflare.records(Account::Cloudflare.zone());
-        records.retain(|record| record.content == old.to_string());
+        records.retain(is_edited);
         for FakeRecord { id, .. } in records {
             let request = Request::patch(format!("/zones/{}/dns_records/{id}", self.zone_id))
                 .header("authorization", format!("Bearer {TOKEN}"))
                 .header("content-type", "application/json")
-                .body(json!({ "content": new }).to_string().into())
+                .body(fields.to_string().into())
                 .expect("a valid request");
             let response = self.answer_as_cloudflare(&request, None);
             assert!(response.status().is_success(), "{response:?}");
@@ -133,6 +186,26 @@ impl Providers {
 
     pub(super) fn addresses_of(&self, name: Name) -> Vec<IpAddr> {
         self.records_of(name).iter().map(|record| record.address).collect()
+    }
+
+    /// What the provider's name servers have for a name.
+    pub(super) fn served_addresses(&self, name: Name, now: Time) -> Vec<IpAddr> {
+        let is_deletion = |fault: &ProviderFault| {
+            fault.kind == FaultKind::DeletedZone && fault.affects(name) && fault.is_active(now)
+        };
+        if self.faults.iter().any(is_deletion) {
+            return Vec::new();
+        }
+
+        let records = self.cloudflare.records(Account::Cloudflare.zone());
+        if records.iter().any(|record| record.proxied && record.name == name.to_string()) {
+            return PROXY_ADDRESSES.into();
+        }
+
+        let mut addresses = self.addresses_of(name);
+        let further = self.further_addresses.iter().filter(|(own, _)| *own == name);
+        addresses.extend(further.map(|(_, address)| address));
+        addresses
     }
 
     /// Processes a request. The response is `None` if it does not come in time.
@@ -212,7 +285,9 @@ impl Providers {
             self.cloudflare.fail_next(RequestFilter::Any, failure);
         }
 
-        let FakeResponse::Answer(response) = self.cloudflare.reply(http) else {
+        let is_deleted = fault.is_some_and(|fault| fault.kind == FaultKind::DeletedZone);
+        let fake = if is_deleted { &self.cloudflare_without_zone } else { &self.cloudflare };
+        let FakeResponse::Answer(response) = fake.reply(http) else {
             unreachable!("these failures have a complete response")
         };
         response

@@ -27,6 +27,8 @@ pub(super) enum FaultKind {
     BadAddress(RefusedAddresses, &'static str),
     /// Cloudflare blocks the machine.
     Block,
+    /// The zone is gone from Cloudflare and from DNS. It returns with its records.
+    DeletedZone,
     /// The provider asks to wait for this time.
     Wait(Time),
     /// It applies an update, but does not answer before the timeout.

@@ -14,7 +14,7 @@ use dynflare_testkit::http_server::reply;
 use dynflare_testkit::lab::{LabHost, NetworkLab};
 use hyper::body::Bytes;
 use hyper::{Request, Response};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream, UdpSocket};
 
@@ -23,7 +23,7 @@ pub(super) const NAME_SERVER: Ipv4Addr = Ipv4Addr::new(198, 51, 100, 53);
 const NAME_SERVER_NAME: &str = "ns.example.com";
 
 /// The address of a parked domain.
-const PARKING_ADDRESS: Ipv4Addr = Ipv4Addr::new(198, 51, 100, 99);
+pub(super) const PARKING_ADDRESS: Ipv4Addr = Ipv4Addr::new(198, 51, 100, 99);
 
 /// The ports are the same in each day, because the saved state has digests of the URLs.
 const FIRST_PORT: u16 = 8100;
@@ -56,6 +56,8 @@ pub(super) enum WebService {
 /// What the servers have received from the program.
 pub(super) enum ServerEvent {
     Provider(ProviderRequest),
+    /// A request for a machine's public address, with the answer if there is one.
+    Lookup(Family, Option<IpAddr>),
     /// The name and the type.
     DnsQuery(String, Rtype),
     /// The body.
@@ -74,6 +76,8 @@ pub(super) struct Servers {
     pub(super) providers: Providers,
     /// The public addresses of each machine.
     addresses: BTreeMap<(String, Family), IpAddr>,
+    /// The address service does not answer over these.
+    pub(super) broken_families: BTreeSet<Family>,
     listeners: Vec<(WebService, TcpListener)>,
     connections: Vec<Connection>,
     dns: UdpSocket,
@@ -106,6 +110,7 @@ impl Servers {
         Self {
             providers,
             addresses: BTreeMap::new(),
+            broken_families: BTreeSet::new(),
             listeners,
             connections: Vec::new(),
             dns,
@@ -160,7 +165,8 @@ impl Servers {
         let mut has_served = self.serve_dns(now, &mut note);
         has_served |= self.accept();
 
-        let Self { providers, addresses, connections, updates, requests, .. } = self;
+        let Self { providers, addresses, broken_families, connections, updates, requests, .. } =
+            self;
         connections.retain_mut(|Connection { service, stream, input }| {
             let known = input.len();
             let result = stream.read_to_end(input);
@@ -170,7 +176,11 @@ impl Servers {
                 let response = match *service {
                     WebService::Address(family) => {
                         let machine = http.uri().path().trim_start_matches('/');
-                        Some(reply(200, addresses[&(machine.to_owned(), family)].to_string()))
+                        let is_broken = broken_families.contains(&family);
+                        let address =
+                            (!is_broken).then(|| addresses[&(machine.to_owned(), family)]);
+                        note(ServerEvent::Lookup(family, address), providers);
+                        address.map(|address| reply(200, address.to_string()))
                     }
                     WebService::Provider(account) => {
                         let (request, response) = providers.answer(account, &http, now);
@@ -233,7 +243,7 @@ impl Servers {
     /// The addresses that DNS has for a name. `None` if it does not respond.
     fn published_addresses(&self, name: Name, now: Time) -> Option<Vec<IpAddr>> {
         match self.dns_behavior {
-            DnsBehavior::Current => Some(self.providers.addresses_of(name)),
+            DnsBehavior::Current => Some(self.providers.served_addresses(name, now)),
             DnsBehavior::Delayed(delay) => {
                 let mut updates = self.updates.iter();
                 let last = updates.rfind(|(at, updated, _)| *updated == name && at + delay <= now);

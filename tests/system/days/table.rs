@@ -183,8 +183,10 @@ pub(super) fn is_outage_fault(fault: ProviderFault) -> bool {
     match fault.kind {
         FaultKind::Slow | FaultKind::Silence | FaultKind::Error(_) => true,
         FaultKind::NewWording | FaultKind::Maintenance => fault.account.is_readable(),
-        FaultKind::Refusal | FaultKind::BadAddress(..) | FaultKind::Block | FaultKind::Wait(_) => {
-            false
-        }
+        FaultKind::Refusal
+        | FaultKind::BadAddress(..)
+        | FaultKind::Block
+        | FaultKind::DeletedZone
+        | FaultKind::Wait(_) => false,
     }
 }

@@ -20,6 +20,9 @@ pub(super) enum Promise {
     NoOutdatedWarning,
     TaskLeavesOtherRecords,
     RepeatedTaskChangesNothing,
+    UnpublishedAddressRaisesAlarm,
+    StatementsAreTrue,
+    NoNeedlessAlarm,
     /// The program neither crashes nor hangs, and its reports can be read.
     DayCanBeJudged,
 }

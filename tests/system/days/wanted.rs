@@ -1,10 +1,11 @@
-//! Days of set-ups in which a name has other addresses on purpose. The program may describe these
-//! addresses in its log and its status, but must do nothing else because of them.
+//! Days of healthy set-ups in which DNS has other addresses for a name: on purpose, behind a proxy,
+//! or until slow name servers catch up. The program may describe these addresses in its log and its
+//! status, but must do nothing else because of them.
 //!
 //! In `wanted/samples`, `NAME.toml` is a set-up. `NAME.daemon.txt` and `NAME.cron.txt` have what
 //! the released program did in its day: requests, notifications, pings, history, output from cron,
-//! exit codes and health. `DYNFLARE_WRITE_SAMPLES=1` writes them again, with this build or with
-//! `DYNFLARE_TEST_PROGRAM`.
+//! exit codes, health and notes. `DYNFLARE_WRITE_SAMPLES=1` writes them again, with this build or
+//! with `DYNFLARE_TEST_PROGRAM`.
 //!
 //! The usual run ends after the first period of each day. The program's random numbers come from
 //! the first of `DYNFLARE_TEST_SEEDS`, and must make no difference.
@@ -79,7 +80,7 @@ fn samples() -> Vec<Sample> {
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.expect("an entry").path()).collect();
     files.retain(|file| file.extension().is_some_and(|extension| extension == "toml"));
     files.sort();
-    assert!(files.len() >= 9, "{files:?}");
+    assert!(files.len() >= 11, "{files:?}");
 
     let both = |file: &PathBuf| {
         Operation::ALL.map(|operation| Sample { setup_file: file.clone(), operation })

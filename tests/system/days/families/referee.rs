@@ -406,7 +406,7 @@ impl ServerObserver for FamilyReferee {
                     self.queries.push((now, family));
                 }
             }
-            ServerEvent::Notification(_) | ServerEvent::Ping(_) => {}
+            ServerEvent::Lookup(..) | ServerEvent::Notification(_) | ServerEvent::Ping(_) => {}
         }
     }
 }

@@ -5,7 +5,7 @@ use super::summary::PeriodSummary;
 use crate::days::clock::{HOUR, SteppedProcess, Time, format_time};
 use crate::days::labs::set_ipv6;
 use crate::days::processes::{CHECK_TIME, DayProcesses, EVENT_TIME, STEP};
-use crate::days::program::{Installation, Operation, TestedProgram, send_get};
+use crate::days::program::{Installation, Operation, TestedProgram, read_status, send_get};
 use crate::days::providers::Providers;
 use crate::days::seeds;
 use crate::days::servers::Servers;
@@ -79,6 +79,10 @@ impl<'a> Day<'a> {
         for record in setup.records() {
             servers.providers.add(record);
         }
+        for name in setup.proxied_names() {
+            servers.providers.turn_on_proxy(name);
+        }
+        servers.dns_behavior = setup.dns_behavior();
 
         let mut jobs = Vec::new();
         for machine in &setup.machines {
@@ -130,19 +134,23 @@ impl<'a> Day<'a> {
         assert!(self.processes.now < step + STEP, "the step at {} is too long", format_time(step));
     }
 
-    /// Starts the daemon unless it runs, and notes its health.
+    /// Starts the daemon unless it runs, and notes its health and its notes about other addresses.
     fn watch_daemon(&mut self, index: usize) {
         if self.processes.daemon(index).is_none() {
             self.start_daemon(index);
         }
 
-        let mut stream = send_get(&self.jobs[index].status_address, "/healthz");
+        let JobState { job, status_address, .. } = &self.jobs[index];
+        let mut stream = send_get(status_address, "/healthz");
+        let status_stream = send_get(status_address, "/status");
         self.processes.work(None);
+        self.processes.observer.note_status(&job.name, &read_status(status_stream));
+
         let mut response = String::new();
         stream.read_to_string(&mut response).expect("the daemon answers");
 
         let status = response.split(' ').nth(1).expect("a response has a status");
-        self.processes.observer.count(&format!("health of {}", self.jobs[index].job.name), status);
+        self.processes.observer.count(&format!("health of {}", job.name), status);
     }
 
     fn start_daemon(&mut self, index: usize) {

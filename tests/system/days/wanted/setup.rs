@@ -3,7 +3,7 @@
 use crate::days::accounts::{Account, Name};
 use crate::days::clock::{MINUTE, Time};
 use crate::days::providers::AddressRecord;
-use crate::days::servers::{Servers, WebService};
+use crate::days::servers::{DnsBehavior, Servers, WebService};
 use dynflare_core::address::Family;
 use serde::Deserialize;
 use std::fs;
@@ -18,6 +18,11 @@ const DISTANT_IPV6_URL: &str = "http://[2001:db8:cafe::10]/";
 pub(super) struct WantedSetup {
     /// The records before the day, each as `NAME ADDRESS` or `NAME ADDRESS COMMENT`.
     records: Vec<String>,
+    /// The names whose records are behind Cloudflare's proxy.
+    #[serde(default)]
+    proxied: Vec<String>,
+    /// The minutes that the name servers need to publish an update.
+    dns_delay: Option<u64>,
     pub(super) machines: Vec<Machine>,
     pub(super) events: Vec<SetupEvent>,
 }
@@ -79,6 +84,15 @@ impl WantedSetup {
             Some(AddressRecord { name, address, comment: words.next().map(str::to_owned) })
         };
         self.records.iter().map(move |line| parse(line).unwrap_or_else(|| panic!("{line}")))
+    }
+
+    pub(super) fn proxied_names(&self) -> impl Iterator<Item = Name> {
+        self.proxied.iter().map(|text| Name::find(text).unwrap_or_else(|| panic!("{text}")))
+    }
+
+    pub(super) fn dns_behavior(&self) -> DnsBehavior {
+        let delayed = |minutes| DnsBehavior::Delayed(minutes * MINUTE);
+        self.dns_delay.map_or(DnsBehavior::Current, delayed)
     }
 
     /// The machines share the network of the lab, so all of them have IPv6, or none.

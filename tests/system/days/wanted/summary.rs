@@ -39,6 +39,17 @@ impl PeriodSummary {
         self.count(&format!("history of {machine} for {name}"), item.trim_start());
     }
 
+    /// Counts the notes about other addresses in the status of a daemon.
+    pub(super) fn note_status(&mut self, job: &str, status: &Value) {
+        for note in status["other_addresses"].as_array().into_iter().flatten() {
+            let [name, kind] = ["name", "kind"].map(|key| note[key].as_str().expect(key));
+            self.count(
+                &format!("notes of {job} for {name}"),
+                &format!("{kind} {}", note["values"]),
+            );
+        }
+    }
+
     /// Gives the lines since the last call their time. They are sorted, because accounts and
     /// machines work at the same time.
     pub(super) fn end_step(&mut self, step: Time) {
@@ -82,6 +93,7 @@ impl ServerObserver for PeriodSummary {
             }
             ServerEvent::Notification(text) => self.note(&text.replace('\n', " | ")),
             ServerEvent::Ping(path) => self.count("pings", &path),
+            ServerEvent::Lookup(..) => {}
         }
     }
 }

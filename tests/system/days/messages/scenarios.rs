@@ -1,0 +1,171 @@
+//! Scripted days at Cloudflare, which also count the messages that the phone gets.
+
+use super::home::{HomeOptions, MessageHome};
+use super::script::HomeEvent::{
+    self, Break, Fault, Forwarding, NewAddress, Reconnect, Repair, Restart,
+};
+use super::script::{FURTHER_ADDRESS, HOME, LISTED_RECORDS};
+use super::statements::{Statement, Verdict, is_alarm};
+use crate::days::accounts::Account::Cloudflare;
+use crate::days::clock::{HOUR, MINUTE};
+use crate::days::labs::new_lab;
+use crate::days::program::{Operation, TestedProgram};
+use crate::days::script::FaultKind;
+use crate::days::seeds;
+use crate::days::timeline::Promise;
+use dynflare_core::address::Family::{V4, V6};
+use serde_json::json;
+use std::path::Path;
+use std::{fs, thread};
+
+const DEAD_TOKEN: HomeEvent = Fault(Cloudflare, FaultKind::Refusal);
+const NEW_ADDRESSES: [HomeEvent; 2] = [NewAddress(V4), NewAddress(V6)];
+
+/// Runs a day with the daemon and from cron. It must keep the promises that `is_judged` selects.
+fn run_day(is_judged: fn(Promise) -> bool, script: impl Fn(&mut MessageHome) + Sync) {
+    let Some(lab) = &new_lab() else { return };
+    let Some(program) = &TestedProgram::new() else { return };
+    let test = thread::current().name().unwrap_or_default().replace("::", "-");
+
+    for operation in Operation::ALL {
+        let seed = seeds().start;
+        let name = test.clone();
+        let options = HomeOptions { program, lab, seed, operation, name, records: LISTED_RECORDS };
+        let outcome = MessageHome::run(&options, &script);
+
+        let judged = outcome.breaches.iter().filter(|(promise, _)| is_judged(*promise));
+        let breaches: Vec<String> =
+            judged.map(|(promise, text)| format!("{promise:?}: {text}")).collect();
+        assert!(breaches.is_empty(), "{operation:?}: {}", breaches.join("\n\n"));
+    }
+}
+
+/// The same, after a first check that succeeds, and with all promises.
+fn run_judged_day(script: impl Fn(&mut MessageHome) + Sync) {
+    run_day(
+        |_| true,
+        |home| {
+            home.live_through(&[], 5 * MINUTE);
+            home.take_messages();
+            script(home);
+        },
+    );
+}
+
+/// Checks the messages since the last call.
+fn assert_messages(home: &mut MessageHome, expected: &[&str]) {
+    let word = |message: &String| {
+        let verdict = Statement::all_in(message).first().map(|statement| statement.verdict);
+        match verdict.filter(|_| is_alarm(message)) {
+            Some(Verdict::Same) => "harmless",
+            Some(Verdict::Unpublished) => "unpublished",
+            Some(Verdict::Unknown) => "unknown",
+            None if message.contains("pdates work again") => "all-clear",
+            None => "other",
+        }
+    };
+
+    let messages = home.take_messages();
+    assert_eq!(messages.iter().map(word).collect::<Vec<_>>(), expected, "{messages:#?}");
+}
+
+#[test]
+fn a_week_with_a_dead_token_and_nightly_reconnects_gives_two_alarms_and_one_all_clear() {
+    run_judged_day(|home| {
+        home.live_through(&[DEAD_TOKEN], 24 * HOUR);
+        home.live_through(&[Restart], 5 * MINUTE);
+        assert_messages(home, &["harmless"]);
+
+        for night in 1..=7 {
+            home.live_through(&[Break(V4), Break(V6)], 5 * MINUTE);
+            home.apply(Reconnect(V4));
+            home.apply(Reconnect(V6));
+            if night > 4 {
+                home.apply(Restart);
+            }
+            home.live_through(&NEW_ADDRESSES, 24 * HOUR);
+        }
+        assert_messages(home, &["unpublished"]);
+
+        home.live_through(&[Repair(Cloudflare)], 10 * MINUTE);
+        assert_messages(home, &["all-clear"]);
+    });
+}
+
+#[test]
+fn a_deleted_zone_is_not_called_harmless() {
+    run_judged_day(|home| {
+        home.live_through(&[Fault(Cloudflare, FaultKind::DeletedZone)], 3 * HOUR);
+        home.live_through(&[], 10 * MINUTE);
+        assert_messages(home, &["unknown"]);
+    });
+}
+
+/// The referee would expect a sentence about the failing record itself.
+#[test]
+fn broken_ipv6_without_an_aaaa_record_casts_no_doubt_on_the_hostname() {
+    run_day(
+        |promise| promise != Promise::StatementsAreTrue,
+        |home| {
+            home.live_through(&[Break(V6)], 20 * MINUTE);
+            let text = home.run_command(&["status"]);
+            let statements = Statement::all_in(&text);
+            let verdicts: Vec<Verdict> = statements.iter().map(|one| one.verdict).collect();
+            assert_eq!(verdicts, [Verdict::Same], "{text}");
+        },
+    );
+}
+
+#[test]
+fn a_further_address_gets_a_lasting_note_and_no_message() {
+    run_judged_day(|home| {
+        home.live_through(&[Forwarding(HOME)], 3 * HOUR);
+        for events in [&[][..], &[Restart], &[]] {
+            home.live_through(events, 2 * HOUR);
+            let notes = &home.status()["other_addresses"];
+            assert_eq!(notes[0]["values"], json!([FURTHER_ADDRESS]), "{notes}");
+        }
+        assert_messages(home, &[]);
+    });
+}
+
+/// Continues with the state that version 0.12.0 has saved in this home, after it has sent its
+/// alarm about a dead token. The referee has not seen that part of the day, and cannot judge.
+fn run_after_upgrade(sample: &str, script: impl Fn(&mut MessageHome) + Sync) {
+    run_day(
+        |promise| promise == Promise::DayCanBeJudged,
+        |home| {
+            let operation = format!("{:?}", home.options.operation).to_lowercase();
+            let file = format!("tests/system/days/messages/samples/{sample}.{operation}.json");
+            let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
+            home.installation.write_state(&fs::read_to_string(file).expect("a sample"));
+
+            home.skip(3 * HOUR);
+            home.apply(DEAD_TOKEN);
+            script(home);
+
+            home.live_through(&[Repair(Cloudflare)], 10 * MINUTE);
+            assert_messages(home, &["all-clear"]);
+        },
+    );
+}
+
+#[test]
+fn an_upgrade_repeats_no_alarm_about_an_unpublished_address() {
+    run_after_upgrade("new-address", |home| {
+        home.live_through(&NEW_ADDRESSES, 20 * MINUTE);
+        home.live_through(&[NewAddress(V4), Restart], 20 * MINUTE);
+        assert_messages(home, &[]);
+    });
+}
+
+#[test]
+fn after_an_upgrade_a_harmless_failure_only_causes_an_alarm_when_the_address_changes() {
+    run_after_upgrade("same-address", |home| {
+        home.live_through(&[], 20 * MINUTE);
+        assert_messages(home, &[]);
+
+        home.live_through(&NEW_ADDRESSES, 15 * MINUTE);
+        assert_messages(home, &["unpublished"]);
+    });
+}
