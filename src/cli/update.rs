@@ -26,7 +26,7 @@ use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::status::DaemonProblem;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
-use dynflare_unlisted::{UnlistedContext, UnlistedOutcome};
+use dynflare_unlisted::{UnlistedContext, UnlistedOutcome, follow};
 use std::borrow::Cow;
 use std::fmt::Display;
 
@@ -158,6 +158,10 @@ fn prepare_round(run: &SingleRun, arguments: Args) -> Round {
 /// Adds the exit code and the notes to the outcome of the round.
 fn summarize(run: &SingleRun, round: RoundOutcome, mut notes: Vec<String>) -> CommandOutcome {
     let exit = exit_code(run.command, &round.records, &run.app_problems.failures);
+    if run.command != RoundCommand::Update {
+        follow::note_plan(&round.records, &run.settings, &mut run.state.lock());
+    }
+
     let address_notes = notes::find_address_notes(
         run.command,
         &round,
@@ -210,10 +214,12 @@ async fn handle_unlisted(run: &SingleRun<'_>, outcome: &mut CommandOutcome) -> V
         &outcome.round,
     );
     let message = "looking for hostnames with your old IP address";
-    let UnlistedOutcome { changes, failures, announcement } =
+    let UnlistedOutcome { changes, failures, notes, announcement } =
         progress::show_while(message, output, Box::pin(work)).await;
 
     outcome.followed = changes;
+    outcome.notes.extend(notes.iter().map(ToString::to_string));
+
     // Cron would mail each attempt. It gets one note if the hostnames are still outdated later.
     if output.detail >= DetailLevel::All {
         outcome.notes.extend(failures.into_iter().map(note));

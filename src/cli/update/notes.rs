@@ -4,14 +4,14 @@ use crate::cli::update::{RoundCommand, SingleRun, app_notes, note};
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::terminal::colour;
+use dynflare_config::following::FollowEffect;
 use dynflare_config::{ConfigNotice, Settings};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::RoundOutcome;
 use dynflare_report::address_notes::{self, AddressNote, LookedUpRecords};
+use dynflare_report::follow_status::FollowStatus;
 use dynflare_report::forwarded_https;
 use dynflare_report::human::DetailLevel;
-use dynflare_report::status::UNLISTED_FOLLOW;
-use dynflare_unlisted::follow;
 use itertools::Itertools;
 use std::io::{self, IsTerminal};
 
@@ -53,8 +53,9 @@ pub(super) fn about_round(run: &SingleRun, round: &RoundOutcome) -> Vec<String> 
         app_notes::select(&run.app_problems, round, &run.settings, &mut state, is_interactive);
     notes.extend(find_https_notes(run.command, round, &run.settings, &state));
 
-    if run.command != RoundCommand::Update && follow::is_effective(&run.settings) {
-        notes.push(note(UNLISTED_FOLLOW));
+    if run.command != RoundCommand::Update {
+        let effect = FollowEffect::of(&run.settings, state.watch());
+        notes.extend(FollowStatus::new(effect, Some(&run.settings), &state).sentence().map(note));
     }
     notes
 }

@@ -1,5 +1,8 @@
 //! Hostnames that follow the address because of `update_unlisted`.
 
+mod first_start;
+mod reports;
+
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::Lab;
 use crate::support::program::dynflare;
@@ -52,6 +55,17 @@ impl Home {
 
     fn add(&self, record: FakeRecord) {
         self.lab.cloudflare.add_record(zone_of(&record.name), record);
+    }
+
+    /// Changes a record in the dashboard.
+    fn set(&self, hostname: &str, address: &str) {
+        delete(&self.lab.cloudflare, hostname);
+        self.add(FakeRecord::new("A", hostname, address));
+    }
+
+    /// The output of a command that only reports.
+    async fn report(&self, config: &str, command: &str) -> String {
+        self.lab.command(config, &[command]).run().await.text()
     }
 
     fn addresses<const N: usize>(&self, hostnames: [&str; N]) -> [String; N] {
@@ -210,18 +224,6 @@ async fn a_hostname_that_is_taken_out_of_the_list_follows_unless_it_had_its_own_
 }
 
 #[dynflare_testkit::test]
-async fn a_first_start_through_a_vps_does_not_take_its_sites() {
-    let home = Home::with(&[]).await;
-    home.add(FakeRecord::new("A", "shop.example.org", VPS));
-    let config = home.lab.config(SETTINGS);
-
-    home.update(&config, VPS).await;
-    home.add(FakeRecord::new("A", "later.example.org", VPS));
-    home.update(&config, NEW).await;
-    assert_eq!(home.addresses(["shop.example.org", "later.example.org"]), [VPS, NEW]);
-}
-
-#[dynflare_testkit::test]
 async fn a_record_that_is_deleted_or_moved_after_the_listing_stays_so() {
     let home = Home::with(&["deleted.example.net", "stays.example.net"]).await;
     home.add(FakeRecord::new("A", "moved.example.net", OLD).comment("dynflare"));
@@ -263,7 +265,9 @@ async fn a_failing_zone_is_tried_again_and_a_read_only_one_is_reported() {
         let sites = || home.addresses(["cloud.example.org", "shop.example.net"]);
 
         home.update(&failing, OLD).await;
-        home.update(&failing, NEW).await.warns("");
+        let note = home.update(&failing, NEW).await.stderr;
+        let refusal = "note: cannot update the unlisted hostnames of example.net: ";
+        assert!(if is_temporary { note.is_empty() } else { note.starts_with(refusal) }, "{note}");
         assert_eq!(sites(), [NEW, OLD]);
 
         // A second home gets the old address, in the zone that has followed.

@@ -132,6 +132,10 @@ impl DaemonConfig {
                 (reason.clone(), restart.to_owned())
             }
             Self::Active(config) => {
+                if config.has_no_saved_records {
+                    return None;
+                }
+
                 let origin = config.records_override.as_ref()?;
                 let setting = origin.trim_start_matches('$');
                 (

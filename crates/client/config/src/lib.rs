@@ -13,10 +13,12 @@
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod accounts;
+mod claimed_names;
 pub mod discovery;
 #[cfg(any(feature = "serve", feature = "setup"))]
 mod editor;
 mod file;
+pub mod following;
 mod installed;
 mod keys;
 mod load;
@@ -31,6 +33,7 @@ mod sources;
 mod values;
 
 pub use accounts::{ACCOUNT_KEYS, account_keys};
+pub use claimed_names::ClaimedNames;
 pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, NginxFolder, PlatformSettings};
 pub use dynflare_provider::AccountSettings;
 #[cfg(any(feature = "serve", feature = "setup"))]

@@ -78,6 +78,8 @@ pub struct Settings {
     pub credential_overrides: BTreeMap<String, String>,
     /// The variable or argument that sets the records, if they do not come from the file.
     pub records_override: Option<String>,
+    /// Whether the file lists any records, even if a variable or an argument replaces them.
+    pub has_saved_records: bool,
     /// Where the list of records is set.
     pub records_origin: Origin,
     /// The configured accounts that are not used, with their origins.

@@ -11,6 +11,7 @@ mod detection;
 mod diagnosis;
 mod explanation;
 mod first_screen;
+mod follow_line;
 mod frame;
 mod history;
 mod icon;

@@ -19,9 +19,9 @@ pub mod text;
 
 use crate::address_notes::advice::{DeletionMethod, RemovedRecords};
 use crate::event::ExistingValues;
-use crate::left_behind::will_follow;
-use crate::unlisted_names::{ClaimedNames, is_from_configuration_tab};
+use crate::unlisted_names::is_from_configuration_tab;
 use crate::words;
+use dynflare_config::following::SavedFollowers;
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::name::DomainName;
@@ -287,10 +287,10 @@ impl<'a> ConfiguredKeys<'a> {
 
     /// The notes about these records. Both families of a name share one hint.
     fn removed_notes(&self, looked_up: &LookedUpRecords) -> Vec<(AccountRrSetKey, AddressNote)> {
-        let claimed = LazyCell::new(|| ClaimedNames::decided(Some(self.settings), self.state));
+        let followers = LazyCell::new(|| SavedFollowers::new(self.settings, self.state));
         let existing = self.removed_records().filter(|(key, entry)| {
             !remaining_values(key, entry, looked_up).is_empty()
-                && !will_follow(key, entry, &claimed, self.state, self.settings)
+                && !followers.as_ref().is_some_and(|followers| followers.contains(key, entry))
         });
         let groups = words::group(existing.map(|(key, entry)| {
             ((&key.account, &key.key.name, key.key.rtype.is_address()), (key, entry))

@@ -18,6 +18,7 @@ pub mod event;
 pub mod event_group;
 pub mod existing_names;
 pub mod fault_text;
+pub mod follow_status;
 pub mod forwarded_https;
 pub mod history;
 pub mod history_event;

@@ -6,6 +6,7 @@
 use crate::address_notes::AddressNote;
 use crate::detection::{DetectionReport, LocalRoute};
 use crate::dns_text::{DifferingRecord, explain_difference};
+use crate::follow_status::FollowStatus;
 use crate::history_event::{HistoryEvent, StoredBallot, family_number};
 use crate::left_behind::LeftBehindNote;
 use crate::network_state::has_error_reply;
@@ -104,15 +105,12 @@ pub struct DaemonStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_behind: Option<LeftBehindNote>,
     /// Whether hostnames that are not in `records` follow the address (`update_unlisted`).
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub updates_unlisted: bool,
+    #[serde(flatten)]
+    pub following: FollowStatus,
     /// Whether such hostnames are being updated now. The message about a change waits for them.
     #[serde(skip)]
     pub awaits_unlisted: bool,
 }
-
-/// What `status`, the web UI and `plan` say if `update_unlisted` is on.
-pub const UNLISTED_FOLLOW: &str = "unlisted hostnames at Cloudflare follow your IP address, too";
 
 /// The configuration that a daemon has read last, whether it has accepted it or not.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -123,6 +121,9 @@ pub struct ConfigStatus {
     pub version: Option<String>,
     /// The variable or argument that sets the records instead of the file.
     pub records_override: Option<String>,
+    /// Whether the file lists no records that this could replace.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_no_saved_records: bool,
     /// For each account, the variable or argument that sets its credentials instead of the file.
     pub credential_overrides: BTreeMap<String, String>,
     /// The variable or argument that sets the address of the page instead of the file.

@@ -1,14 +1,19 @@
 //! Looks after the unlisted hostnames in the daemon. All requests are sent in the background, so no
 //! update of a configured record waits for them.
 
+use crate::first_run::FirstChanges;
 use crate::follow::{FollowNews, FollowUp};
 use crate::left_behind::{DueListings, DueZones};
 use crate::own_addresses::{self, desired_address, is_default_route};
 use crate::zones::UnlistedContext;
+use dynflare_config::Settings;
 use dynflare_core::address::Family;
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundOutcome;
+use dynflare_engine::state::StateHandle;
+use dynflare_report::unlisted_names::notes::UnlistedNote;
+use dynflare_round_setup::RoundSetup;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -25,6 +30,8 @@ pub enum UnlistedEvent {
     FollowingEnded,
     /// The zones in which hostnames may have been left behind are listed.
     Listed(DueListings),
+    /// The first check has replaced an address that other hostnames still have.
+    FirstRun(UnlistedNote),
 }
 
 /// The work that continues between rounds. Dropping it cancels its requests.
@@ -40,8 +47,27 @@ pub struct UnlistedWorker {
     /// Whether that update may change records.
     may_write: bool,
     listing: JoinSet<DueListings>,
+    first_changes: FirstChanges,
+    first_listing: JoinSet<Option<UnlistedNote>>,
     news_sender: mpsc::UnboundedSender<FollowNews>,
     news: mpsc::UnboundedReceiver<FollowNews>,
+}
+
+/// What a task in the background needs of its context, which a reload can replace meanwhile.
+struct OwnedContext {
+    settings: Settings,
+    setup: RoundSetup,
+    state: StateHandle,
+}
+
+impl OwnedContext {
+    fn new(UnlistedContext { settings, setup, state }: UnlistedContext<'_>) -> Self {
+        Self { settings: settings.clone(), setup: setup.clone(), state: state.clone() }
+    }
+
+    fn context(&self) -> UnlistedContext<'_> {
+        UnlistedContext { settings: &self.settings, setup: &self.setup, state: &self.state }
+    }
 }
 
 impl Default for UnlistedWorker {
@@ -54,6 +80,8 @@ impl Default for UnlistedWorker {
             following: JoinSet::new(),
             may_write: false,
             listing: JoinSet::new(),
+            first_changes: FirstChanges::default(),
+            first_listing: JoinSet::new(),
             news_sender,
             news,
         }
@@ -69,7 +97,7 @@ impl UnlistedWorker {
                 self.targets.retain(|target| Family::of(*target) != report.family());
             }
         }
-        self.note_results(context, &round.detections, &round.records, now);
+        self.note_results(context, &round.detections, &round.records.iter().collect_vec(), now);
     }
 
     /// The same for records whose provider has answered after the end of their round.
@@ -91,20 +119,22 @@ impl UnlistedWorker {
         let events = events.iter().filter(is_current).collect_vec();
 
         let detections = self.detections.values().cloned().collect_vec();
-        self.note_results(context, &detections, events, now);
+        self.note_results(context, &detections, &events, now);
     }
 
-    fn note_results<'a>(
+    fn note_results(
         &mut self,
-        UnlistedContext { settings, setup, state }: UnlistedContext<'_>,
+        context: UnlistedContext<'_>,
         detections: &[Arc<DetectionReport>],
-        events: impl IntoIterator<Item = &'a RecordEvent>,
+        events: &[&RecordEvent],
         now: u64,
     ) {
+        let UnlistedContext { settings, setup, state } = context;
         if !setup.can_list_zones() {
             return;
         }
 
+        self.first_changes.note(context, events);
         let targets =
             own_addresses::note_results(detections, events, settings, &mut state.lock(), now);
         self.is_online |= targets.is_some();
@@ -119,6 +149,8 @@ impl UnlistedWorker {
         zones: &[Option<&str>],
         now: u64,
     ) {
+        self.start_first_listing(context, zones, now);
+
         if self.following.is_empty() {
             let targets = self.targets.drain(..).unique().collect();
             if let Some(follow_up) = FollowUp::find(context, zones, targets, now) {
@@ -134,17 +166,31 @@ impl UnlistedWorker {
         }
     }
 
+    fn start_first_listing(
+        &mut self,
+        context: UnlistedContext<'_>,
+        zones: &[Option<&str>],
+        now: u64,
+    ) {
+        let changes = std::mem::take(&mut self.first_changes);
+        let changed_zones = changes.zones(context, zones, now);
+        if changed_zones.is_empty() {
+            return;
+        }
+
+        let owned = OwnedContext::new(context);
+        self.first_listing
+            .spawn(async move { changes.describe(owned.context(), &changed_zones).await });
+    }
+
     fn start_following(&mut self, follow_up: FollowUp, context: UnlistedContext<'_>) {
-        let settings = context.settings.clone();
-        let setup = context.setup.clone();
-        let state = context.state.clone();
+        let owned = OwnedContext::new(context);
         let sender = self.news_sender.clone();
 
         self.may_write = follow_up.may_write;
         self.following.spawn(async move {
-            let context = UnlistedContext { settings: &settings, setup: &setup, state: &state };
             // The receiver is only gone when the daemon stops.
-            follow_up.run(context, |news| drop(sender.send(news))).await;
+            follow_up.run(owned.context(), |news| drop(sender.send(news))).await;
         });
     }
 
@@ -161,6 +207,7 @@ impl UnlistedWorker {
             Some(news) = self.news.recv() => UnlistedEvent::Following(news),
             Some(_) = self.following.join_next() => UnlistedEvent::FollowingEnded,
             Some(Ok(listings)) = self.listing.join_next() => UnlistedEvent::Listed(listings),
+            Some(Ok(Some(note))) = self.first_listing.join_next() => UnlistedEvent::FirstRun(note),
         }
     }
 }

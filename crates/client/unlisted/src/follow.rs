@@ -7,8 +7,7 @@
 mod forecast;
 mod update;
 
-pub use forecast::{
-    FollowingHostnames, following_hostnames, ineffective_setting_note, is_effective,
-};
+pub use crate::rules::FollowingHostnames;
+pub use forecast::{FollowForecast, forecast, ineffective_setting_note, note_plan};
 pub use update::FollowNews;
 pub(crate) use update::FollowUp;

@@ -4,17 +4,17 @@
 //! depends on it. [`dynflare_report::left_behind`] shows the saved hostnames until they are
 //! corrected or added.
 
-use crate::zones::{
-    FurtherSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext,
-};
-use dynflare_config::Settings;
+use crate::further_zones::FurtherSearch;
+use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
+use dynflare_config::following::FollowEffect;
+use dynflare_config::{ClaimedNames, Settings};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::Record;
 use dynflare_core::saved_state::{HostnameWatch, LeftBehindName, SavedState, ZoneFindings};
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::left_behind::{LeftBehindNote, updates_unlisted};
-use dynflare_report::unlisted_names::{self, ClaimedNames, SearchedAddresses, UnlistedHostname};
+use dynflare_report::left_behind::LeftBehindNote;
+use dynflare_report::unlisted_names::{self, SearchedAddresses, UnlistedHostname};
 use dynflare_round_setup::time_limit;
 use dynflare_round_setup::zone_listing::{ListableZone, ZoneListing};
 use futures_util::future::join_all;
@@ -164,9 +164,9 @@ impl DueListings {
         }
 
         // Hostnames that are only counted are announced once there is room to save them.
-        let note =
-            LeftBehindNote::new(&news, Some(settings), updates_unlisted(state, Some(settings)))
-                .filter(|note| !note.records.is_empty())?;
+        let effect = FollowEffect::of_saved_jobs(Some(settings), state.watch());
+        let note = LeftBehindNote::new(&news, Some(settings), effect)
+            .filter(|note| !note.records.is_empty())?;
         Some(LeftBehindAnnouncement { warnings: note.warnings(now), note })
     }
 

@@ -9,6 +9,8 @@
 //!    `rules` decides which ones, without any input or output.
 //! 3. After 65 minutes, `left_behind` reports the hostnames that still have the old address.
 //!
+//! Without a saved state, neither is possible, and `first_run` names such hostnames at once.
+//!
 //! The last two steps list the zones of the configured records (`zones`), and the
 //! [further ones](further_zones) of their accounts. The daemon uses [`UnlistedWorker`], and an update
 //! from cron calls [`after_single_run`].
@@ -16,6 +18,7 @@
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod daemon;
+mod first_run;
 pub mod follow;
 pub mod further_zones;
 mod left_behind;

@@ -1,85 +1,166 @@
-//! Finds out from a round which addresses are this machine's own.
+//! Turns the results of a round into the [facts](AddressFacts) that the rules need.
 //!
-//! An address counts if the default route's detection has given it, and a record has had it. Either
-//! fact alone would blame the wrong hostnames: the services also see a VPN whose address is held
-//! back, and a record may have pointed to a rented server that other hostnames still use.
+//! An address counts as this machine's own if the default route's detection has given it, and a
+//! record has had it. Either fact alone would blame the wrong hostnames: the services also see a
+//! VPN whose address is held back, and a record may have pointed to a rented server that other
+//! hostnames still use.
 
 use crate::rules::{self, AddressFacts};
-use dynflare_config::{RecordSettings, Settings};
+use dynflare_config::Settings;
 use dynflare_core::dns_finding::is_local_address;
-use dynflare_core::saved_state::{HostnameWatch, PastChange, SavedState};
+use dynflare_core::saved_state::{AddressDoubt, HostnameWatch, PastChange, SavedState};
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
 /// Saves the addresses of records that a round has updated. Returns those that hostnames may follow
 /// to, or `None` if no record has confirmed an address. The machine may then be offline, and a
 /// listing would be wasted.
-pub(crate) fn note_results<'a>(
+pub(crate) fn note_results(
     detections: &[Arc<DetectionReport>],
-    events: impl IntoIterator<Item = &'a RecordEvent>,
+    events: &[&RecordEvent],
     settings: &Settings,
     state: &mut SavedState,
     now: u64,
 ) -> Option<Vec<IpAddr>> {
-    let is_on = settings.general.update_unlisted.value;
-    let hostnames = settings.known_records().map(RecordSettings::name);
-    rules::note_setting(state.watch_mut().following_mut(), is_on, hostnames, now);
+    let round = RoundView { events, state, is_plan: false };
+    let facts = round.facts(detections.iter(), settings, now);
 
-    let facts = gather_facts(detections, &events.into_iter().collect_vec(), state, now);
-    let targets = rules::note_addresses(state.watch_mut(), &facts, now);
+    let targets = rules::note_check(state.watch_mut(), settings, &facts, now);
     (!facts.published.is_empty()).then_some(targets)
 }
 
-fn gather_facts(
-    detections: &[Arc<DetectionReport>],
-    events: &[&RecordEvent],
+/// The facts that a check would find after applying this plan.
+pub(crate) fn planned_facts(
+    events: &[RecordEvent],
+    settings: &Settings,
     state: &SavedState,
     now: u64,
 ) -> AddressFacts {
-    let published = events.iter().filter_map(|event| published_address(event)).collect();
-    let mut facts = AddressFacts { published, ..AddressFacts::default() };
+    let detections = events.iter().flat_map(|event| &event.detections);
+    let round = RoundView { events: &events.iter().collect_vec(), state, is_plan: true };
+    round.facts(detections.unique_by(|report| Arc::as_ptr(report)), settings, now)
+}
 
-    facts.detected.clone_from(&facts.published);
-    for report in detections.iter().filter(|report| is_default_route(report)) {
-        facts.detected.extend(report.address());
-        facts.detected.extend(&report.equivalent_addresses);
-        facts.detected.extend(report.additional_addresses());
+/// The results of a round, with the state that it has left.
+struct RoundView<'a> {
+    events: &'a [&'a RecordEvent],
+    state: &'a SavedState,
+    /// Whether the pending changes count as made.
+    is_plan: bool,
+}
 
-        if report.has_two_lines {
-            facts.with_two_lines.insert(report.family());
+impl RoundView<'_> {
+    fn facts<'d>(
+        &self,
+        detections: impl Iterator<Item = &'d Arc<DetectionReport>>,
+        settings: &Settings,
+        now: u64,
+    ) -> AddressFacts {
+        let watch = self.state.watch();
+        let mut facts = AddressFacts::default();
+
+        for event in self.events {
+            if is_written(event) || self.is_planned(event) {
+                facts.published.extend(desired_address(event));
+            }
         }
-        if is_doubtful(report) {
-            facts.doubtful.insert(report.family());
+
+        facts.detected.clone_from(&facts.published);
+        for report in detections.filter(|report| is_default_route(report)) {
+            add_detection(&mut facts, report);
+        }
+
+        for address in watch.current_addresses() {
+            if !facts.detected.contains(&address) && self.is_of_other_job(address) {
+                facts.of_other_jobs.insert(address);
+            }
+        }
+
+        // This reads the changes of all records, and only rule 5 needs it.
+        if settings.general.update_unlisted.value || watch.following().is_on() {
+            self.add_saved_arrivals(&mut facts, now);
+            self.add_coming_arrivals(&mut facts, now);
+        }
+        facts
+    }
+
+    fn is_planned(&self, event: &RecordEvent) -> bool {
+        self.is_plan && event.outcome.is_pending()
+    }
+
+    /// Whether a current address that this round has not detected belongs to a job with other
+    /// sources, such as one for the parents' home. Otherwise, the machine has just lost it. The
+    /// other job's record still has the address, while this round's records have given it up.
+    fn is_of_other_job(&self, address: IpAddr) -> bool {
+        let gives_it_up = |event: &&RecordEvent| {
+            let key = event.account_rrset_key();
+            let has_it = self.state.known_values(&key).managed;
+            self.state.changes(&key).iter().any(|change| contains(&change.from, address))
+                || (self.is_planned(event) && contains(&has_it, address))
+        };
+        let is_in_record =
+            self.state.entries().any(|(_, entry)| contains(&entry.published, address));
+        is_in_record && !self.events.iter().any(gives_it_up)
+    }
+
+    /// Adds the recent changes that gave a record one of this machine's addresses. They are read
+    /// from the state, because `dynflare add` or another job may have made them before this check.
+    fn add_saved_arrivals(&self, facts: &mut AddressFacts, now: u64) {
+        let own: BTreeSet<IpAddr> = &self.state.watch().current_addresses() | &facts.published;
+
+        let changes = self.state.entries().flat_map(|(_, entry)| &entry.changes);
+        for PastChange { at, from, to } in changes {
+            if at.abs_diff(now) < HostnameWatch::WAIT {
+                for address in addresses(to).filter(|address| own.contains(address)) {
+                    add_arrival(facts, address, *at, from);
+                }
+            }
         }
     }
 
-    facts.of_other_jobs = state.watch().current_addresses();
-    facts.of_other_jobs.retain(|address| {
-        !facts.detected.contains(address) && is_of_other_job(*address, events, state)
-    });
-    if state.watch().following().is_on() {
-        facts.replacing = find_replacing_addresses(&facts.published, events, state, now);
+    /// Adds the changes that have failed or are only planned. What such a record still has can
+    /// reveal a detour, just as if it had been replaced.
+    fn add_coming_arrivals(&self, facts: &mut AddressFacts, now: u64) {
+        for event in self.events.iter().filter(|event| !is_written(event)) {
+            if let (Some(address), Some(existing)) = (desired_address(event), &event.existing)
+                && !contains(&existing.values, address)
+            {
+                add_arrival(facts, address, now, &existing.values);
+            }
+        }
     }
-    facts
+}
+
+fn add_arrival(facts: &mut AddressFacts, address: IpAddr, at: u64, earlier_values: &[String]) {
+    let earliest = facts.arrivals.entry(address).or_insert(at);
+    *earliest = at.min(*earliest);
+    facts.overwritten.extend(addresses(earlier_values));
+}
+
+fn add_detection(facts: &mut AddressFacts, report: &DetectionReport) {
+    let additional = report.additional_addresses();
+    facts.detected.extend(report.address());
+    facts.detected.extend(&report.equivalent_addresses);
+    facts.detected.extend(&additional);
+
+    if report.has_two_lines {
+        facts.with_two_lines.insert(report.family());
+    }
+
+    let mut voters = report.verdict().agreeing().map(|ballot| report.source(ballot.source));
+    if voters.any(|source| !source.fixed_addresses().is_empty()) {
+        facts.doubts.insert(report.family(), AddressDoubt::Static);
+    } else if report.has_two_lines || report.has_second_address() || !additional.is_empty() {
+        facts.doubts.insert(report.family(), AddressDoubt::OneOfSeveral);
+    }
 }
 
 pub(crate) fn is_default_route(report: &DetectionReport) -> bool {
     report.named_source.is_none() && report.uplink.is_none() && !report.is_held()
-}
-
-/// Whether the result may not be the only address of this connection, or none of it at all.
-pub(crate) fn is_doubtful(report: &DetectionReport) -> bool {
-    let mut voters = report.verdict().agreeing().map(|ballot| report.source(ballot.source));
-    let is_static = voters.any(|source| !source.fixed_addresses().is_empty());
-
-    is_static
-        || report.has_two_lines
-        || report.has_second_address()
-        || !report.additional_addresses().is_empty()
 }
 
 /// The public address of the default route, if this record should have it.
@@ -89,64 +170,16 @@ pub(crate) fn desired_address(event: &RecordEvent) -> Option<IpAddr> {
     (event.is_address() && contains(event.desired_values(), address)).then_some(address)
 }
 
-/// The same, if the record has it now.
-fn published_address(event: &RecordEvent) -> Option<IpAddr> {
-    desired_address(event).filter(|_| event.outcome.is_unchanged() || event.outcome.is_changed())
+/// Whether a record has its desired values now.
+fn is_written(event: &RecordEvent) -> bool {
+    event.outcome.is_unchanged() || event.outcome.is_changed()
 }
 
-/// Whether a job with other sources shares the state, and has published this address: a record
-/// still has it, and none of this round has just lost it.
-fn is_of_other_job(address: IpAddr, events: &[&RecordEvent], state: &SavedState) -> bool {
-    let has_lost_it = |event: &&RecordEvent| {
-        let mut changes = state.changes(&event.account_rrset_key()).iter();
-        changes.any(|change| contains(&change.from, address))
-    };
-    !events.iter().any(has_lost_it)
-        && state.entries().any(|(_, entry)| contains(&entry.published, address))
-}
-
-/// Those of these addresses that have just replaced the value of a record, or are about to, each
-/// with the earliest time. A detour can replace the A record and create the AAAA record, so a new
-/// record counts if the other family has replaced a value.
-pub(crate) fn find_replacing_addresses(
-    addresses: &BTreeSet<IpAddr>,
-    events: &[&RecordEvent],
-    state: &SavedState,
-    now: u64,
-) -> BTreeMap<IpAddr, u64> {
-    let mut own = state.watch().current_addresses();
-    own.extend(addresses);
-
-    let mut arrivals = Vec::new();
-    let mut has_replaced_any = false;
-    let mut note = |address: IpAddr, at: u64, has_replaced: bool| {
-        arrivals.push((address, at));
-        has_replaced_any |= has_replaced;
-    };
-
-    let changes = state.entries().flat_map(|(_, entry)| &entry.changes);
-    for PastChange { at, from, to } in changes {
-        let added = to.iter().filter_map(|value| value.parse().ok());
-        for address in added.filter(|address| own.contains(address)) {
-            if at.abs_diff(now) < HostnameWatch::WAIT {
-                note(address, *at, !from.is_empty());
-            }
-        }
-    }
-    for event in events.iter().filter(|event| published_address(event).is_none()) {
-        if let (Some(address), Some(existing)) = (desired_address(event), &event.existing)
-            && !contains(&existing.values, address)
-        {
-            note(address, now, !existing.values.is_empty());
-        }
-    }
-
-    if !has_replaced_any {
-        return BTreeMap::new();
-    }
-    arrivals.into_iter().into_grouping_map().min().into_iter().collect()
+/// The addresses among the values of a record.
+pub(crate) fn addresses(values: &[String]) -> impl Iterator<Item = IpAddr> {
+    values.iter().filter_map(|value| value.parse().ok())
 }
 
 fn contains(values: &[String], address: IpAddr) -> bool {
-    values.iter().any(|value| value.parse() == Ok(address))
+    addresses(values).contains(&address)
 }

@@ -9,41 +9,51 @@
 //! | 2 | Each zone is decided alone. | One hanging zone would block all others. |
 //! | 3 | The hostname's only record of that type has X, the user has not decided about the hostname, and no mark names another owner. | Paused hostnames and those of other instances would move. |
 //! | 4 | The hostnames that already have Y are saved before the first write, and do not follow from Y. A zone without that list does not follow. | After one detour through the user's VPS, its sites would move to the home. |
-//! | 5 | The first address after the setting is turned on needs no list, unless it has just replaced a record's value. | A first start through the VPS would take its sites. |
+//! | 5 | The first address after the setting is turned on needs no list, unless it has just replaced an address that may be the home's. | A first start through the VPS would take its sites. |
 //! | 6 | A zone follows from X only once, and only for 65 minutes. | A second home that receives X would be overwritten. |
 //! | 7 | IPv6 only follows if the /64 changes. | A replica that takes over would get the other one's hostname. |
 //! | 8 | Only X is replaced, and nothing is created ([`Replacement::template`]). | A repeated write would restore a deleted record, or take back a moved one. |
+//!
+//! A check calls [`note_check`], and then [`plan_zone`] for each zone that [is due](is_due). Rules
+//! 4 to 7 need a memory, which [`stays`] keeps and explains with an example. [`FollowRule`] applies
+//! rule 3 and that memory to one hostname, also for the reports that have no listing.
 
 #[cfg(test)]
 mod random_weeks;
+pub(crate) mod stays;
 #[cfg(test)]
 mod tests;
 
-use dynflare_core::address::{Family, Prefix};
+use dynflare_config::following::{FollowRule, is_public};
+use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::address::{Family, Prefix, check_publishable};
 use dynflare_core::desired::{OwnerMark, Ownership, RecordTemplate, TakeoverPolicy};
+use dynflare_core::dns_finding::is_local_address;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RrSetKey};
-use dynflare_core::saved_state::{
-    AddressStay, FollowState, FoundZones, HostnameWatch, ZoneProgress,
-};
+use dynflare_core::saved_state::{AddressDoubt, HostnameWatch, SavedState};
 use dynflare_report::unlisted_names::comment_of;
 use dynflare_round_setup::zone_listing::ZoneListing;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-const DAY: u64 = 24 * 60 * 60;
+/// The addresses that guides suggest for a record until a client has updated it.
+const USUAL_PLACEHOLDERS: [IpAddr; 9] = [
+    IpAddr::V4(Ipv4Addr::new(1, 0, 0, 1)),
+    IpAddr::V4(Ipv4Addr::new(1, 1, 1, 1)),
+    IpAddr::V4(Ipv4Addr::new(1, 2, 3, 4)),
+    IpAddr::V4(Ipv4Addr::new(8, 8, 4, 4)),
+    IpAddr::V4(Ipv4Addr::new(8, 8, 8, 8)),
+    IpAddr::V4(Ipv4Addr::new(9, 9, 9, 9)),
+    IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)),
+    IpAddr::V6(Ipv6Addr::new(0x2001, 0x4860, 0x4860, 0, 0, 0, 0, 0x8888)),
+    IpAddr::V6(Ipv6Addr::new(0x2606, 0x4700, 0x4700, 0, 0, 0, 0, 0x1111)),
+];
 
-/// For how many seconds after a change a zone is tried again. Then its hostnames are reported.
-const RETRY_TIME: u64 = HostnameWatch::WAIT;
-
-/// After how many seconds without a check a job no longer counts as having the setting.
-const JOB_LIFETIME: u64 = 9 * DAY;
-
-/// How many seconds after the first check another one still counts as part of the same start. The
-/// daemon can check IPv4 and IPv6 separately.
-const START_TIME: u64 = 60;
+/// The addresses that each hostname would follow from.
+pub type FollowingHostnames = BTreeMap<DomainName, BTreeSet<IpAddr>>;
 
 /// What a check has shown about this machine's addresses.
 #[derive(Debug, Default)]
@@ -54,12 +64,15 @@ pub(crate) struct AddressFacts {
     pub(crate) published: BTreeSet<IpAddr>,
     /// Those that a job with other sources has published.
     pub(crate) of_other_jobs: BTreeSet<IpAddr>,
-    /// When each address has replaced the value of a record, if that has just happened.
-    pub(crate) replacing: BTreeMap<IpAddr, u64>,
+    /// When a configured record has first got each address, if that was within the last 65 minutes.
+    pub(crate) arrivals: BTreeMap<IpAddr, u64>,
+    /// What these records had before, in both families: a detour can replace the A record and
+    /// create the AAAA record, and the sites of the VPS have both addresses.
+    pub(crate) overwritten: BTreeSet<IpAddr>,
     /// The families for which a router balances two Internet connections.
     pub(crate) with_two_lines: BTreeSet<Family>,
     /// The families whose address is static, or may be one of several.
-    pub(crate) doubtful: BTreeSet<Family>,
+    pub(crate) doubts: BTreeMap<Family, AddressDoubt>,
 }
 
 /// A record that follows.
@@ -72,13 +85,11 @@ pub(crate) struct Replacement {
     owner: OwnerMark,
 }
 
-/// What the configuration says about the hostnames of a zone.
+/// What the configuration says about the hostnames of all zones.
 pub(crate) struct ConfigFacts<'a> {
-    /// Whether the user has decided about a hostname, so that it does not follow.
-    pub(crate) is_claimed: &'a dyn Fn(&DomainName) -> bool,
-    /// Whether the user has listed a record, so that it gets this machine's address.
-    pub(crate) is_listed: &'a dyn Fn(&RrSetKey) -> bool,
-    pub(crate) owner: &'a OwnerMark,
+    rule: FollowRule<'a>,
+    /// The accounts and records that get this machine's address because the user has listed them.
+    listed: BTreeSet<(&'a str, &'a RrSetKey)>,
 }
 
 /// What happens in one zone.
@@ -99,61 +110,55 @@ impl Replacement {
     }
 }
 
-/// Notes whether the job with these hostnames has the setting. Several jobs can share the state,
-/// and one without the setting must not turn it off for the others.
-pub(crate) fn note_setting<'a>(
-    following: &mut FollowState,
-    is_on: bool,
-    hostnames: impl Iterator<Item = &'a DomainName>,
-    now: u64,
-) {
-    if !is_on && !following.is_on() {
-        return;
-    }
-
-    let mut hostnames = hostnames.peekable();
-    let first = hostnames.peek().copied();
-    let known = hostnames.filter(|name| following.jobs.contains_key(*name)).collect_vec();
-    if !is_on {
-        following.jobs.retain(|name, _| !known.contains(&name));
-    } else if let Some(name) = known.first().copied().or(first) {
-        // A check without news must not write the state, so the time changes once a day.
-        following.jobs.insert(name.clone(), now - now % DAY);
-        following.was_on = true;
-    }
-    following.jobs.retain(|_, day| day.abs_diff(now) < JOB_LIFETIME);
-
-    if !following.is_on() {
-        following.families.clear();
-        following.stays.retain(|_, stay| !stay.has_ended);
+impl<'a> ConfigFacts<'a> {
+    pub(crate) fn new(settings: &'a Settings, state: &SavedState) -> Self {
+        // The hostname of an app may lead to another machine, and is then left alone.
+        let records = settings.records.iter();
+        let listed = records.filter(|record| is_public(record) && record.service.is_none());
+        Self {
+            rule: FollowRule::new(settings, state),
+            listed: listed.map(|record| (record.account.as_str(), record.key())).collect(),
+        }
     }
 }
 
-/// Notes the addresses of a check. Returns those that hostnames may follow to.
-pub(crate) fn note_addresses(
+/// Notes the setting and the addresses of a check. Returns the addresses that hostnames may follow
+/// to (rule 1).
+pub(crate) fn note_check(
     watch: &mut HostnameWatch,
+    settings: &Settings,
     facts: &AddressFacts,
     now: u64,
 ) -> Vec<IpAddr> {
+    let is_on = settings.general.update_unlisted.value;
+    let hostnames = settings.known_records().map(RecordSettings::name);
+    stays::note_setting(watch.following_mut(), is_on, hostnames, now);
+
     // This must also happen first, because an address that returns is no longer a replaced one.
-    forget_expired_stays(watch, now);
+    stays::forget_expired(watch, now);
     note_own_addresses(watch, facts, now);
-    forget_expired_stays(watch, now);
+    stays::forget_expired(watch, now);
 
     let mut targets = facts.published.iter().copied().collect_vec();
     targets.retain(|address| {
-        !facts.doubtful.contains(&Family::of(*address)) && is_only_current(watch, *address)
+        !facts.doubts.contains_key(&Family::of(*address)) && watch.is_only_current(*address)
     });
 
-    let following = watch.following_mut();
-    for address in &targets {
-        note_stay(following, *address, facts.replacing.get(address).copied(), now);
+    let mut overwritten = facts.overwritten.clone();
+    overwritten.retain(|address| !is_placeholder(*address, &settings.general.allow.value));
+    for &address in &targets {
+        stays::begin(watch, address, now);
+        if let Some(&arrival) = facts.arrivals.get(&address) {
+            stays::note_overwritten(watch, address, arrival, &overwritten);
+        }
     }
+    stays::note_returns(watch, &facts.detected);
     targets
 }
 
+/// Notes which addresses are this machine's own, and which of them have been replaced.
 fn note_own_addresses(watch: &mut HostnameWatch, facts: &AddressFacts, now: u64) {
-    let AddressFacts { detected, published, of_other_jobs, with_two_lines, .. } = facts;
+    let AddressFacts { detected, published, of_other_jobs, with_two_lines, doubts, .. } = facts;
 
     let mut replaced = watch.current_addresses();
     replaced.retain(|address| {
@@ -161,11 +166,15 @@ fn note_own_addresses(watch: &mut HostnameWatch, facts: &AddressFacts, now: u64)
         has_successor && !detected.contains(address) && !of_other_jobs.contains(address)
     });
 
-    for address in detected {
-        watch.note_detected(*address);
+    for &address in detected {
+        watch.note_detected(address);
     }
-    for address in published {
-        watch.note_published(*address);
+    for &address in published {
+        watch.note_published(address);
+
+        // Only the reports about the setting need this, so it changes no other user's state.
+        let doubt = doubts.get(&Family::of(address)).filter(|_| watch.following().is_on());
+        watch.note_doubt(address, doubt.copied());
     }
     for address in replaced {
         watch.note_replaced(address, now);
@@ -178,80 +187,21 @@ fn note_own_addresses(watch: &mut HostnameWatch, facts: &AddressFacts, now: u64)
     watch.prune(now);
 }
 
-/// Keeps the stays that continue, and those that hostnames may still follow from (rule 6).
-fn forget_expired_stays(watch: &mut HostnameWatch, now: u64) {
-    let current = watch.current_addresses();
-    let mut stays = std::mem::take(&mut watch.following_mut().stays);
-
-    stays.retain(|address, stay| {
-        let continues = current.contains(address) && !stay.has_ended;
-        continues || is_just_replaced(watch, *address, now)
-    });
-    watch.following_mut().stays = stays;
+/// Whether a record's value cannot have been the address of the user's home. `allowed` are the
+/// special blocks that the user has declared to be public.
+pub(crate) fn is_placeholder(address: IpAddr, allowed: &[Prefix]) -> bool {
+    let is_public =
+        check_publishable(address).is_ok() || allowed.iter().any(|block| block.contains(address));
+    !is_public || is_local_address(address) || USUAL_PLACEHOLDERS.contains(&address)
 }
 
-/// Notes that this machine has an address, which ends the other stays of its family.
-fn note_stay(following: &mut FollowState, address: IpAddr, replacing: Option<u64>, now: u64) {
-    let is_on = following.is_on();
-    let is_other = |other: &IpAddr| *other != address && is_same_family(*other, address);
-
-    let mut others = following.stays.keys().filter(|other| is_other(other));
-    let may_be_other_machine = others.any(|other| is_same_ipv6_network(*other, address));
-    if may_be_other_machine || !is_on {
-        following.stays.retain(|other, _| !is_other(other));
-    }
-    for (_, stay) in following.stays.iter_mut().filter(|(other, _)| is_other(other)) {
-        stay.has_ended = true;
-    }
-    if !is_on {
-        return;
-    }
-
-    let is_first = following.families.insert(Family::of(address));
-    let new = AddressStay { since: now, is_first, ..AddressStay::default() };
-    let stay = following.stays.entry(address).or_insert(new);
-
-    // A slow provider reports its part of the first check later.
-    if replacing.is_some_and(|at| at <= stay.since.saturating_add(START_TIME)) {
-        stay.is_first = false;
-    }
-}
-
-/// The stay of an address that hostnames may follow to now.
-fn open_stay(watch: &HostnameWatch, target: IpAddr, now: u64) -> Option<&AddressStay> {
-    let stay = watch.following().stays.get(&target)?;
-    let is_new = !stay.is_first && stay.since.abs_diff(now) < RETRY_TIME;
-    (is_new && !stay.has_ended && is_only_current(watch, target)).then_some(stay)
-}
-
-/// The addresses from which hostnames may follow to this one, with their stays.
-fn sources(
-    watch: &HostnameWatch,
-    target: IpAddr,
-    now: u64,
-) -> impl Iterator<Item = (IpAddr, &AddressStay)> {
-    let stays = watch.following().stays.iter().map(|(address, stay)| (*address, stay));
-    stays.filter(move |(address, stay)| {
-        stay.has_ended && is_same_family(*address, target) && is_just_replaced(watch, *address, now)
-    })
-}
-
-/// Whether any zone may be due for this address.
-pub(crate) fn is_new(watch: &HostnameWatch, target: IpAddr, now: u64) -> bool {
-    open_stay(watch, target, now).is_some()
-}
-
-/// Whether hostnames may get this address now. Otherwise, a listing is only saved.
-pub(crate) fn has_sources(watch: &HostnameWatch, target: IpAddr, now: u64) -> bool {
-    sources(watch, target, now).next().is_some()
-}
-
-/// Whether a zone must be listed because of a new address.
+/// Whether a zone must be listed because of a new address: to save its list, or because its
+/// hostnames have not followed yet.
 pub(crate) fn is_due(watch: &HostnameWatch, zone: &ZoneQuery, target: IpAddr, now: u64) -> bool {
-    let Some(stay) = open_stay(watch, target, now) else { return false };
+    let Some(stay) = stays::new_stay(watch, target, now) else { return false };
     match stay.zones.get(zone) {
         Some(progress) if progress.is_closed => false,
-        Some(_) => sources(watch, target, now).any(|(_, source)| source.is_open(zone)),
+        Some(_) => stays::sources(watch, target, now).any(|from| watch.is_zone_open(from, zone)),
         None => true,
     }
 }
@@ -263,21 +213,9 @@ pub(crate) fn is_search_due(
     target: IpAddr,
     now: u64,
 ) -> bool {
-    let Some(stay) = open_stay(watch, target, now) else { return false };
+    let Some(stay) = stays::new_stay(watch, target, now) else { return false };
     let is_due = |zone| is_due(watch, &ZoneQuery::new(&job.account, zone), target, now);
     stay.searches.get(job).is_none_or(|found| found.zones.iter().any(is_due))
-}
-
-/// Notes the result of that search.
-pub(crate) fn note_search(
-    following: &mut FollowState,
-    job: &ZoneQuery,
-    target: IpAddr,
-    zones: BTreeSet<DomainName>,
-) {
-    if let Some(stay) = following.stays.get_mut(&target) {
-        stay.searches.insert(job.clone(), FoundZones { zones });
-    }
 }
 
 /// Decides which records of a listing get one of these addresses. This changes the state, which
@@ -289,7 +227,6 @@ pub(crate) fn plan_zone(
     config: &ConfigFacts<'_>,
     now: u64,
 ) -> ZonePlan {
-    let ConfigFacts { is_claimed, is_listed, owner } = *config;
     let zone = ZoneQuery::new(&listing.account, &listing.zone);
     let mut plan = ZonePlan::default();
 
@@ -298,22 +235,15 @@ pub(crate) fn plan_zone(
         if !is_due(watch, &zone, to, now) {
             continue;
         }
-        note_earlier_hostnames(watch.following_mut(), &zone, listing, to, is_listed);
+        stays::save_list(watch.following_mut(), &zone, to, unlisted_with(to, listing, config));
 
-        for (from, stay) in sources(watch, to, now) {
+        for from in stays::sources(watch, to, now) {
             plan.sources.push(from);
-            for (name, records) in &listing.names {
-                if let Some(record) = movable_record(records, from, owner)
-                    && stay.lets_follow(&zone, name)
-                    && !is_claimed(name)
-                {
-                    let owner = owner_for(record, owner);
-                    plan.replacements.push(Replacement {
-                        key: record.key.clone(),
-                        from,
-                        to,
-                        owner,
-                    });
+            for records in listing.names.values() {
+                if let Some(record) = config.rule.following_record(records, &zone, from, watch) {
+                    let key = record.key.clone();
+                    let owner = owner_for(record, config.rule.owner);
+                    plan.replacements.push(Replacement { key, from, to, owner });
                 }
             }
         }
@@ -321,62 +251,53 @@ pub(crate) fn plan_zone(
     plan
 }
 
-/// Saves which hostnames already have a new address. A later listing would also show those that
-/// have followed, so only the first one counts. The listed records have just got the address from
-/// this machine, and must follow if the user takes them out of the configuration.
-fn note_earlier_hostnames(
-    following: &mut FollowState,
-    zone: &ZoneQuery,
-    listing: &ZoneListing,
-    address: IpAddr,
-    is_listed: &dyn Fn(&RrSetKey) -> bool,
-) {
-    let Some(stay) = following.stays.get_mut(&address) else { return };
-    stay.zones.entry(zone.clone()).or_insert_with(|| {
-        let mut earlier_hostnames = BTreeSet::new();
-        for (name, records) in &listing.names {
-            if records.iter().any(|one| has_address(one, address) && !is_listed(&one.key)) {
-                earlier_hostnames.insert(name.clone());
+/// The hostnames that would follow if a check with these facts ran now, and the machine then got
+/// addresses that it has never had. Both checks are played on a copy of the state, so the forecast
+/// cannot differ from the rules.
+pub(crate) fn forecast(
+    state: &SavedState,
+    settings: &Settings,
+    facts: &AddressFacts,
+    listings: &[ZoneListing],
+    now: u64,
+) -> FollowingHostnames {
+    let config = ConfigFacts::new(settings, state);
+    let mut watch = state.watch().clone();
+    let mut found = FollowingHostnames::new();
+
+    let mut check = |facts: &AddressFacts| {
+        let targets = note_check(&mut watch, settings, facts, now);
+        for listing in listings {
+            let plan = plan_zone(&mut watch, listing, &targets, &config, now);
+            for Replacement { key, from, .. } in plan.replacements {
+                found.entry(key.name).or_default().insert(from);
             }
         }
-        ZoneProgress { earlier_hostnames, is_closed: false }
-    });
+        targets
+    };
+
+    let unused_address = |current: IpAddr| match current {
+        IpAddr::V4(_) => IpAddr::from(Ipv4Addr::UNSPECIFIED),
+        IpAddr::V6(_) => IpAddr::from(Ipv6Addr::UNSPECIFIED),
+    };
+    let next: BTreeSet<IpAddr> = check(facts).into_iter().map(unused_address).collect();
+    check(&AddressFacts { detected: next.clone(), published: next, ..AddressFacts::default() });
+    found
 }
 
-/// Notes that a zone has followed from these addresses, or that trying again would not help.
-pub(crate) fn note_finished(following: &mut FollowState, zone: &ZoneQuery, sources: &[IpAddr]) {
-    for address in sources {
-        // The machine may have the address again by now.
-        if let Some(stay) = following.stays.get_mut(address).filter(|stay| stay.has_ended) {
-            close(stay, zone);
-        }
-    }
-}
-
-/// Notes that the provider refuses to list a zone. Nothing follows there until the next address.
-pub(crate) fn note_refused(following: &mut FollowState, zone: &ZoneQuery, target: IpAddr) {
-    for (address, stay) in &mut following.stays {
-        if is_same_family(*address, target) {
-            close(stay, zone);
-        }
-    }
-}
-
-fn close(stay: &mut AddressStay, zone: &ZoneQuery) {
-    stay.zones.insert(zone.clone(), ZoneProgress { is_closed: true, ..ZoneProgress::default() });
-}
-
-/// The record with this address among those of one hostname, if it may be changed (rule 3).
-pub(crate) fn movable_record<'r>(
-    records: &'r [Record],
+/// The hostnames for the list of rule 4. The listed records are left out: they have just got the
+/// address from this machine, and must follow if the user takes them out of the configuration.
+fn unlisted_with<'l>(
     address: IpAddr,
-    owner: &OwnerMark,
-) -> Option<&'r Record> {
-    let of_type = records.iter().filter(|record| record.key.rtype == Family::of(address).into());
-    let record = of_type.exactly_one().ok().filter(|record| has_address(record, address))?;
-
-    let has_other_owner = records.iter().any(|one| owner.is_other_owner_named(comment_of(one)));
-    (!has_other_owner).then_some(record)
+    listing: &'l ZoneListing,
+    config: &ConfigFacts<'_>,
+) -> impl Iterator<Item = &'l DomainName> {
+    let had_address = move |record: &&Record| {
+        record.key.rtype.is_address()
+            && record.content.parse() == Ok(address)
+            && !config.listed.contains(&(listing.account.as_str(), &record.key))
+    };
+    listing.names.values().flatten().filter(had_address).map(|record| &record.key.name)
 }
 
 /// A round with a named owner would write its mark into the comment, or refuse the plain mark.
@@ -387,24 +308,6 @@ fn owner_for(record: &Record, own: &OwnerMark) -> OwnerMark {
     }
 }
 
-fn has_address(record: &Record, address: IpAddr) -> bool {
-    record.key.rtype.is_address() && record.content.parse() == Ok(address)
-}
-
-fn is_just_replaced(watch: &HostnameWatch, address: IpAddr, now: u64) -> bool {
-    watch.replaced_at(address).is_some_and(|at| at.abs_diff(now) < RETRY_TIME)
-}
-
-fn is_only_current(watch: &HostnameWatch, address: IpAddr) -> bool {
-    let current = watch.current_addresses().into_iter();
-    current.filter(|other| is_same_family(*other, address)).eq([address])
-}
-
 fn is_same_family(one: IpAddr, other: IpAddr) -> bool {
     Family::of(one) == Family::of(other)
-}
-
-/// Whether both addresses may belong to different machines of one home (rule 7).
-fn is_same_ipv6_network(one: IpAddr, other: IpAddr) -> bool {
-    one.is_ipv6() && Prefix::covering(one, 64).is_ok_and(|network| network.contains(other))
 }

@@ -1,11 +1,13 @@
 //! Looks after the unlisted hostnames at the end of a single run, for example from cron.
 
+use crate::first_run::FirstChanges;
 use crate::follow::{FollowNews, FollowUp};
 use crate::left_behind::{DueZones, LeftBehindAnnouncement};
 use crate::own_addresses;
 use crate::zones::{RecordZones, UnlistedContext};
 use dynflare_engine::now;
 use dynflare_engine::round::RoundOutcome;
+use dynflare_messages::problem::Problem;
 use dynflare_report::history::History;
 use dynflare_report::history_event::HistoryEvent;
 use itertools::Itertools as _;
@@ -16,8 +18,10 @@ use std::sync::mpsc;
 pub struct UnlistedOutcome {
     /// The records that have followed the address. They are in the history already.
     pub changes: Vec<HistoryEvent>,
-    /// Why others have not, as sentences.
+    /// The failures that can repeat in each run, as sentences.
     pub failures: Vec<String>,
+    /// The notes about hostnames that will not follow. No later run repeats them.
+    pub notes: Vec<Problem>,
     /// The hostnames that were left behind, if they are new.
     pub announcement: Option<LeftBehindAnnouncement>,
 }
@@ -30,20 +34,31 @@ pub async fn after_single_run(
 ) -> UnlistedOutcome {
     let UnlistedContext { settings, setup, state } = context;
     let mut outcome = UnlistedOutcome::default();
-    if !state.is_usable() || !setup.can_list_zones() {
+    if !setup.can_list_zones() {
         return outcome;
     }
 
     let RoundOutcome { detections, records, .. } = round;
-    let targets =
-        own_addresses::note_results(detections, records, settings, &mut state.lock(), now());
-    let Some(targets) = targets else { return outcome };
-
     let zones = records.iter().map(|event| match event.outcome.fault() {
         Some(_) => None,
         None => Some(event.zone.as_ref()?.as_str()),
     });
     let zones = zones.collect_vec();
+    let events = records.iter().collect_vec();
+
+    let mut first_changes = FirstChanges::default();
+    first_changes.note(context, &events);
+    let changed_zones = first_changes.zones(context, &zones, now());
+    if let Some(note) = first_changes.describe(context, &changed_zones).await {
+        outcome.notes.push(Problem::note(note.message).with_hint(note.hint));
+    }
+    if !state.is_usable() {
+        return outcome;
+    }
+
+    let targets =
+        own_addresses::note_results(detections, &events, settings, &mut state.lock(), now());
+    let Some(targets) = targets else { return outcome };
 
     if let Some(follow_up) = FollowUp::find(context, &zones, targets, now()) {
         follow(follow_up, context, &mut outcome).await;
@@ -73,6 +88,7 @@ async fn follow(follow_up: FollowUp, context: UnlistedContext<'_>, outcome: &mut
         match news {
             FollowNews::Changed(events) => outcome.changes.extend(events),
             FollowNews::Failed(text) => outcome.failures.push(text),
+            FollowNews::Refused(text) => outcome.notes.push(Problem::note(text)),
         }
     }
 }

@@ -1,18 +1,16 @@
 //! The zones that are searched for unlisted hostnames: those of the configured records, and the
 //! further ones of their accounts.
 
-use crate::further_zones::{self, SearchOutcome};
+use crate::further_zones::{self, CheckedRecord, FurtherSearch};
+use dynflare_config::following::{FollowEffect, FollowObstacle};
 use dynflare_config::{RecordSettings, Settings};
-use dynflare_core::fault::Fault;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
-use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::{HostnameWatch, SavedState};
 use dynflare_engine::state::StateHandle;
-use dynflare_provider::Adapter;
-use dynflare_round_setup::RoundSetup;
 use dynflare_round_setup::zone_listing::{ListableZone, listing_adapter};
+use dynflare_round_setup::{RoundSetup, managed_record};
 use itertools::Itertools as _;
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// How long further listings are started after one round.
@@ -41,24 +39,17 @@ pub struct UnlistedContext<'a> {
 /// that refuses all updates in a zone gets no further requests for it.
 pub(crate) type RecordZones<'a> = [Option<&'a str>];
 
-/// All that is needed to find the further zones of an account.
-pub(crate) struct FurtherSearch {
-    /// The key in the saved state.
-    pub(crate) job: ZoneQuery,
-    adapter: Adapter,
-    hostnames: BTreeSet<DomainName>,
-}
-
-impl FurtherSearch {
-    pub(crate) async fn find_zones(&self) -> Result<Vec<ListableZone>, Fault> {
-        match further_zones::search(&self.job.account, &self.adapter, &self.hostnames).await? {
-            SearchOutcome::Zones(zones) => Ok(zones),
-            SearchOutcome::TooManyZones => Ok(Vec::new()),
+impl UnlistedContext<'_> {
+    /// The effect of `update_unlisted`. Only this process knows whether it can write the state.
+    pub fn effect(self, watch: &HostnameWatch) -> FollowEffect {
+        match FollowEffect::of(self.settings, watch) {
+            FollowEffect::Active if !self.state.is_durable() => {
+                FollowEffect::Blocked(FollowObstacle::NoSavedState)
+            }
+            effect => effect,
         }
     }
-}
 
-impl UnlistedContext<'_> {
     /// The zones in use that can be listed, as far as they are due.
     pub(crate) fn used_zones(
         self,
@@ -86,42 +77,25 @@ impl UnlistedContext<'_> {
         used
     }
 
-    /// The searches that are due, for the accounts that work and publish the public address.
+    /// The searches for further zones that are due.
     pub(crate) fn searches(
         self,
         zones: &RecordZones<'_>,
         is_due: impl Fn(&ZoneQuery) -> bool,
     ) -> Vec<FurtherSearch> {
         let Self { settings, setup, .. } = self;
-        let records = || settings.records.iter().zip(&setup.records).zip(zones);
-        let working = records().filter(|(_, zone)| zone.is_some());
-        let working: BTreeSet<_> = working.map(|((record, _), _)| &record.account).collect();
+        let records = settings.records.iter().zip(zones).map(|(record, zone)| CheckedRecord {
+            account: &record.account,
+            name: record.name(),
+            is_working: zone.is_some(),
+        });
 
-        let public = records().map(|(pair, _)| pair).filter(|(record, _)| is_public(record));
-        let mut searches = Vec::new();
-        for (record, managed) in public.unique_by(|(record, _)| &record.account) {
-            let job = ZoneQuery::new(&record.account, record.name());
-            if working.contains(&record.account)
-                && setup.adapter(managed).and_then(listing_adapter).is_some()
-                && is_due(&job)
-                && further_zones::is_searchable(&record.account, settings)
-                && let Some(adapter) = setup.further_adapter(settings, managed)
-            {
-                let own = settings.records.iter().filter(|other| other.account == record.account);
-                let hostnames = own.map(|other| other.name().clone()).collect();
-                searches.push(FurtherSearch { job, adapter, hostnames });
-            }
-        }
-        searches
+        further_zones::searches(settings, &records.collect_vec(), |job, record| {
+            let managed = managed_record(settings, record);
+            let can_list = setup.adapter(&managed).and_then(listing_adapter).is_some();
+            if can_list && is_due(job) { setup.further_adapter(settings, &managed) } else { None }
+        })
     }
-}
-
-/// Whether a record gets the public address of the default route.
-pub(crate) fn is_public(record: &RecordSettings) -> bool {
-    record.key().rtype.is_address()
-        && !record.template.families().is_empty()
-        && record.source.is_none()
-        && record.uplink_selection.names().is_empty()
 }
 
 /// The identifier of a record's zone, if a round has saved it.

@@ -1,19 +1,19 @@
 //! Lists the [further zones](dynflare_unlisted::further_zones) of accounts for the setup and for
 //! `doctor`. A person is waiting, so the search is short, and its failure only leads to a note.
 
-use crate::own_addresses::has_public_address;
 use crate::zone_listing::{ListingError, TIME_FOR_NOTES, ZoneListing, too_slow};
 use dynflare_config::Settings;
 use dynflare_core::fault::Fault;
 use dynflare_engine::event::RecordEvent;
-use dynflare_provider::Adapter;
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
-use dynflare_round_setup::zone_listing::{ListableZone, listing_adapter};
+use dynflare_round_setup::zone_listing::ListableZone;
 pub(crate) use dynflare_unlisted::further_zones::MAX_ZONES;
-use dynflare_unlisted::further_zones::{self, SearchOutcome, is_refusal, is_searchable};
+use dynflare_unlisted::further_zones::{
+    self, CheckedRecord, FurtherSearch, SearchOutcome, is_refusal,
+};
 use futures_util::future::join_all;
-use std::collections::BTreeSet;
+use itertools::Itertools as _;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
@@ -41,13 +41,18 @@ pub(crate) async fn search(
     let network = round_setup::network(settings);
     let adapters = adapters.for_further_zones();
 
+    let records = events.iter().map(|event| CheckedRecord {
+        account: &event.account,
+        name: &event.key.name,
+        is_working: event.existing.is_some(),
+    });
+    let searches = further_zones::searches(settings, &records.collect_vec(), |job, _| {
+        adapters.get(settings, &job.account, None, &network)
+    });
+
     let mut found = FurtherZones::default();
-    for account in accounts_to_search(events, settings) {
-        if let Some(adapter) = adapters.get(settings, account, None, &network)
-            && listing_adapter(&adapter).is_some()
-        {
-            found.search_account(account, &adapter, settings, deadline).await;
-        }
+    for search in searches {
+        found.search_account(&search, deadline).await;
     }
 
     found.errors.retain(|error| !is_refusal(&error.fault));
@@ -55,18 +60,8 @@ pub(crate) async fn search(
 }
 
 impl FurtherZones {
-    async fn search_account(
-        &mut self,
-        account: &str,
-        adapter: &Adapter,
-        settings: &Settings,
-        deadline: Instant,
-    ) {
-        let addresses = settings.all_records().filter(|record| record.key().rtype.is_address());
-        let hostnames = addresses.map(|record| record.name().clone()).collect();
-
-        let search = timeout_at(deadline, further_zones::search(account, adapter, &hostnames));
-        match search.await.unwrap_or_else(|_| Err(too_slow())) {
+    async fn search_account(&mut self, search: &FurtherSearch, deadline: Instant) {
+        match timeout_at(deadline, search.run()).await.unwrap_or_else(|_| Err(too_slow())) {
             Ok(SearchOutcome::Zones(zones)) => self.list(&zones, deadline).await,
             Ok(SearchOutcome::TooManyZones) => self.has_too_many_zones = true,
             Err(fault) => self.account_faults.push(fault),
@@ -86,11 +81,4 @@ impl FurtherZones {
             }
         }
     }
-}
-
-fn accounts_to_search<'e>(events: &'e [RecordEvent], settings: &Settings) -> BTreeSet<&'e str> {
-    let read = events.iter().filter(|event| has_public_address(event) && event.existing.is_some());
-    let mut accounts: BTreeSet<_> = read.map(|event| event.account.as_str()).collect();
-    accounts.retain(|account| is_searchable(account, settings));
-    accounts
 }

@@ -7,16 +7,17 @@ use crate::entry_parts::{EntryHead, EntryOptions};
 use crate::further_zones;
 use crate::own_addresses::OwnAddresses;
 use crate::zone_listing::{TIME_FOR_NOTES, ZoneListing, list_zones};
-use dynflare_config::Settings;
+use dynflare_config::following::FollowEffect;
+use dynflare_config::{ClaimedNames, Settings};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
 pub(crate) use dynflare_report::unlisted_names::MAX_OFFERED;
-use dynflare_report::unlisted_names::{self, ClaimedNames, SearchedAddresses, UnlistedHostname};
+pub use dynflare_report::unlisted_names::notes::UnlistedNote;
+use dynflare_report::unlisted_names::{self, SearchedAddresses, UnlistedHostname};
 use dynflare_round_setup::open_adapters::OpenAdapters;
-use dynflare_unlisted::follow::{self, FollowingHostnames};
+use dynflare_unlisted::follow::{self, FollowForecast, FollowingHostnames};
 use itertools::Itertools as _;
-pub use notes::UnlistedNote;
 use std::collections::BTreeSet;
 use std::slice;
 
@@ -59,13 +60,18 @@ pub async fn diagnose(
         further_zones::search(events, settings, adapters, TIME_FOR_NOTES),
     );
     let listings = results.into_iter().flatten().chain(further.listings).collect_vec();
-    let following = follow::following_hostnames(&listings, events, settings, state);
+    let FollowForecast { effect, hostnames: following } =
+        follow::forecast(&listings, events, settings, state);
     let names = search(&listings, &mut addresses, true, settings, state).await;
 
     let mut notes = notes::describe_for_doctor(&without_following(names, &following), settings);
     notes.extend(notes::describe_following(&following, settings));
-    if further.has_too_many_zones && follow::is_effective(settings) {
-        notes.push(notes::describe_large_account());
+    match effect {
+        FollowEffect::Blocked(obstacle) => notes.push(notes::describe_obstacle(obstacle)),
+        FollowEffect::Active if further.has_too_many_zones => {
+            notes.push(notes::describe_large_account());
+        }
+        FollowEffect::Active | FollowEffect::Off => {}
     }
     notes
 }
@@ -80,8 +86,8 @@ pub(crate) async fn find(
 ) -> Vec<UnlistedName> {
     // The setup's previous address can be that of a server on which another Dynflare runs.
     let names = search(listings, addresses, false, settings, state).await;
-    let following = follow::following_hostnames(listings, &addresses.planned, settings, state);
-    without_following(names, &following)
+    let forecast = follow::forecast(listings, &addresses.planned, settings, state);
+    without_following(names, &forecast.hostnames)
 }
 
 async fn search(

@@ -2,17 +2,18 @@
 
 use crate::status::records_of;
 use dynflare_config::Settings;
+use dynflare_config::following::{FollowEffect, SavedFollowers};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_notify::losses::MessageLosses;
 use dynflare_report::address_notes::{self, AddressNote, LookedUpRecords};
+use dynflare_report::follow_status::FollowStatus;
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::left_behind::{self, LeftBehindNote};
 use dynflare_report::status::last_run::LastRunRecords;
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
-use dynflare_report::unlisted_names::ClaimedNames;
 use itertools::Itertools;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -26,7 +27,7 @@ pub(super) struct LastRun {
     pub(super) problems: Vec<DaemonProblem>,
     pub(super) other_addresses: Vec<AddressNote>,
     pub(super) left_behind: Option<LeftBehindNote>,
-    pub(super) updates_unlisted: bool,
+    pub(super) following: FollowStatus,
     /// The configuration file, if the saved records are all from one.
     pub(super) job_file: Option<PathBuf>,
     /// Whether its process has ended properly, and neither hangs nor has crashed.
@@ -43,7 +44,8 @@ impl LastRun {
         let now = dynflare_engine::now();
         let at = state_file::last_run(folder, &saved_state, now);
         let problems = MessageLosses::read(Some(folder)).warnings(now);
-        let updates_unlisted = left_behind::updates_unlisted(&saved_state, settings);
+        let effect = FollowEffect::of_saved_jobs(settings, saved_state.watch());
+        let following = FollowStatus::new(effect, settings, &saved_state);
         let settings = settings.filter(|_| at.is_some());
         let configured = settings.map(records_of);
 
@@ -71,7 +73,7 @@ impl LastRun {
             problems,
             other_addresses: address_notes::find(&saved_state, settings, &LookedUpRecords::new()),
             left_behind: left_behind::find(&saved_state, settings),
-            updates_unlisted,
+            following,
             warning,
         }
     }
@@ -81,7 +83,7 @@ impl LastRun {
             problems: self.problems.clone(),
             other_addresses: self.other_addresses.clone(),
             left_behind: self.left_behind.clone(),
-            updates_unlisted: self.updates_unlisted,
+            following: self.following.clone(),
             ..self.records.status(self.at)
         }
     }
@@ -94,11 +96,8 @@ fn hide_following_hostnames(
     history: &mut Vec<HistoryEvent>,
     settings: Option<&Settings>,
 ) {
-    if let Some(settings) = settings {
-        let claimed = ClaimedNames::decided(Some(settings), state);
-        let following = state
-            .entries()
-            .filter(|(key, entry)| left_behind::will_follow(key, entry, &claimed, state, settings));
+    if let Some(followers) = settings.and_then(|settings| SavedFollowers::new(settings, state)) {
+        let following = state.entries().filter(|(key, entry)| followers.contains(key, entry));
 
         for key in following.map(|(key, _)| key.clone()).collect_vec() {
             state.reset_record(&key, &SavedState::default());

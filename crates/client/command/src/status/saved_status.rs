@@ -142,8 +142,11 @@ impl<'a> SavedStatus<'a> {
         {
             value["left_behind"] = json!(note);
         }
-        if self.last_run.updates_unlisted {
+        if self.last_run.following.updates_unlisted {
             value["updates_unlisted"] = json!(true);
+        }
+        if let Some(note) = &self.last_run.following.unlisted_note {
+            value["unlisted_note"] = json!(note);
         }
 
         output.json(&value);

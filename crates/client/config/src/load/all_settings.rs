@@ -148,6 +148,10 @@ impl<'a> ConfigReader<'a> {
             records_override: layers
                 .location("records")
                 .and_then(ConfigLocation::overriding_origin),
+            has_saved_records: layers.values("records").any(|list| {
+                let is_empty = matches!(&list.value, ConfigValue::List(items) if items.is_empty());
+                list.location.file().is_some() && !is_empty
+            }),
             records_origin: layers
                 .location("records")
                 .map_or(Origin::Default, ConfigLocation::origin),

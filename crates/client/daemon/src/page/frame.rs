@@ -72,6 +72,8 @@ pub struct PageFrame {
     pub is_secure: bool,
     /// Whether the names come from a variable or from arguments, so that no form can change them.
     pub has_fixed_names: bool,
+    /// Whether the viewer can turn `update_unlisted` on and off.
+    pub can_switch_following: bool,
 }
 
 /// The part of a page that differs from the others.
@@ -215,7 +217,9 @@ impl PageFrame {
         links.extend([(PageRoute::History, "History"), (PageRoute::Diagnosis, "Diagnosis")]);
 
         let current = match self.route {
-            PageRoute::Add | PageRoute::Name | PageRoute::Reach => PageRoute::Home,
+            PageRoute::Add | PageRoute::Name | PageRoute::Reach | PageRoute::Unlisted => {
+                PageRoute::Home
+            }
             PageRoute::Doctor => PageRoute::Diagnosis,
             route => route,
         };

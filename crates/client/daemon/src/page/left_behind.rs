@@ -1,6 +1,7 @@
 //! The hostnames that still have an old address, and that Dynflare does not update. Another device
 //! may update them later, so they do not look like a problem.
 
+use crate::page::follow_line::render_prevention;
 use crate::page::{PageContent, paragraph, section, text, value};
 use dynflare_net::idn::to_unicode;
 use maud::{Markup, html};
@@ -26,6 +27,7 @@ pub(super) fn render_left_behind(page: PageContent<'_>) -> Markup {
                 }
             }
             (page.frame.advice(&note.page_hint))
+            (render_prevention(page))
         }
     };
     section("left-behind", "Hostnames with your old IP address", &content)

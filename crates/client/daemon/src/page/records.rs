@@ -1,6 +1,7 @@
 //! The names with their state and their addresses. Users think of names, so all records of a name
 //! share one row.
 
+use crate::page::follow_line::render_follow_line;
 use crate::page::icon::{StatusIcon, cloud};
 use crate::page::impact::{render_failure, render_impact};
 use crate::page::{PageContent, PageRoute, ago, capitalize, section, table, text, value};
@@ -8,7 +9,7 @@ use dynflare_net::idn::to_unicode;
 use dynflare_provider::zone_guess::guess_zone;
 use dynflare_report::status::text::{listed_evidence, proxy_footnote};
 use dynflare_report::status::{
-    DaemonStatus, IpVersions, RecordCondition, RecordStatus, UNLISTED_FOLLOW, confirmation_text,
+    DaemonStatus, IpVersions, RecordCondition, RecordStatus, confirmation_text,
 };
 use dynflare_report::words::{self, group};
 use itertools::Itertools as _;
@@ -67,7 +68,7 @@ pub(super) fn render_names(page: PageContent<'_>) -> Markup {
         @if page.status.records.is_empty() { p.quiet { "There are no hostnames yet." } }
         @if !groups.is_empty() { (table("records-title", &columns, &groups)) }
         (render_left_names(page.status))
-        @if page.status.updates_unlisted { p.remark { (capitalize(UNLISTED_FOLLOW)) "." } }
+        (render_follow_line(page))
         (render_footnote(page))
     };
     section("records", "Hostnames", &content)

@@ -44,6 +44,8 @@ pub enum PageRoute {
     Notifications,
     /// The check of a port.
     Reach,
+    /// The setting `update_unlisted`.
+    Unlisted,
     /// The last page of the setup.
     Save,
     /// Any other path.

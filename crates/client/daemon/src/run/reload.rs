@@ -93,6 +93,7 @@ impl Daemon {
             path: path.and_then(|path| std::path::absolute(path).ok()),
             version: path.and_then(|path| files.get(path)).map(str::to_owned),
             records_override: self.settings.records_override.clone(),
+            has_no_saved_records: !self.settings.has_saved_records,
             credential_overrides: self.settings.credential_overrides.clone(),
             listen_override: self.settings.listen_override(),
             deciding_values: self.settings.deciding_values(),

@@ -5,6 +5,7 @@
 use crate::run::Daemon;
 use dynflare_core::lease::LeaseRole;
 use dynflare_report::event::LogEvent;
+use dynflare_report::follow_status::FollowStatus;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::left_behind;
 use dynflare_report::status::RecordCondition;
@@ -47,15 +48,21 @@ impl Daemon {
             UnlistedEvent::Following(FollowNews::Changed(changes)) => {
                 self.report_followers(changes);
             }
-            UnlistedEvent::Following(FollowNews::Failed(text)) => self.log_notice(text),
+            UnlistedEvent::Following(FollowNews::Failed(text) | FollowNews::Refused(text)) => {
+                self.log_notice(text);
+            }
             UnlistedEvent::FollowingEnded => {
                 self.start_unlisted_work(self.clock.now().wall);
                 self.save_state_if_changed();
                 self.report_other_addresses();
+                self.show_unlisted_hostnames();
                 self.share_results();
                 self.publish_status();
             }
             UnlistedEvent::Listed(listings) => self.report_left_behind(listings),
+            UnlistedEvent::FirstRun(note) => {
+                self.log_notice(format!("{}; {}", note.message, note.hint));
+            }
         }
     }
 
@@ -89,8 +96,9 @@ impl Daemon {
     /// Updates what the status says about these hostnames.
     pub(super) fn show_unlisted_hostnames(&mut self) {
         let Self { settings, setup, state, recorder, .. } = self;
-        recorder.daemon.updates_unlisted =
-            UnlistedContext { settings, setup, state }.updates_unlisted();
-        recorder.daemon.left_behind = left_behind::find(&state.lock(), Some(settings));
+        let saved = state.lock();
+        let effect = UnlistedContext { settings, setup, state }.effect(saved.watch());
+        recorder.daemon.following = FollowStatus::new(effect, Some(settings), &saved);
+        recorder.daemon.left_behind = left_behind::find(&saved, Some(settings));
     }
 }

@@ -1,15 +1,17 @@
 //! The words about hostnames that were left behind, which all reports share.
 
 use crate::block::Block;
+use crate::follow_status::setting_text;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::unlisted_names::{adding_hint, dismissal_hint, with_zone_id};
 use crate::words::{join_and, join_some, pluralize};
 use dynflare_config::Settings;
+use dynflare_config::following::FollowEffect;
 use dynflare_config::record::complete_notation;
 use dynflare_core::address::Family;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
-use dynflare_core::saved_state::{RecordListKind, ZoneFindings};
+use dynflare_core::saved_state::ZoneFindings;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
@@ -36,7 +38,7 @@ pub struct LeftBehindNote {
     pub records: Vec<LeftBehindRecord>,
     /// How to add them, how to end the note otherwise, and how to prevent the next one.
     pub hint: String,
-    /// The same with its action, for the page.
+    /// The same with its action, for the page, which offers the prevention separately.
     #[serde(skip)]
     pub page_hint: Hint,
     /// The part of the hint that follows the hostnames to add.
@@ -68,7 +70,7 @@ impl LeftBehindNote {
     pub fn new(
         zones: &[(ZoneQuery, ZoneFindings)],
         settings: Option<&Settings>,
-        updates_unlisted: bool,
+        effect: FollowEffect,
     ) -> Option<Self> {
         let (_, first) = zones.iter().find(|(_, found)| found.count() > 0)?;
         let count = zones.iter().map(|(_, found)| found.count()).sum();
@@ -91,9 +93,14 @@ impl LeftBehindNote {
             }
         }
 
-        let mut further_advice = Hint::from(dismissal_hint(count, marked, settings));
-        if !updates_unlisted && let Some(prevention) = prevention_hint(&first.list) {
-            further_advice = further_advice.and(prevention);
+        // The setting repairs nothing, so it comes last.
+        let dismissal = dismissal_hint(count, marked, settings);
+        let mut further_advice = Hint::from(dismissal.as_str());
+        if effect == FollowEffect::Off
+            && let Some(setting) = setting_text(true, &first.list, settings)
+        {
+            further_advice = further_advice
+                .and(format!("to let all your hostnames follow future changes, set `{setting}`"));
         }
         let further_advice = further_advice.to_string();
 
@@ -102,8 +109,8 @@ impl LeftBehindNote {
         } else {
             adding_hint(&condition(count), &entries, count, &first.list, settings)
         };
-        let page_hint = remedy.and(further_advice.as_str());
-        Some(Self { count, records, hint: page_hint.to_string(), page_hint, further_advice })
+        let hint = remedy.clone().and(further_advice.as_str()).to_string();
+        Some(Self { count, records, hint, page_hint: remedy.and(dismissal), further_advice })
     }
 
     /// The number of hostnames in a few words, to follow that of the user's own ones.
@@ -187,14 +194,4 @@ impl LeftBehindNote {
 
 fn condition(count: usize) -> String {
     format!("if no other device updates {}", if count == 1 { "it" } else { "them" })
-}
-
-/// Names the setting, which repairs nothing. The Configuration tab has no field for it.
-fn prevention_hint(list: &RecordListKind) -> Option<String> {
-    let setting = match list {
-        RecordListKind::File => "update_unlisted = true",
-        RecordListKind::Variable(_) | RecordListKind::Arguments => "DYNFLARE_UPDATE_UNLISTED=true",
-        RecordListKind::ConfigurationTab => return None,
-    };
-    Some(format!("to let all your hostnames follow future changes, set `{setting}`"))
 }

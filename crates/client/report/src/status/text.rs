@@ -12,7 +12,7 @@ use crate::status::name_rows::name_rows;
 use crate::status::{
     AddressStatus, AddressVerdict, ConfirmationState, DaemonProblem, DaemonStatus, FailureImpact,
     ImpactGroup, IpVersions, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus,
-    UNLISTED_FOLLOW, confirmation_text, describe_confirmation,
+    confirmation_text, describe_confirmation,
 };
 use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
@@ -138,7 +138,7 @@ fn impact_lines(
 }
 
 fn unlisted_line(status: &DaemonStatus) -> Option<Block> {
-    status.updates_unlisted.then(|| Block::Text(UNLISTED_FOLLOW.to_owned()))
+    Some(Block::Text(Cleaner::default().clean(status.following.sentence()?)))
 }
 
 /// All problems. `general` are those that concern no single record. Their warnings come last,

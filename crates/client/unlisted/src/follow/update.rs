@@ -1,17 +1,15 @@
 //! Lists the zones after a change of address, and passes the records that follow to an ordinary
 //! round. That round reads them again, so it notices a record that was changed in the meantime.
 
-use crate::rules::{self, ConfigFacts, Replacement, ZonePlan};
-use crate::zones::{
-    FurtherSearch, MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext,
-    is_public,
-};
+use crate::further_zones::FurtherSearch;
+use crate::rules::{self, ConfigFacts, Replacement, stays};
+use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
+use dynflare_config::following::FollowEffect;
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::fault::Fault;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::plan::KnownValues;
-use dynflare_core::record::RrSetKey;
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
@@ -21,12 +19,10 @@ use dynflare_engine::round::{AddressInput, ManagedRecord, RoundMode};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::unlisted_names::ClaimedNames;
 use dynflare_round_setup::time_limit;
-use dynflare_round_setup::zone_listing::{ListableZone, ZoneListing};
+use dynflare_round_setup::zone_listing::ListableZone;
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, stream};
-use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 use tokio::time::{Instant, sleep_until};
@@ -42,8 +38,10 @@ const MAX_ROUNDS: usize = 10;
 pub enum FollowNews {
     /// These records have got the new address.
     Changed(Vec<HistoryEvent>),
-    /// Why some hostnames have not followed, as a sentence.
+    /// Why a zone is unknown or is tried again, as a sentence.
     Failed(String),
+    /// Why the provider has refused to change some records, which is not tried again.
+    Refused(String),
 }
 
 /// The zones that are due because of a new address.
@@ -63,14 +61,10 @@ impl FollowUp {
         mut targets: Vec<IpAddr>,
         now: u64,
     ) -> Option<Self> {
-        if !context.updates_unlisted() {
-            return None;
-        }
-
         let state = context.state.lock();
         let watch = state.watch();
-        targets.retain(|target| rules::is_new(watch, *target, now));
-        if targets.is_empty() {
+        targets.retain(|target| stays::new_stay(watch, *target, now).is_some());
+        if targets.is_empty() || context.effect(watch) != FollowEffect::Active {
             return None;
         }
 
@@ -86,22 +80,18 @@ impl FollowUp {
             return None;
         }
 
-        let may_write = targets.iter().any(|target| rules::has_sources(watch, *target, now));
+        let may_write =
+            targets.iter().any(|target| stays::sources(watch, *target, now).next().is_some());
         Some(Self { targets, used, searches, may_write })
     }
 
     /// Updates the zones. `report` gets the changes as soon as they are made.
     pub(crate) async fn run(self, context: UnlistedContext<'_>, report: impl Fn(FollowNews)) {
-        let claimed = ClaimedNames::decided(Some(context.settings), &context.state.lock());
-
-        // The hostname of an app may lead to another machine, and is then left alone.
-        let records = context.settings.records.iter();
-        let listed = records.filter(|record| is_public(record) && record.service.is_none());
+        let config = ConfigFacts::new(context.settings, &context.state.lock());
         let update = ZoneUpdates {
             context,
             targets: &self.targets,
-            claimed,
-            listed: listed.map(|record| (record.account.as_str(), record.key())).collect(),
+            config,
             cleaner: context.settings.cleaner(),
             deadline: Instant::now() + time_limit(context.settings, TIME_LIMIT),
             report,
@@ -115,23 +105,11 @@ impl FollowUp {
     }
 }
 
-impl UnlistedContext<'_> {
-    /// Whether `update_unlisted` is in effect. Without a saved state, a restart during a detour
-    /// would look like a first start.
-    pub fn updates_unlisted(self) -> bool {
-        self.settings.general.update_unlisted.value
-            && self.setup.can_list_zones()
-            && self.state.is_durable()
-    }
-}
-
 /// What the updates of all zones share.
 struct ZoneUpdates<'a, R> {
     context: UnlistedContext<'a>,
     targets: &'a [IpAddr],
-    claimed: ClaimedNames<'a>,
-    /// The accounts and records that get the public address because the user has listed them.
-    listed: BTreeSet<(&'a str, &'a RrSetKey)>,
+    config: ConfigFacts<'a>,
     cleaner: Cleaner,
     /// No further zone is started after this time.
     deadline: Instant,
@@ -160,7 +138,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
         let mut state = self.context.state.lock();
         for target in self.targets {
             let names = zones.iter().map(|zone| zone.query().name).collect();
-            rules::note_search(state.watch_mut().following_mut(), &search.job, *target, names);
+            stays::note_search(state.watch_mut().following_mut(), &search.job, *target, names);
         }
 
         zones.retain(|zone| {
@@ -191,7 +169,8 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
         // If another job has begun to write, the listing shows the hostnames that it has moved.
         // That job has saved its own list before.
         state.refresh();
-        let plan = self.plan(&listing);
+        let plan =
+            rules::plan_zone(state.lock().watch_mut(), &listing, self.targets, &self.config, now());
         drop(listing);
 
         if !plan.replacements.is_empty() {
@@ -202,22 +181,13 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
         }
 
         let faults = self.replace_all(zone, &plan.replacements).await;
-        if let Some(fault) = faults.iter().max_by_key(|fault| is_temporary(fault)) {
-            self.report_failure(query.name.as_str(), fault);
+        if let Some(fault) = faults.iter().find(|fault| is_temporary(fault)) {
+            return self.report_failure(query.name.as_str(), fault);
         }
-        if !faults.iter().any(is_temporary) {
-            rules::note_finished(state.lock().watch_mut().following_mut(), &query, &plan.sources);
+        if let Some(fault) = faults.last() {
+            (self.report)(FollowNews::Refused(self.describe_failure(query.name.as_str(), fault)));
         }
-    }
-
-    fn plan(&self, listing: &ZoneListing) -> ZonePlan {
-        let UnlistedContext { settings, state, .. } = self.context;
-        let config = ConfigFacts {
-            is_claimed: &|name| self.claimed.contains(&listing.account, name),
-            is_listed: &|key| self.listed.contains(&(listing.account.as_str(), key)),
-            owner: &settings.owner.value,
-        };
-        rules::plan_zone(state.lock().watch_mut(), listing, self.targets, &config, now())
+        stays::note_finished(state.lock().watch_mut().following_mut(), &query, &plan.sources);
     }
 
     fn note_failed_listing(&self, zone: &ZoneQuery, fault: &Fault) {
@@ -228,7 +198,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
 
         let mut state = self.context.state.lock();
         for target in self.targets {
-            rules::note_refused(state.watch_mut().following_mut(), zone, *target);
+            stays::note_refused(state.watch_mut().following_mut(), zone, *target);
         }
     }
 
@@ -281,10 +251,13 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
     }
 
     fn report_failure(&self, zones: &str, fault: &Fault) {
+        (self.report)(FollowNews::Failed(self.describe_failure(zones, fault)));
+    }
+
+    fn describe_failure(&self, zones: &str, fault: &Fault) -> String {
         let cause = fault_cause(fault, &self.cleaner);
         let retry = if is_temporary(fault) { "; Dynflare tries again for an hour" } else { "" };
-        let text = format!("cannot update the unlisted hostnames of {zones}: {cause}{retry}");
-        (self.report)(FollowNews::Failed(text));
+        format!("cannot update the unlisted hostnames of {zones}: {cause}{retry}")
     }
 }
 

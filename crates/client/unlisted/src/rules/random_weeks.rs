@@ -1,19 +1,21 @@
-//! Plays random weeks against the rules. No hostname of another machine may ever change, and each
-//! hostname of the home follows or is reported.
+//! Plays random weeks against the rules, with two promises:
 //!
-//! The weeks avoid the documented limits: another machine's hostname does not get an address while
-//! Dynflare counts that as its own, and a replica only takes over within one IPv6 network.
+//! 1. No hostname of another machine changes, and each hostname of the home follows or is reported.
+//! 2. The forecast names exactly the hostnames that follow the next change to a new address.
+//!
+//! The weeks avoid two documented limits: another machine's hostname does not get an address while
+//! Dynflare counts that as its own, and a replica only takes over within one IPv6 network. They do
+//! meet the third: the hostnames that have this machine's address when the setting is turned on can
+//! count as the home's ([`FirstAddress`]).
 
-use super::{
-    AddressFacts, ConfigFacts, Replacement, is_due, note_addresses, note_finished, note_setting,
-    plan_zone,
-};
-use crate::rules::tests::{ACCOUNT, name, record};
+use super::stays::note_finished;
+use super::{AddressFacts, ConfigFacts, Replacement, forecast, is_due, note_check, plan_zone};
+use crate::rules::tests::{ACCOUNT, OFF, ON, name, record};
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::decision::{
     DecisionInput, ExistingAddress, RecordDecision, RecordFacts, UpdateDecision, decide_record,
 };
-use dynflare_core::desired::{AgreedAddresses, DesiredRrSetOutcome, OwnerMark};
+use dynflare_core::desired::{AgreedAddresses, DesiredRrSetOutcome};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::ObservedRecords;
@@ -22,15 +24,15 @@ use dynflare_core::record::{AccountRrSetKey, Record};
 use dynflare_core::record_policy::RecordPolicy;
 use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::{
-    HostnameWatch, LeftBehindName, RecordListKind, SavedState, ZoneFindings,
+    AddressDoubt, HostnameWatch, LeftBehindName, RecordListKind, SavedState, ZoneFindings,
 };
 use dynflare_round_setup::zone_listing::ZoneListing;
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::ops::Range;
 
-const SEEDS: Range<u64> = 0..90;
+const SEEDS: Range<u64> = 0..120;
 const START: u64 = 1_800_000_000;
 const MINUTE: u64 = 60;
 const WEEK: u64 = 7 * 24 * 60 * MINUTE;
@@ -60,16 +62,51 @@ struct Site {
     has_mark: bool,
 }
 
+/// What the manual says about the hostnames that have the first address of the setting.
+struct FirstAddress {
+    address: IpAddr,
+    /// Those that count as the home's, whatever machine they belong to.
+    hostnames: BTreeSet<DomainName>,
+    /// This machine's earlier address, whose return ends that.
+    unless_back_at: Option<IpAddr>,
+}
+
+/// What the weeks have covered.
+#[derive(Debug, Default)]
+struct Counts {
+    writes: usize,
+    forecasts: usize,
+    /// The home's hostnames that were forecast although the first check had replaced a value.
+    freed: usize,
+}
+
+/// Whether the user edits a zone while its hostnames follow.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ZoneEdits {
+    None,
+    Occasional,
+}
+
 /// The process has ended without saving its state.
 struct Killed;
 
-struct Week {
+#[expect(clippy::struct_excessive_bools, reason = "these facts are independent of each other")]
+struct Week<'a> {
     seed: u64,
     random: Random,
     now: u64,
     is_ipv6: bool,
     /// Whether all requests succeed, and no process is killed.
     is_calm: bool,
+    /// Whether the user turns the setting on and off.
+    is_undecided: bool,
+    is_on: bool,
+    /// Whether a check has seen the setting since it was turned on.
+    has_started: bool,
+    /// Turning the setting off and on again does not undo an earlier start at the same address.
+    starts: Vec<FirstAddress>,
+    /// The address of the last check, unless its source was static.
+    last_detected: Option<IpAddr>,
 
     network: u8,
     networks_so_far: u8,
@@ -78,25 +115,35 @@ struct Week {
     is_on_detour: bool,
 
     sites: BTreeMap<DomainName, Site>,
-    /// The address of the configured record, and when it has replaced another one.
+    /// The address of the configured record.
     listed: IpAddr,
-    listed_since: Option<u64>,
+    /// What it had before, and until when.
+    last_change: Option<(IpAddr, u64)>,
+    /// The addresses that Dynflare has published.
+    published: BTreeSet<IpAddr>,
     /// Until when the limits allow Dynflare to take an address for its own in a zone.
     claims: BTreeMap<(IpAddr, usize), u64>,
 
     watch: HostnameWatch,
     saved: HostnameWatch,
-    writes: usize,
+    /// The hostnames that have followed since the last forecast.
+    followed: BTreeSet<DomainName>,
+    counts: &'a mut Counts,
 }
 
-impl Week {
-    fn start(seed: u64) -> Self {
+impl<'a> Week<'a> {
+    fn start(seed: u64, counts: &'a mut Counts) -> Self {
         let mut week = Self {
             seed,
             random: Random::new(seed),
             now: START,
             is_ipv6: seed % 3 == 2,
             is_calm: true,
+            is_undecided: seed % 4 >= 2,
+            is_on: seed % 4 != 3,
+            has_started: false,
+            starts: Vec::new(),
+            last_detected: None,
             network: 0,
             networks_so_far: 1,
             second_home: None,
@@ -104,11 +151,13 @@ impl Week {
             is_on_detour: false,
             sites: BTreeMap::new(),
             listed: IpAddr::from([0; 4]),
-            listed_since: None,
+            last_change: None,
+            published: BTreeSet::new(),
             claims: BTreeMap::new(),
             watch: HostnameWatch::default(),
             saved: HostnameWatch::default(),
-            writes: 0,
+            followed: BTreeSet::new(),
+            counts,
         };
         week.listed = week.own_address();
 
@@ -120,6 +169,10 @@ impl Week {
                 week.add_site(Machine::Home(0));
             }
         }
+        if week.random.chance(1, 2) {
+            week.listed = week.placeholder();
+        }
+
         week.check();
         week.is_calm = seed.is_multiple_of(3);
         week
@@ -131,6 +184,12 @@ impl Week {
         } else {
             [203, 0, 113, network].into()
         }
+    }
+
+    fn placeholder(&mut self) -> IpAddr {
+        let usual: &[&str] =
+            if self.is_ipv6 { &["100::", "::1"] } else { &["1.1.1.1", "10.0.0.1"] };
+        self.pick(usual).and_then(|text| text.parse().ok()).expect("an address")
     }
 
     fn own_address(&self) -> IpAddr {
@@ -152,7 +211,7 @@ impl Week {
 
     fn step(&mut self) {
         self.now += self.pick(&[1, 5, 5, 20, 70, 600]).expect("a choice") * MINUTE;
-        match self.random.below(12) {
+        match self.random.below(15) {
             0 | 1 => self.change_address(),
             2 => self.return_to_earlier_address(),
             3 => self.is_on_detour = !self.is_on_detour,
@@ -166,6 +225,8 @@ impl Week {
             }
             9 if self.is_ipv6 => self.take_over(),
             10 if !self.is_calm => self.update_with_static_source(),
+            11 => self.compare_forecast(),
+            12 | 13 if self.is_undecided => self.switch_setting(),
             _ => {}
         }
 
@@ -177,6 +238,54 @@ impl Week {
     fn change_address(&mut self) {
         self.network = self.networks_so_far;
         self.networks_so_far += 1;
+    }
+
+    /// Users often turn the setting on just after a change, when they have repaired their sites.
+    fn switch_setting(&mut self) {
+        if !self.is_on && self.random.chance(1, 2) {
+            if self.random.chance(1, 2) {
+                self.change_address();
+            } else {
+                self.is_on_detour = !self.is_on_detour;
+            }
+            self.check();
+
+            let address = self.own_address();
+            for site in self.sites.values_mut() {
+                if site.machine == Machine::Home(self.replica) {
+                    site.address = address;
+                }
+            }
+        }
+        self.is_on = !self.is_on;
+    }
+
+    /// The second promise. The user may ask before a check has noticed the current address.
+    fn compare_forecast(&mut self) {
+        if !self.is_on || self.networks_so_far >= VPS_NETWORK - 1 {
+            return;
+        }
+        let expected = self.forecast();
+
+        let was_calm = std::mem::replace(&mut self.is_calm, true);
+        self.followed.clear();
+        self.check_with(ZoneEdits::None);
+        self.is_on_detour = false;
+        self.change_address();
+        self.check_with(ZoneEdits::None);
+        self.is_calm = was_calm;
+
+        assert_eq!(self.followed, expected, "seed {}", self.seed);
+        self.counts.forecasts += usize::from(!expected.is_empty());
+    }
+
+    fn forecast(&self) -> BTreeSet<DomainName> {
+        let mut state = SavedState::default();
+        *state.watch_mut() = self.watch.clone();
+        let listings = (0..ZONES.len()).map(|zone| self.listing(zone)).collect_vec();
+
+        let facts = self.facts(self.own_address());
+        forecast(&state, &ON, &facts, &listings, self.now).into_keys().collect()
     }
 
     fn return_to_earlier_address(&mut self) {
@@ -241,29 +350,81 @@ impl Week {
         self.saved = self.watch.clone();
     }
 
+    /// What the configured record has had within the last 65 minutes, once it has this address.
+    fn recent_change(&self, address: IpAddr) -> Option<(IpAddr, u64)> {
+        if self.listed != address {
+            return Some((self.listed, self.now));
+        }
+        self.last_change.filter(|(_, at)| self.now - at < RETRY_TIME)
+    }
+
+    fn facts(&self, address: IpAddr) -> AddressFacts {
+        match self.recent_change(address) {
+            Some((old, at)) => AddressFacts::replacing(old, address, at),
+            None => AddressFacts::publishing(address),
+        }
+    }
+
     /// Updates the configured record, and passes the result to the rules.
     fn publish(&mut self, address: IpAddr, is_static: bool) -> Vec<IpAddr> {
-        if std::mem::replace(&mut self.listed, address) != address {
-            self.listed_since = Some(self.now);
+        let mut facts = self.facts(address);
+        if is_static {
+            facts.doubts.insert(Family::of(address), AddressDoubt::Static);
         }
 
-        let mut facts = AddressFacts::publishing(address);
-        facts.replacing.extend(self.listed_since.map(|at| (address, at)));
-        if is_static {
-            facts.doubtful = facts.published.iter().copied().map(Family::of).collect();
+        // A start ends with a new stay at its address, or with the return of the earlier address.
+        let has_arrived = !is_static && self.last_detected.replace(address) != Some(address);
+        self.starts.retain(|start| {
+            let is_back =
+                start.unless_back_at.is_some_and(|old| network_of(old) == network_of(address));
+            !(is_back || (has_arrived && start.address == address))
+        });
+
+        if !self.is_on {
+            self.has_started = false;
+        } else if !self.has_started && !is_static {
+            self.has_started = true;
+            let start = self.first_address(address);
+            self.starts.extend(start);
         }
-        note_setting(self.watch.following_mut(), true, [name(ZONES[0])].iter(), self.now);
-        note_addresses(&mut self.watch, &facts, self.now)
+
+        self.last_change = self.recent_change(address);
+        self.listed = address;
+        self.published.insert(address);
+        note_check(&mut self.watch, if self.is_on { &ON } else { &OFF }, &facts, self.now)
+    }
+
+    /// Applies rule 5 as the manual has it. If that frees the sites, the forecast must name them.
+    fn first_address(&mut self, address: IpAddr) -> Option<FirstAddress> {
+        let replaced = self.recent_change(address).map(|(old, _)| old);
+        let real = replaced.filter(|old| network_of(*old).is_some());
+        if real.is_some_and(|old| !self.published.contains(&old)) {
+            return None;
+        }
+
+        let with_address = self.sites.iter().filter(|(_, site)| site.address == address);
+        let hostnames: BTreeSet<_> = with_address.map(|(name, _)| name.clone()).collect();
+        if !self.watch.following().stays.contains_key(&address) {
+            assert!(hostnames.is_subset(&self.forecast()), "seed {}: {replaced:?}", self.seed);
+            self.counts.freed += if replaced.is_some() { hostnames.len() } else { 0 };
+        }
+
+        let unless_back_at = real.filter(|old| network_of(*old) != network_of(address));
+        Some(FirstAddress { address, hostnames, unless_back_at })
     }
 
     fn check(&mut self) {
+        self.check_with(ZoneEdits::Occasional);
+    }
+
+    fn check_with(&mut self, edits: ZoneEdits) {
         let address = self.own_address();
         let targets = self.publish(address, false);
         self.claims.extend((0..ZONES.len()).map(|zone| ((address, zone), u64::MAX)));
 
         let mut finished = Vec::new();
         for zone in 0..ZONES.len() {
-            match self.update_zone(zone, &targets) {
+            match self.update_zone(zone, &targets, edits) {
                 Ok(true) => finished.push(zone),
                 Ok(false) => {}
                 Err(Killed) => {
@@ -290,21 +451,31 @@ impl Week {
         self.sites.get(name).map(as_record).into_iter().collect()
     }
 
+    fn listing(&self, zone: usize) -> ZoneListing {
+        let sites = self.sites.iter().filter(|(_, site)| site.zone == zone);
+        let records = sites.flat_map(|(name, _)| self.records(name)).collect();
+        ZoneListing::new(ACCOUNT, &name(ZONES[zone]), records)
+    }
+
     /// Returns whether all requests have succeeded.
-    fn update_zone(&mut self, zone: usize, targets: &[IpAddr]) -> Result<bool, Killed> {
+    fn update_zone(
+        &mut self,
+        zone: usize,
+        targets: &[IpAddr],
+        edits: ZoneEdits,
+    ) -> Result<bool, Killed> {
         let query = ZoneQuery::new(ACCOUNT, &name(ZONES[zone]));
-        if !targets.iter().any(|target| is_due(&self.watch, &query, *target, self.now)) {
+        if !self.is_on
+            || !targets.iter().any(|target| is_due(&self.watch, &query, *target, self.now))
+        {
             return Ok(true);
         }
         if self.goes_wrong(4) {
             return Ok(false);
         }
 
-        let sites = self.sites.iter().filter(|(_, site)| site.zone == zone);
-        let records = sites.flat_map(|(name, _)| self.records(name)).collect();
-        let listing = ZoneListing::new(ACCOUNT, &query.name, records);
-        let owner = OwnerMark::unnamed();
-        let config = ConfigFacts { is_claimed: &|_| false, is_listed: &|_| false, owner: &owner };
+        let listing = self.listing(zone);
+        let config = ConfigFacts::new(&ON, &SavedState::default());
         let plan = plan_zone(&mut self.watch, &listing, targets, &config, self.now);
         self.saved = self.watch.clone();
 
@@ -317,7 +488,7 @@ impl Week {
                 has_succeeded = false;
                 continue;
             }
-            if self.random.chance(1, 12) {
+            if edits == ZoneEdits::Occasional && self.random.chance(1, 12) {
                 self.move_or_delete(&replacement.key.name);
             }
             self.write(replacement);
@@ -337,9 +508,17 @@ impl Week {
         let seed = self.seed;
         let site = self.sites.get_mut(&replacement.key.name);
         let site = site.unwrap_or_else(|| panic!("seed {seed} restores {replacement:?}"));
+        let counts_as_own = self.starts.iter().any(|start| {
+            start.address == replacement.from && start.hostnames.contains(&replacement.key.name)
+        });
+        if counts_as_own {
+            site.machine = Machine::Home(self.replica);
+        }
         assert_eq!(site.machine, Machine::Home(self.replica), "seed {seed}: {replacement:?}");
+
         site.address = replacement.to;
-        self.writes += 1;
+        self.followed.insert(replacement.key.name.clone());
+        self.counts.writes += 1;
     }
 
     fn look_for_left_behind(&mut self, zone: usize) {
@@ -364,7 +543,7 @@ impl Week {
 
     /// Lets two quiet hours pass, and checks each of the home's sites.
     fn finish(&mut self) {
-        let must_all_follow = self.is_calm;
+        let must_all_follow = self.is_calm && !self.is_undecided;
         self.is_calm = true;
         for _ in 0..3 {
             self.now += RETRY_TIME;
@@ -419,16 +598,25 @@ fn is_written(replacement: &Replacement, existing: &[Record], now: u64) -> bool 
     matches!(decide_record(&facts), RecordDecision::Update(UpdateDecision::Change(_)))
 }
 
+/// The number of the network that has an address. `None` for a placeholder.
+fn network_of(address: IpAddr) -> Option<u8> {
+    match address {
+        IpAddr::V4(address) => address.is_documentation().then(|| address.octets()[3]),
+        IpAddr::V6(address) => (address.segments()[0] == 0x2001).then(|| address.octets()[5]),
+    }
+}
+
 #[test]
-fn only_the_hostnames_of_the_home_change_and_none_of_them_is_forgotten() {
-    let mut writes = 0;
+fn only_the_hostnames_of_the_home_change_and_the_forecast_names_them() {
+    let mut counts = Counts::default();
     for seed in SEEDS {
-        let mut week = Week::start(seed);
+        let mut week = Week::start(seed, &mut counts);
         while week.now < START + WEEK {
             week.step();
         }
         week.finish();
-        writes += week.writes;
     }
-    assert!(writes > 1_000, "only {writes} records have followed");
+
+    let Counts { writes, forecasts, freed } = counts;
+    assert!(writes > 1_000 && forecasts > 100 && freed > 100, "{counts:?}");
 }

@@ -1,16 +1,18 @@
 //! The rules that the random weeks do not vary.
 
-use super::{
-    AddressFacts, ConfigFacts, note_addresses, note_finished, note_refused, note_setting, plan_zone,
-};
+use super::stays::{note_finished, note_refused};
+use super::{AddressFacts, ConfigFacts, is_placeholder, note_check, plan_zone};
+use dynflare_config::following::{FollowEffect, FollowObstacle};
+use dynflare_config::{ConfigArguments, Environment, SecretsToRead, Settings, load_text};
 use dynflare_core::address::Family;
-use dynflare_core::desired::OwnerMark;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordAttributes, RrSetKey};
-use dynflare_core::saved_state::{HostnameWatch, SavedState};
+use dynflare_core::saved_state::{AddressDoubt, HostnameWatch, SavedState};
 use dynflare_round_setup::zone_listing::ZoneListing;
 use std::net::{IpAddr, Ipv4Addr};
+use std::path::Path;
+use std::sync::LazyLock;
 
 pub(super) const ACCOUNT: &str = "cloudflare";
 
@@ -39,23 +41,42 @@ impl AddressFacts {
     pub(super) fn publishing(address: IpAddr) -> Self {
         Self { detected: [address].into(), published: [address].into(), ..Self::default() }
     }
+
+    /// The facts of a check after this address has replaced another one in a record.
+    pub(super) fn replacing(old: IpAddr, address: IpAddr, at: u64) -> Self {
+        let arrivals = [(address, at)].into();
+        Self { arrivals, overwritten: [old].into(), ..Self::publishing(address) }
+    }
 }
 
 fn zone() -> ZoneQuery {
     ZoneQuery::new(ACCOUNT, &name("example.org"))
 }
 
-fn set(watch: &mut HostnameWatch, job: &str, is_on: bool) {
-    note_setting(watch.following_mut(), is_on, [name(job)].iter(), NOW);
+/// The settings of a job that lists this hostname.
+pub(super) fn job(hostname: &str, is_on: bool) -> Settings {
+    let text = format!(
+        "version = 1\n\
+         records = ['cloudflare:{hostname}', 'cloudflare:paused.example.org?paused=true']\n\
+         update_unlisted = {is_on}\n\
+         owner = 'home'\n\
+         allow = ['203.0.113.0/24', '2001:db8::/32']\n\
+         providers.cloudflare.token = 'secret-token'\n"
+    );
+    let file = (Path::new("dynflare.toml"), text.as_str());
+    let loaded =
+        load_text(&Environment::default(), &ConfigArguments::default(), file, SecretsToRead::None);
+    loaded.expect("a valid configuration").0
 }
+
+pub(super) static ON: LazyLock<Settings> = LazyLock::new(|| job("example.org", true));
+pub(super) static OFF: LazyLock<Settings> = LazyLock::new(|| job("example.org", false));
 
 /// A check of a zone with these records. Returns the hostnames that follow.
 fn check(watch: &mut HostnameWatch, facts: &AddressFacts, records: Vec<Record>) -> Vec<String> {
-    let targets = note_addresses(watch, facts, NOW);
+    let targets = note_check(watch, &ON, facts, NOW);
     let listing = ZoneListing::new(ACCOUNT, &zone().name, records);
-    let owner = OwnerMark::of("home").expect("an owner");
-    let is_claimed = |name: &DomainName| name.as_str() == "paused.example.org";
-    let config = ConfigFacts { is_claimed: &is_claimed, is_listed: &|_| false, owner: &owner };
+    let config = ConfigFacts::new(&ON, &SavedState::default());
 
     let plan = plan_zone(watch, &listing, &targets, &config, NOW);
     note_finished(watch.following_mut(), &zone(), &plan.sources);
@@ -69,7 +90,6 @@ fn follows(watch: &mut HostnameWatch, from: IpAddr, facts: &AddressFacts) -> boo
 
 fn started_at(address: IpAddr) -> HostnameWatch {
     let mut watch = HostnameWatch::default();
-    set(&mut watch, "example.org", true);
     assert!(!follows(&mut watch, address, &AddressFacts::publishing(address)));
     watch
 }
@@ -84,6 +104,7 @@ fn a_hostname_follows_with_its_only_record_unless_a_mark_names_another_owner() {
         record("other.example.org", OLD, "dynflare:other"),
         record("other-ipv6.example.org", OLD, ""),
         record("other-ipv6.example.org", ipv6, "dynflare:other"),
+        record("phone.example.org", OLD, "Dynflare: other"),
         record("paused.example.org", OLD, ""),
         record("two.example.org", OLD, ""),
         record("two.example.org", THIRD, ""),
@@ -98,7 +119,7 @@ fn a_hostname_follows_with_its_only_record_unless_a_mark_names_another_owner() {
 fn nothing_follows_to_an_address_that_may_be_one_of_several() {
     let to_new = || AddressFacts::publishing(NEW);
     for facts in [
-        AddressFacts { doubtful: [Family::V4].into(), ..to_new() },
+        AddressFacts { doubts: [(Family::V4, AddressDoubt::Static)].into(), ..to_new() },
         AddressFacts { with_two_lines: [Family::V4].into(), ..to_new() },
         AddressFacts { of_other_jobs: [OLD].into(), ..to_new() },
         AddressFacts { detected: [OLD, NEW].into(), ..to_new() },
@@ -109,8 +130,23 @@ fn nothing_follows_to_an_address_that_may_be_one_of_several() {
 }
 
 #[test]
+fn the_setting_has_no_effect_while_checks_see_two_connections() {
+    let mut watch = started_at(OLD);
+    let doubts = [(Family::V4, AddressDoubt::OneOfSeveral)].into();
+    note_check(&mut watch, &ON, &AddressFacts { doubts, ..AddressFacts::publishing(OLD) }, NOW);
+    let blocked = FollowEffect::Blocked(FollowObstacle::Address(AddressDoubt::OneOfSeveral));
+    assert_eq!(FollowEffect::of_saved_jobs(None, &watch), blocked);
+
+    note_check(&mut watch, &ON, &AddressFacts::publishing(OLD), NOW);
+    assert_eq!(FollowEffect::of_saved_jobs(None, &watch), FollowEffect::Active);
+}
+
+#[test]
 fn a_static_address_neither_takes_hostnames_nor_holds_them_back() {
-    let fixed = AddressFacts { doubtful: [Family::V4].into(), ..AddressFacts::publishing(THIRD) };
+    let fixed = AddressFacts {
+        doubts: [(Family::V4, AddressDoubt::Static)].into(),
+        ..AddressFacts::publishing(THIRD)
+    };
     let mut watch = started_at(OLD);
 
     assert!(!follows(&mut watch, OLD, &fixed));
@@ -121,11 +157,47 @@ fn a_static_address_neither_takes_hostnames_nor_holds_them_back() {
 #[test]
 fn the_first_address_needs_a_list_if_the_first_check_has_replaced_a_value() {
     for (replaced_at, is_following) in [(NOW - 600, false), (NOW, false), (NOW + 600, true)] {
-        let replacing = [(OLD, replaced_at)].into();
         let mut watch = started_at(OLD);
-        follows(&mut watch, OLD, &AddressFacts { replacing, ..AddressFacts::publishing(OLD) });
+        follows(&mut watch, OLD, &AddressFacts::replacing(THIRD, OLD, replaced_at));
 
         assert_eq!(follows(&mut watch, OLD, &AddressFacts::publishing(NEW)), is_following);
+    }
+}
+
+#[test]
+fn placeholders_are_the_usual_addresses_and_those_that_no_home_has() {
+    let is_one =
+        |text: &str| is_placeholder(text.parse().expect("an address"), &ON.general.allow.value);
+    for text in ["1.1.1.1", "8.8.8.8", "192.0.2.1", "198.51.100.4", "0.0.0.0", "10.0.0.1", "100::"]
+    {
+        assert!(is_one(text), "{text}");
+    }
+    for text in ["1.1.1.2", "93.184.215.14", "203.0.113.1", "2001:db8::1"] {
+        assert!(!is_one(text), "{text}");
+    }
+}
+
+#[test]
+fn after_replacing_its_own_address_the_lists_of_both_families_only_apply_if_that_returns() {
+    let [ipv6, next_ipv6] =
+        ["2001:db8:1::1", "2001:db8:2::1"].map(|text| text.parse().expect("IPv6"));
+    let sites = || vec![record("a.example.org", NEW, ""), record("aaaa.example.org", ipv6, "")];
+    let both = |addresses: [IpAddr; 2]| AddressFacts {
+        detected: addresses.into(),
+        published: addresses.into(),
+        ..AddressFacts::default()
+    };
+
+    for (next, expected) in [(THIRD, 2), (OLD, 0)] {
+        let mut watch = HostnameWatch::default();
+        note_check(&mut watch, &OFF, &AddressFacts::publishing(OLD), NOW);
+
+        // The first check with the setting replaces the A record, and creates the AAAA record.
+        let arrivals = [(NEW, NOW), (ipv6, NOW)].into();
+        let first = AddressFacts { arrivals, overwritten: [OLD].into(), ..both([NEW, ipv6]) };
+        assert_eq!(check(&mut watch, &first, sites()).len(), 0);
+
+        assert_eq!(check(&mut watch, &both([next, next_ipv6]), sites()).len(), expected, "{next}");
     }
 }
 
@@ -133,7 +205,7 @@ fn the_first_address_needs_a_list_if_the_first_check_has_replaced_a_value() {
 fn a_zone_that_was_not_listed_does_not_follow_from_that_address() {
     for is_refused in [false, true] {
         let mut watch = started_at(OLD);
-        note_addresses(&mut watch, &AddressFacts::publishing(NEW), NOW);
+        note_check(&mut watch, &ON, &AddressFacts::publishing(NEW), NOW);
         if is_refused {
             note_refused(watch.following_mut(), &zone(), NEW);
         }
@@ -146,13 +218,15 @@ fn a_zone_that_was_not_listed_does_not_follow_from_that_address() {
 
 #[test]
 fn only_the_job_with_the_setting_turns_it_off() {
-    for (job, is_following) in [("example.net", true), ("example.org", false)] {
+    for (hostname, is_following) in [("example.net", true), ("example.org", false)] {
         let mut watch = started_at(OLD);
-        set(&mut watch, job, false);
-        note_addresses(&mut watch, &AddressFacts::publishing(NEW), NOW);
+        note_check(&mut watch, &job(hostname, false), &AddressFacts::publishing(NEW), NOW);
 
-        set(&mut watch, "example.org", true);
-        assert_eq!(follows(&mut watch, OLD, &AddressFacts::publishing(NEW)), is_following, "{job}");
+        assert_eq!(
+            follows(&mut watch, OLD, &AddressFacts::publishing(NEW)),
+            is_following,
+            "{hostname}"
+        );
     }
 }
 
@@ -164,7 +238,7 @@ fn a_job_that_notices_the_same_change_keeps_the_list_of_the_other_one() {
 
     let to_vps = AddressFacts::publishing(NEW);
     check(first.watch_mut(), &to_vps, vec![record("vps.example.org", NEW, "")]);
-    note_addresses(second.watch_mut(), &to_vps, NOW + 1);
+    note_check(second.watch_mut(), &ON, &to_vps, NOW + 1);
     first.merge(&before, &second);
 
     let records = vec![record("home.example.org", NEW, ""), record("vps.example.org", NEW, "")];

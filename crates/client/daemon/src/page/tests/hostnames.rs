@@ -4,6 +4,7 @@ use super::*;
 use dynflare_core::dns_finding::DnsObstacle;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_report::follow_status::FollowStatus;
 use dynflare_report::status::FailureImpact;
 
 fn in_domain(mut record: RecordStatus, name: &str) -> RecordStatus {
@@ -150,6 +151,7 @@ fn a_mere_warning_has_no_button_to_try_again() {
 
 #[test]
 fn one_sentence_says_that_unlisted_hostnames_follow() {
-    let status = DaemonStatus { updates_unlisted: true, ..checked(vec![up_to_date("a")]) };
+    let following = FollowStatus { updates_unlisted: true, ..FollowStatus::default() };
+    let status = DaemonStatus { following, ..checked(vec![up_to_date("a")]) };
     assert_eq!(shown(&status, &[]).matches("Unlisted hostnames at Cloudflare follow").count(), 1);
 }

@@ -1,0 +1,61 @@
+//! Tells the user about the hostnames that a search has found, and how to add them.
+
+use crate::unlisted_names::{self, MAX_OFFERED, UnlistedHostname};
+use crate::words::{join_and, join_some};
+use dynflare_config::Settings;
+use dynflare_messages::hint::Hint;
+use itertools::Itertools as _;
+
+const MAX_SHOWN: usize = 5;
+
+/// A note about one or more unlisted hostnames.
+pub struct UnlistedNote {
+    /// What the user should know.
+    pub message: String,
+    /// How to add the hostnames.
+    pub hint: Hint,
+}
+
+/// The note about hostnames that have this machine's address.
+pub fn current_address_note(names: &[&UnlistedHostname], settings: &Settings) -> UnlistedNote {
+    let (verb, pronoun) = if names.len() == 1 { ("has", "it") } else { ("have", "them") };
+    let message = format!(
+        "{} also {verb} your IP address, but will not be updated when it changes",
+        subject(names)
+    );
+
+    let condition = format!("unless another client updates {pronoun}");
+    UnlistedNote { message, hint: adding_hint(&condition, names, settings) }
+}
+
+/// The note about hostnames that have an address which the listed ones had before.
+pub fn previous_address_note(names: &[&UnlistedHostname], settings: &Settings) -> UnlistedNote {
+    let (verb, pronoun) = if names.len() == 1 { ("points", "it") } else { ("point", "they") };
+    let message = format!(
+        "{} still {verb} to {}, as your hostnames did before, and will not be updated",
+        subject(names),
+        join_some(&names.iter().flat_map(|name| &name.previous).unique().collect_vec())
+    );
+
+    let condition = format!("if {pronoun} should point to this machine");
+    UnlistedNote { message, hint: adding_hint(&condition, names, settings) }
+}
+
+fn subject(names: &[&UnlistedHostname]) -> String {
+    let shown = names.iter().take(MAX_SHOWN).map(|one| one.name.to_string()).collect();
+    join_with_rest(shown, names.len())
+}
+
+/// The first of `count` hostnames, and the number of the others.
+pub fn join_with_rest(mut shown: Vec<String>, count: usize) -> String {
+    if count > shown.len() {
+        shown.push(format!("{} more", count - shown.len()));
+    }
+    join_and(&shown)
+}
+
+fn adding_hint(condition: &str, names: &[&UnlistedHostname], settings: &Settings) -> Hint {
+    let entries = names.iter().take(MAX_OFFERED).map(|name| name.entry()).collect_vec();
+    let list = unlisted_names::record_list(settings);
+    unlisted_names::adding_hint(condition, &entries, names.len(), &list, Some(settings))
+}

@@ -1,0 +1,239 @@
+//! A *stay* is one period in which this machine has an address. It remembers which hostnames must
+//! not follow when the machine leaves that address. All changes of a stay are in this file, in the
+//! order in which they happen.
+//!
+//! In this example, the home has the address X, and `cloud` is one of its sites. The user's VPS has
+//! the address Y, and `shop` runs there. A VPN sends the home's traffic through the VPS for a while:
+//!
+//! | event | saved for X | saved for Y | `cloud` | `shop` |
+//! |---|---|---|---|---|
+//! | The setting is turned on: [`begin`]. | first stay, needs no list | | X | Y |
+//! | The address changes to Y: [`begin`]. | ended | new stay | X | Y |
+//! | The zone is listed: [`save_list`]. | ended | list: `shop` | X | Y |
+//! | The hostnames with X follow: [`note_finished`]. | ended, zone closed | list: `shop` | Y | Y |
+//! | The address returns to X: [`forget_expired`], [`begin`]. | new stay | ended, list: `shop` | Y | Y |
+//! | The zone is listed: [`save_list`]. | empty list | ended, list: `shop` | Y | Y |
+//! | The hostnames with Y follow, unless they are in its list. | empty list | ended, zone closed | X | Y |
+//! | 65 minutes pass: [`forget_expired`]. | empty list | | X | Y |
+//!
+//! In the fourth row, both hostnames have Y, and only the list tells them apart. The first stay has
+//! no earlier moment at which such a list would be right, so all hostnames with its address count
+//! as the home's. [`note_overwritten`] has the exceptions.
+
+use crate::rules::is_same_family;
+use dynflare_core::address::{Family, Prefix};
+use dynflare_core::known_zones::ZoneQuery;
+use dynflare_core::name::DomainName;
+use dynflare_core::saved_state::{
+    AddressStay, FollowState, FoundZones, HostnameWatch, ZoneProgress,
+};
+use itertools::Itertools as _;
+use std::collections::BTreeSet;
+use std::collections::btree_map::Entry;
+use std::net::IpAddr;
+
+const DAY: u64 = 24 * 60 * 60;
+
+/// For how many seconds after a change a zone is tried again. Then its hostnames are reported.
+const RETRY_TIME: u64 = HostnameWatch::WAIT;
+
+/// After how many seconds without a check a job no longer counts as having the setting.
+const JOB_LIFETIME: u64 = 9 * DAY;
+
+/// How many seconds after the first check another one still counts as part of the same start. The
+/// daemon can check IPv4 and IPv6 separately, and a slow provider reports its part later.
+const START_TIME: u64 = 60;
+
+/// Notes whether the job with these hostnames has the setting. Several jobs can share the state,
+/// and one without the setting must not turn it off for the others.
+pub(super) fn note_setting<'a>(
+    following: &mut FollowState,
+    is_on: bool,
+    hostnames: impl Iterator<Item = &'a DomainName>,
+    now: u64,
+) {
+    if !is_on && !following.is_on() {
+        return;
+    }
+
+    let mut hostnames = hostnames.peekable();
+    let first = hostnames.peek().copied();
+    let known = hostnames.filter(|name| following.jobs.contains_key(*name)).collect_vec();
+    if !is_on {
+        following.jobs.retain(|name, _| !known.contains(&name));
+    } else if let Some(name) = known.first().copied().or(first) {
+        // A check without news must not write the state, so the time changes once a day.
+        following.jobs.insert(name.clone(), now - now % DAY);
+        following.was_on = true;
+    }
+    following.jobs.retain(|_, day| day.abs_diff(now) < JOB_LIFETIME);
+
+    // The current stays keep their lists, in case the user turns the setting on again in a detour.
+    if !following.is_on() {
+        following.families.clear();
+        following.stays.retain(|_, stay| !stay.has_ended);
+    }
+}
+
+/// Notes that this machine has an address. That ends the other stays of its family, and begins a
+/// new one unless the address has one.
+pub(super) fn begin(watch: &mut HostnameWatch, address: IpAddr, now: u64) {
+    let following = watch.following_mut();
+    let is_on = following.is_on();
+    let is_other = |other: &IpAddr| *other != address && is_same_family(*other, address);
+
+    // Within one IPv6 network, the new address may be that of another machine (rule 7).
+    let mut others = following.stays.keys().filter(|other| is_other(other));
+    let may_be_other_machine = others.any(|other| is_same_network(*other, address));
+    if may_be_other_machine || !is_on {
+        following.stays.retain(|other, _| !is_other(other));
+    }
+    for (_, stay) in following.stays.iter_mut().filter(|(other, _)| is_other(other)) {
+        stay.has_ended = true;
+    }
+    if !is_on {
+        return;
+    }
+
+    let is_first = following.families.insert(Family::of(address));
+    if let Entry::Vacant(entry) = following.stays.entry(address) {
+        entry.insert(AddressStay { since: now, is_first, ..AddressStay::default() });
+        watch.ignore_lists_until(address, None);
+    }
+}
+
+/// Decides whether the first address needs lists after all, because it has overwritten other
+/// addresses in the configured records when its stay began (rule 5):
+///
+/// * If it has only created records or replaced placeholders, nothing suggests a detour.
+/// * If it has replaced this machine's own address, the user has probably turned the setting on
+///   because a change has just broken the sites, and has corrected them by hand. The lists are
+///   saved, but only apply once [the old address returns](note_returns).
+/// * Any other address may be the home's, which a first start through a VPS has replaced.
+pub(super) fn note_overwritten(
+    watch: &mut HostnameWatch,
+    address: IpAddr,
+    arrival: u64,
+    overwritten: &BTreeSet<IpAddr>,
+) {
+    let mut returning = watch.ignores_lists_until(address).cloned();
+    let Some(stay) = watch.following_mut().stays.get_mut(&address) else { return };
+    if overwritten.is_empty() || arrival > stay.since.saturating_add(START_TIME) {
+        return;
+    }
+    if std::mem::take(&mut stay.is_first) {
+        returning = Some(BTreeSet::new());
+    }
+    let Some(mut returning) = returning else { return };
+
+    let current = watch.current_addresses();
+    let is_own = |old: &IpAddr| current.contains(old) || watch.replaced_at(*old).is_some();
+    let are_all_own = overwritten.iter().all(is_own);
+
+    // The machine cannot return to a network that it has not left.
+    let has_left = |old: &&IpAddr| !current.iter().any(|own| is_same_network(**old, *own));
+    returning.extend(overwritten.iter().filter(has_left));
+    watch.ignore_lists_until(address, are_all_own.then_some(returning));
+}
+
+/// Lets the lists of a first address apply if the machine is back at an address that it has
+/// replaced. It was a detour then.
+pub(super) fn note_returns(watch: &mut HostnameWatch, detected: &BTreeSet<IpAddr>) {
+    let is_back = |old: &IpAddr| detected.iter().any(|address| is_same_network(*old, *address));
+
+    for address in watch.following().stays.keys().copied().collect_vec() {
+        if watch.ignores_lists_until(address).is_some_and(|old| old.iter().any(is_back)) {
+            watch.ignore_lists_until(address, None);
+        }
+    }
+}
+
+/// Notes the further zones that a job has found for a new address.
+pub(crate) fn note_search(
+    following: &mut FollowState,
+    job: &ZoneQuery,
+    target: IpAddr,
+    zones: BTreeSet<DomainName>,
+) {
+    if let Some(stay) = following.stays.get_mut(&target) {
+        stay.searches.insert(job.clone(), FoundZones { zones });
+    }
+}
+
+/// Saves which hostnames of a zone already have a new address (rule 4). A later listing would also
+/// show those that have followed, so only the first one counts.
+pub(super) fn save_list<'a>(
+    following: &mut FollowState,
+    zone: &ZoneQuery,
+    address: IpAddr,
+    hostnames: impl Iterator<Item = &'a DomainName>,
+) {
+    let Some(stay) = following.stays.get_mut(&address) else { return };
+    stay.zones.entry(zone.clone()).or_insert_with(|| ZoneProgress {
+        earlier_hostnames: hostnames.cloned().collect(),
+        is_closed: false,
+    });
+}
+
+/// Notes that a zone has followed from these addresses, or that trying again would not help.
+pub(crate) fn note_finished(following: &mut FollowState, zone: &ZoneQuery, sources: &[IpAddr]) {
+    for address in sources {
+        // The machine may have the address again by now.
+        if let Some(stay) = following.stays.get_mut(address).filter(|stay| stay.has_ended) {
+            close(stay, zone);
+        }
+    }
+}
+
+/// Notes that the provider refuses to list a zone. Nothing follows there until the next address.
+pub(crate) fn note_refused(following: &mut FollowState, zone: &ZoneQuery, target: IpAddr) {
+    for (address, stay) in &mut following.stays {
+        if is_same_family(*address, target) {
+            close(stay, zone);
+        }
+    }
+}
+
+fn close(stay: &mut AddressStay, zone: &ZoneQuery) {
+    stay.zones.insert(zone.clone(), ZoneProgress { is_closed: true, ..ZoneProgress::default() });
+}
+
+/// Keeps the stays that continue, and those that hostnames may still follow from (rule 6).
+pub(super) fn forget_expired(watch: &mut HostnameWatch, now: u64) {
+    let current = watch.current_addresses();
+    let mut stays = std::mem::take(&mut watch.following_mut().stays);
+
+    stays.retain(|address, stay| {
+        let continues = current.contains(address) && !stay.has_ended;
+        continues || is_just_replaced(watch, *address, now)
+    });
+    watch.following_mut().stays = stays;
+}
+
+/// The stay of an address, if it is so new that zones are still listed because of it.
+pub(crate) fn new_stay(watch: &HostnameWatch, target: IpAddr, now: u64) -> Option<&AddressStay> {
+    let stay = watch.following().stays.get(&target)?;
+    let is_new = !stay.is_first && stay.since.abs_diff(now) < RETRY_TIME;
+    (is_new && !stay.has_ended && watch.is_only_current(target)).then_some(stay)
+}
+
+/// The addresses from which hostnames may follow to this one.
+pub(crate) fn sources(
+    watch: &HostnameWatch,
+    target: IpAddr,
+    now: u64,
+) -> impl Iterator<Item = IpAddr> {
+    let ended = watch.following().stays.iter().filter(|(_, stay)| stay.has_ended);
+    let ended = ended.map(|(address, _)| *address);
+    ended.filter(move |from| is_same_family(*from, target) && is_just_replaced(watch, *from, now))
+}
+
+fn is_just_replaced(watch: &HostnameWatch, address: IpAddr, now: u64) -> bool {
+    watch.replaced_at(address).is_some_and(|at| at.abs_diff(now) < RETRY_TIME)
+}
+
+/// Whether both addresses belong to one connection: the same IPv4 address, or the same /64.
+fn is_same_network(one: IpAddr, other: IpAddr) -> bool {
+    let length = if one.is_ipv6() { 64 } else { 32 };
+    Prefix::covering(one, length).is_ok_and(|network| network.contains(other))
+}

@@ -1,0 +1,119 @@
+//! The first check with `update_unlisted`, which cannot know what happened before.
+
+use super::{Home, NEW, OLD, SETTINGS, THIRD, VPS, say};
+use crate::support::daemon::{Daemon, Start};
+use crate::support::state::move_times;
+use dynflare_testkit::cloudflare::FakeRecord;
+use dynflare_testkit::harness::wait_for;
+use serde_json::{Value, json};
+use std::fs;
+
+const WITHOUT_SETTING: &str = "records = ['cloudflare:example.org:A:home']";
+
+#[dynflare_testkit::test]
+async fn the_sites_of_a_newcomer_follow_although_the_listed_record_had_a_placeholder() {
+    for placeholder in ["1.1.1.1", "192.168.1.1"] {
+        let home = Home::with(&["cloud.example.org", "shop.example.net"]).await;
+        home.set("home.example.org", placeholder);
+        home.add(FakeRecord::new("A", "redirect.example.org", placeholder));
+        let config = home.lab.config(SETTINGS);
+
+        home.update(&config, OLD).await.warns("");
+        home.update(&config, NEW).await;
+        let hostnames = ["cloud.example.org", "shop.example.net", "redirect.example.org"];
+        assert_eq!(home.addresses(hostnames), [NEW, NEW, placeholder]);
+    }
+}
+
+#[dynflare_testkit::test]
+async fn sites_that_were_repaired_after_a_change_follow_unless_the_old_address_returns() {
+    for (next, expected) in [(THIRD, THIRD), (OLD, NEW)] {
+        let home = Home::with(&["cloud.example.org"]).await;
+        for address in [OLD, NEW] {
+            home.update(&home.lab.config(WITHOUT_SETTING), address).await;
+        }
+        home.set("cloud.example.org", NEW);
+
+        let config = home.lab.config(SETTINGS);
+        home.update(&config, NEW).await;
+        assert!(!home.report(&config, "status").await.contains("except"));
+        home.update(&config, next).await;
+        assert_eq!(home.addresses(["cloud.example.org"]), [expected]);
+    }
+}
+
+#[dynflare_testkit::test]
+async fn a_first_start_through_a_vps_does_not_take_its_sites_and_the_reports_say_so() {
+    for next in [OLD, NEW] {
+        let home = Home::with(&[]).await;
+        for hostname in ["paused.example.org", "shop.example.org"] {
+            home.add(FakeRecord::new("A", hostname, VPS));
+        }
+        let paused = SETTINGS.replace("']", "', 'cloudflare:example.org:A:paused?paused=true']");
+        let config = home.lab.config(&paused);
+
+        home.update(&config, VPS).await.warns("");
+        for command in ["status", "plan"] {
+            let shown = home.report(&config, command).await;
+            let exception = "too, except shop.example.org, and domains added since the last change";
+            assert!(shown.contains(exception), "{shown}");
+        }
+
+        home.add(FakeRecord::new("A", "later.example.org", VPS));
+        home.update(&config, next).await;
+        assert_eq!(home.addresses(["shop.example.org", "later.example.org"]), [VPS, next]);
+        assert!(!home.report(&config, "status").await.contains("except"));
+    }
+}
+
+#[dynflare_testkit::test]
+async fn a_run_without_a_state_names_the_hostnames_that_it_leaves_behind() {
+    const NOTE: &str = "cloud.example.org still points to 203.0.113.7, as your hostnames did";
+
+    for (settings, has_note) in [(SETTINGS, true), (WITHOUT_SETTING, false)] {
+        let home = Home::with(&["cloud.example.org"]).await;
+        home.add(FakeRecord::new("A", "phone.example.org", OLD).comment("Dynflare:other"));
+        let config = home.lab.config(settings);
+
+        let note = home.update(&config, NEW).await.stderr;
+        assert!(if has_note { note.contains(NOTE) } else { note.is_empty() }, "{note}");
+        assert_eq!(home.addresses(["cloud.example.org"]), [OLD]);
+
+        fs::remove_dir_all(home.state()).expect("a state directory");
+        home.update(&config, NEW).await.warns("");
+    }
+
+    let home = Home::with(&["cloud.example.org"]).await;
+    say(&home.lab, NEW);
+    let config = home.lab.config(SETTINGS);
+    let daemon = Daemon::start_in(home.lab, &Start { config: &config, ..Start::default() });
+    wait_for(async || daemon.process.log(), |log| log.contains(NOTE)).await;
+}
+
+/// Version 0.12.0 has written this file. It has reported a hostname after an earlier change, and
+/// the machine has just begun a detour through the VPS, on which `shop.example.net` runs.
+#[dynflare_testkit::test]
+async fn the_state_of_the_previous_version_is_read_whole_and_its_lists_keep_their_effect() {
+    const SAVED: &str = include_str!("../../state/released/following-0.12.json");
+    let home = Home::with(&[]).await;
+    for hostname in ["home.example.org", "nas.example.org", "shop.example.net"] {
+        home.set(hostname, VPS);
+    }
+    fs::create_dir(home.state()).expect("a new folder");
+    fs::write(home.state().join("memory.json"), SAVED).expect("a new file");
+
+    let mut read = json!(dynflare::state_file::StateFile::open(&home.state()).saved_state);
+    read["version"] = json!(1);
+    let saved: Value = serde_json::from_str(SAVED).expect("JSON");
+    assert_eq!(read, saved);
+
+    let since = saved["watch"]["following"]["stays"][VPS]["since"].as_i64().expect("a time");
+    move_times(&home.state(), i64::try_from(dynflare_engine::now()).expect("a time") - since);
+    let config = home.lab.config(SETTINGS);
+    home.update(&config, VPS).await.says("").warns("");
+    assert_eq!(home.lab.cloudflare.writes(), []);
+    assert!(home.report(&config, "status").await.contains("except shop.example.net, and"));
+
+    home.update(&config, THIRD).await;
+    assert_eq!(home.addresses(["nas.example.org", "shop.example.net"]), [THIRD, VPS]);
+}
