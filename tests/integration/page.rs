@@ -16,3 +16,5 @@ mod removed_hostnames;
 mod setup;
 #[cfg(unix)]
 mod tasks;
+#[cfg(unix)]
+mod unlisted;

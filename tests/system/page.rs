@@ -21,4 +21,6 @@ mod slow_check;
 pub(crate) mod tasks;
 mod timeline;
 #[cfg(unix)]
+mod unlisted;
+#[cfg(unix)]
 pub(crate) mod visitor;

@@ -58,6 +58,8 @@ pub(crate) enum FileEdit {
     AddNotification { name: String, kind: String, table: String },
     /// Removes the notification target with this name.
     RemoveNotification(String),
+    /// Sets `update_unlisted`.
+    SetUpdateUnlisted(bool),
 }
 
 /// The other adapter that can share the token of an account. The token of another server is not
@@ -124,6 +126,7 @@ impl FileEdit {
             Self::RemoveNotification(name) => {
                 remove_table(draft, "notify", name, &notification_secret_keys());
             }
+            Self::SetUpdateUnlisted(is_on) => draft.file.set(&["update_unlisted"], *is_on),
         }
         Ok(())
     }
@@ -143,7 +146,8 @@ impl FileEdit {
             | Self::RemoveRecords(_)
             | Self::AddSiblingAccount { .. }
             | Self::RemoveAccount(_)
-            | Self::RemoveNotification(_) => Ok(()),
+            | Self::RemoveNotification(_)
+            | Self::SetUpdateUnlisted(_) => Ok(()),
             Self::SetAccount { values, .. } => {
                 values.iter().try_for_each(|(key, value)| check_value(key, value))
             }

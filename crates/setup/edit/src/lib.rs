@@ -25,6 +25,7 @@ mod dropped_families;
 pub mod entries;
 mod entry_parts;
 pub mod file_edit;
+pub mod follow_setting;
 mod forgetting;
 mod further_zones;
 pub mod later_checks;

@@ -13,6 +13,7 @@ mod address_fields;
 mod checks;
 mod confirmations;
 mod findings;
+mod follow_setting;
 pub mod form;
 pub mod layout;
 mod login;
@@ -72,6 +73,9 @@ pub struct BrowserTasks {
     has_chosen_address: AtomicBool,
     /// Whether the names come from a variable or from arguments.
     has_fixed_names: AtomicBool,
+    /// Whether a form can change `update_unlisted`.
+    can_switch_following: AtomicBool,
+    environment: Environment,
     /// Only one request at a time changes the configuration.
     pages: Arc<tokio::sync::Mutex<TaskPages>>,
     /// Runs the tasks. They can take minutes, so the status pages have another one.
@@ -108,6 +112,8 @@ impl BrowserTasks {
             login,
             has_chosen_address: false.into(),
             has_fixed_names: false.into(),
+            can_switch_following: false.into(),
+            environment: environment.clone(),
             pages,
             thread: PageThread::default(),
             confirmations,
@@ -221,6 +227,8 @@ impl PageTasks for BrowserTasks {
         self.has_chosen_address.store(settings.has_full_page_address(), Ordering::Relaxed);
         let is_fixed = matches!(settings.records_origin, Origin::Variable(_) | Origin::Argument(_));
         self.has_fixed_names.store(is_fixed, Ordering::Relaxed);
+        let can_switch = dynflare_edit::follow_setting::can_save(settings, &self.environment);
+        self.can_switch_following.store(can_switch, Ordering::Relaxed);
     }
 
     fn is_busy(&self) -> bool {
@@ -264,6 +272,7 @@ impl PageTasks for BrowserTasks {
         let mut page = FormPage::new(request, PageViewer::Owner, token);
         page.frame.confirmation = self.confirmations.take(&page.form);
         page.frame.has_fixed_names = self.has_fixed_names.load(Ordering::Relaxed);
+        page.frame.can_switch_following = self.can_switch_following.load(Ordering::Relaxed);
         page.sender = Some(self.login.sender(request));
         page.status = Some(data.clone());
         self.route_with_session(request, page)

@@ -6,7 +6,10 @@ use crate::confirmations::PendingConfirmations;
 use crate::layout::{self, FormPage, choice};
 use crate::page_task::{PageQuestion, PageTask};
 use crate::second_click::AnsweredForm;
-use crate::{PageLog, accounts, add, findings, name, notifications, reach, sessions, zone_fields};
+use crate::{
+    PageLog, accounts, add, findings, follow_setting, name, notifications, reach, sessions,
+    zone_fields,
+};
 use dynflare_config::{ConfigArguments, Environment};
 use dynflare_daemon::page::{PageRoute, hidden, prose};
 use dynflare_daemon::trigger::{Trigger, TriggerSender};
@@ -26,7 +29,7 @@ use maud::{Markup, html};
 use std::time::Instant;
 
 /// The pages of the tasks.
-pub(super) const ROUTES: [PageRoute; 7] = [
+pub(super) const ROUTES: [PageRoute; 8] = [
     PageRoute::Accounts,
     PageRoute::Add,
     PageRoute::Confirm,
@@ -34,6 +37,7 @@ pub(super) const ROUTES: [PageRoute; 7] = [
     PageRoute::Name,
     PageRoute::Notifications,
     PageRoute::Reach,
+    PageRoute::Unlisted,
 ];
 
 const NOT_CHANGED: &str = "The configuration was not changed";
@@ -146,6 +150,10 @@ impl TaskPages {
             PageRoute::Add => return self.add_names(&draft, page).await,
             PageRoute::Confirm => return self.confirm(page).await,
             PageRoute::Reach => return reach::answer(&draft, page).await,
+            PageRoute::Unlisted if page.is_submitted => {
+                return self.review(follow_setting::change(draft, page)?, page).await;
+            }
+            PageRoute::Unlisted => return follow_setting::render(&draft, page).await,
             PageRoute::Name if page.is_submitted && page.form.has("dismiss") => {
                 return self.review(name::dismiss_note(draft, page)?, page).await;
             }
@@ -322,6 +330,7 @@ impl TaskPages {
         let edit = &task.edit;
         let lock = transaction::lock(&edit.draft).await?;
         let checks = DaemonChecks::new(page);
+        let setup_link = follow_setting::link_after_setup(edit, page);
         let context =
             TaskContext { lock, interrupt: self.interrupt.clone(), after_saving: &|_| None };
         let result = transaction::run(edit, planned, context).await?;
@@ -354,6 +363,7 @@ impl TaskPages {
             @for note in result.notes.into_iter().chain(emptied) {
                 (page.frame.optional_advice(&note))
             }
+            (setup_link)
         };
         let headline = if has_changes { &task.confirmation } else { NOT_CHANGED };
         Ok(self.confirmations.redirect(&task.return_address, headline, &details))

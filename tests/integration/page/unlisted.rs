@@ -1,0 +1,85 @@
+//! Turning `update_unlisted` on and off in the web UI.
+
+use crate::support::configured_user::{ADDRESS, ConfiguredUser, HOME, ORG_TOKEN};
+use crate::support::web_ui::{PASSWORD, log_in, start_web_ui, start_with_password};
+use dynflare_testkit::cloudflare::FakeRecord;
+use dynflare_testkit::harness::wait_for;
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+
+const LINK: &str = "href=\"unlisted\"";
+
+#[dynflare_testkit::test]
+async fn the_setting_is_turned_on_and_off_after_a_forecast_and_changes_no_record() {
+    let home = ConfiguredUser::new().await;
+    home.lab.cloudflare.add_record("example.org", FakeRecord::new("A", "nas.example.org", ADDRESS));
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    log_in(&mut visitor).await;
+    let load = async || visitor.send("GET", "/", "", "").await;
+    let page = wait_for(load, |page| page.body.contains("Last check")).await;
+    page.shows(&["Unlisted hostnames at Cloudflare do not follow", LINK]);
+    let before = home.everything();
+
+    let question = visitor.get("/unlisted").await;
+    question.shows(&[
+        "<ul id=\"following\"><li>nas.example.org points to",
+        "<ul id=\"staying\"><li>www.example.org points to",
+        "stays at one Internet connection",
+    ]);
+    visitor.submit(&question, "/unlisted", "turn=maybe").await.shows(&["was not changed"]);
+    assert_eq!(home.everything(), before);
+
+    for (value, line, saved) in
+        [("on", "follow your IP address, too", true), ("off", "do not follow", false)]
+    {
+        let result = visitor.submit(&question, "/unlisted", &format!("turn={value}")).await;
+        result.shows(&[&format!("Unlisted hostnames at Cloudflare {line}"), LINK]);
+        assert!(home.read("dynflare.toml").contains(&format!("update_unlisted = {saved}\n")));
+    }
+    assert_eq!(home.lab.cloudflare.writes().len(), before.1);
+    assert!(home.run(&["history"]).await.stdout.contains("turned `update_unlisted` on"));
+}
+
+#[dynflare_testkit::test]
+async fn where_the_setting_cannot_be_saved_the_line_says_what_to_set() {
+    let cases: [(&[(&str, &str)], &str); 3] = [
+        (&[("RECORDS", HOME)], "DYNFLARE_UPDATE_UNLISTED=true"),
+        (&[("DYNFLARE_UPDATE_UNLISTED", "true")], "DYNFLARE_UPDATE_UNLISTED=false"),
+        (&[], "update_unlisted = true"),
+    ];
+    for (variables, setting) in cases {
+        let home = ConfiguredUser::new().await;
+        if variables.is_empty() {
+            let read_only = fs::Permissions::from_mode(0o444);
+            fs::set_permissions(home.path("dynflare.toml"), read_only).expect("a file");
+        }
+        let variables = [variables, &[("DYNFLARE_PAGE_PASSWORD", PASSWORD)]].concat();
+        let (_daemon, mut visitor) = start_web_ui(home.words(&["run"]), &variables).await;
+        log_in(&mut visitor).await;
+
+        let load = async || visitor.send("GET", "/", "", "").await;
+        let page = wait_for(load, |page| page.body.contains("Last check")).await;
+        let setting = format!("<code>{setting}</code>");
+        page.shows(&[&setting]);
+        assert!(!page.body.contains(LINK), "{setting}");
+        visitor.get("/unlisted").await.shows(&["cannot save this setting", &setting]);
+
+        let before = home.everything();
+        for answer in ["turn=on", "turn=off"] {
+            visitor.submit(&page, "/unlisted", answer).await.shows(&["was not changed"]);
+        }
+        assert_eq!(home.everything(), before);
+    }
+}
+
+/// A container with `RECORDS` needs such a file for settings that have no variable.
+#[dynflare_testkit::test]
+async fn a_file_without_hostnames_is_no_reason_to_remove_the_variable() {
+    let home = ConfiguredUser::new().await;
+    home.edit("  \"home.example.org\", # my router\n", "");
+    let variables = [("RECORDS", HOME), ("CLOUDFLARE_API_TOKEN", ORG_TOKEN)];
+    let _daemon = home.start_daemon(&variables).await;
+
+    let status = home.run(&["status"]).await.text();
+    assert!(status.contains(HOME) && !status.contains("RECORDS"), "{status}");
+}
