@@ -17,9 +17,9 @@ mod history;
 mod icon;
 mod impact;
 mod incidents;
-mod left_behind;
 mod other_addresses;
 mod outage;
+mod outdated_hostnames;
 mod overview;
 mod problems;
 mod recent_events;
@@ -92,7 +92,7 @@ pub fn status_page(page: PageContent<'_>) -> PageBody {
         @if state != OverallStatus::Starting {
             (timeline::render_timeline(page))
             (records::render_names(page))
-            (left_behind::render_left_behind(page))
+            (outdated_hostnames::render_left_behind(page))
             (other_addresses::render_other_addresses(page))
         }
     };

@@ -19,7 +19,7 @@ pub mod text;
 
 use crate::address_notes::advice::{DeletionMethod, RemovedRecords};
 use crate::event::ExistingValues;
-use crate::unlisted_names::is_from_configuration_tab;
+use crate::hostname_search::is_from_configuration_tab;
 use crate::words;
 use dynflare_config::following::SavedFollowers;
 use dynflare_config::{Origin, RecordSettings, Settings};

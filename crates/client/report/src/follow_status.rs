@@ -1,6 +1,6 @@
 //! The sentence about `update_unlisted` that `status`, `plan`, `doctor` and the web UI share.
 
-use crate::unlisted_names::record_list;
+use crate::hostname_search::record_list;
 use crate::words::join_some;
 use dynflare_config::following::{self, FollowEffect, FollowObstacle};
 use dynflare_config::{ClaimedNames, Origin, Settings};

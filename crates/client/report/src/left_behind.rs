@@ -3,7 +3,7 @@
 
 mod note;
 
-use crate::unlisted_names;
+use crate::hostname_search;
 use dynflare_config::following::FollowEffect;
 use dynflare_config::{ClaimedNames, Settings};
 use dynflare_core::known_zones::ZoneQuery;
@@ -34,7 +34,7 @@ pub fn find(state: &SavedState, settings: Option<&Settings>) -> Option<LeftBehin
     for (zone, found) in &mut findings {
         found.hostnames.retain(|hostname| !claimed.contains(&zone.account, &hostname.name));
         if let Some(settings) = settings {
-            found.list = unlisted_names::record_list(settings);
+            found.list = hostname_search::record_list(settings);
         }
     }
     LeftBehindNote::new(&findings, settings, FollowEffect::of_saved_jobs(settings, watch))

@@ -22,6 +22,7 @@ pub mod follow_status;
 pub mod forwarded_https;
 pub mod history;
 pub mod history_event;
+pub mod hostname_search;
 pub mod human;
 pub mod impact;
 pub mod journal;
@@ -35,7 +36,6 @@ pub mod round_text;
 pub mod status;
 pub mod style;
 pub mod time_format;
-pub mod unlisted_names;
 pub mod warning;
 pub mod words;
 

@@ -1,10 +1,10 @@
 //! Looks after the unlisted hostnames in the daemon. All requests are sent in the background, so no
 //! update of a configured record waits for them.
 
+use crate::address_facts::{self, desired_address, is_default_route};
+use crate::due_listings::{DueListings, DueZones};
 use crate::first_run::FirstChanges;
 use crate::follow::{FollowNews, FollowUp};
-use crate::left_behind::{DueListings, DueZones};
-use crate::own_addresses::{self, desired_address, is_default_route};
 use crate::zones::UnlistedContext;
 use dynflare_config::Settings;
 use dynflare_core::address::Family;
@@ -12,7 +12,7 @@ use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundOutcome;
 use dynflare_engine::state::StateHandle;
-use dynflare_report::unlisted_names::notes::UnlistedNote;
+use dynflare_report::hostname_search::notes::UnlistedNote;
 use dynflare_round_setup::RoundSetup;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -136,7 +136,7 @@ impl UnlistedWorker {
 
         self.first_changes.note(context, events);
         let targets =
-            own_addresses::note_results(detections, events, settings, &mut state.lock(), now);
+            address_facts::note_results(detections, events, settings, &mut state.lock(), now);
         self.is_online |= targets.is_some();
         self.targets.extend(targets.into_iter().flatten());
     }

@@ -3,15 +3,15 @@
 //! machine's, so no hostname follows, and none is reported later. A user who relies on
 //! `update_unlisted` would not notice that, so this module names the hostnames at once.
 
-use crate::own_addresses::{addresses, desired_address};
+use crate::address_facts::{addresses, desired_address};
 use crate::rules::is_placeholder;
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
 use dynflare_config::ClaimedNames;
 use dynflare_core::address::Family;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_engine::event::RecordEvent;
-use dynflare_report::unlisted_names::notes::{UnlistedNote, previous_address_note};
-use dynflare_report::unlisted_names::{self, SearchedAddresses};
+use dynflare_report::hostname_search::notes::{UnlistedNote, previous_address_note};
+use dynflare_report::hostname_search::{self, SearchedAddresses};
 use dynflare_round_setup::time_limit;
 use dynflare_round_setup::zone_listing::ListableZone;
 use futures_util::{StreamExt as _, stream};
@@ -98,7 +98,7 @@ impl FirstChanges {
         let claimed = ClaimedNames::new(Some(settings), &state.lock());
         let Self { current, replaced, .. } = self;
         let searched = SearchedAddresses { current, previous: replaced, includes_marked: true };
-        let found = unlisted_names::find(&listings, searched, &claimed, settings).collect_vec();
+        let found = hostname_search::find(&listings, searched, &claimed, settings).collect_vec();
 
         let outdated = found.iter().filter(|one| !one.previous.is_empty()).collect_vec();
         (!outdated.is_empty()).then(|| previous_address_note(&outdated, settings))

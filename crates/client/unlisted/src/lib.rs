@@ -3,31 +3,31 @@
 //!
 //! This crate runs after a round, and changes nothing about that round:
 //!
-//! 1. `own_addresses` saves which addresses this machine has published, and when others have
+//! 1. `address_facts` saves which addresses this machine has published, and when others have
 //!    replaced them.
 //! 2. With `update_unlisted`, [`follow`] gives the new address to the records with the old one.
 //!    `rules` decides which ones, without any input or output.
-//! 3. After 65 minutes, `left_behind` reports the hostnames that still have the old address.
+//! 3. After 65 minutes, `due_listings` reports the hostnames that still have the old address.
 //!
 //! Without a saved state, neither is possible, and `first_run` names such hostnames at once.
 //!
 //! The last two steps list the zones of the configured records (`zones`), and the
-//! [further ones](further_zones) of their accounts. The daemon uses [`UnlistedWorker`], and an update
+//! [further ones](zone_search) of their accounts. The daemon uses [`UnlistedWorker`], and an update
 //! from cron calls [`after_single_run`].
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
+mod address_facts;
 mod daemon;
+mod due_listings;
 mod first_run;
 pub mod follow;
-pub mod further_zones;
-mod left_behind;
-mod own_addresses;
 mod rules;
 mod single_run;
+pub mod zone_search;
 mod zones;
 
 pub use daemon::{UnlistedEvent, UnlistedWorker};
-pub use left_behind::{DueListings, LeftBehindAnnouncement};
+pub use due_listings::{DueListings, LeftBehindAnnouncement};
 pub use single_run::{UnlistedOutcome, after_single_run};
 pub use zones::UnlistedContext;

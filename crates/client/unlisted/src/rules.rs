@@ -33,7 +33,7 @@ use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RrSetKey};
 use dynflare_core::saved_state::{AddressDoubt, HostnameWatch, SavedState};
-use dynflare_report::unlisted_names::comment_of;
+use dynflare_report::hostname_search::comment_of;
 use dynflare_round_setup::zone_listing::ZoneListing;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,9 +1,9 @@
 //! Looks after the unlisted hostnames at the end of a single run, for example from cron.
 
+use crate::address_facts;
+use crate::due_listings::{DueZones, LeftBehindAnnouncement};
 use crate::first_run::FirstChanges;
 use crate::follow::{FollowNews, FollowUp};
-use crate::left_behind::{DueZones, LeftBehindAnnouncement};
-use crate::own_addresses;
 use crate::zones::{RecordZones, UnlistedContext};
 use dynflare_engine::now;
 use dynflare_engine::round::RoundOutcome;
@@ -57,7 +57,7 @@ pub async fn after_single_run(
     }
 
     let targets =
-        own_addresses::note_results(detections, &events, settings, &mut state.lock(), now());
+        address_facts::note_results(detections, &events, settings, &mut state.lock(), now());
     let Some(targets) = targets else { return outcome };
 
     if let Some(follow_up) = FollowUp::find(context, &zones, targets, now()) {

@@ -1,7 +1,7 @@
 //! The zones that are searched for unlisted hostnames: those of the configured records, and the
 //! further ones of their accounts.
 
-use crate::further_zones::{self, CheckedRecord, FurtherSearch};
+use crate::zone_search::{self, CheckedRecord, FurtherSearch};
 use dynflare_config::following::{FollowEffect, FollowObstacle};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::known_zones::ZoneQuery;
@@ -18,7 +18,7 @@ pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(30);
 
 /// How many zones are listed at the same time. That includes all further zones of an account, so
 /// that none of them waits for one that hangs.
-pub(crate) const PARALLEL_LISTINGS: usize = further_zones::MAX_ZONES;
+pub(crate) const PARALLEL_LISTINGS: usize = zone_search::MAX_ZONES;
 
 /// How many zones in use are listed after one round. The others follow after the next one, so that
 /// most of Cloudflare's 1,200 requests in five minutes remain for updates.
@@ -90,7 +90,7 @@ impl UnlistedContext<'_> {
             is_working: zone.is_some(),
         });
 
-        further_zones::searches(settings, &records.collect_vec(), |job, record| {
+        zone_search::searches(settings, &records.collect_vec(), |job, record| {
             let managed = managed_record(settings, record);
             let can_list = setup.adapter(&managed).and_then(listing_adapter).is_some();
             if can_list && is_due(job) { setup.further_adapter(settings, &managed) } else { None }

@@ -1,4 +1,4 @@
-//! Lists the [further zones](dynflare_unlisted::further_zones) of accounts for the setup and for
+//! Lists the [further zones](dynflare_unlisted::zone_search) of accounts for the setup and for
 //! `doctor`. A person is waiting, so the search is short, and its failure only leads to a note.
 
 use crate::zone_listing::{ListingError, TIME_FOR_NOTES, ZoneListing, too_slow};
@@ -8,8 +8,8 @@ use dynflare_engine::event::RecordEvent;
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::zone_listing::ListableZone;
-pub(crate) use dynflare_unlisted::further_zones::MAX_ZONES;
-use dynflare_unlisted::further_zones::{
+pub(crate) use dynflare_unlisted::zone_search::MAX_ZONES;
+use dynflare_unlisted::zone_search::{
     self, CheckedRecord, FurtherSearch, SearchOutcome, is_refusal,
 };
 use futures_util::future::join_all;
@@ -46,7 +46,7 @@ pub(crate) async fn search(
         name: &event.key.name,
         is_working: event.existing.is_some(),
     });
-    let searches = further_zones::searches(settings, &records.collect_vec(), |job, _| {
+    let searches = zone_search::searches(settings, &records.collect_vec(), |job, _| {
         adapters.get(settings, &job.account, None, &network)
     });
 

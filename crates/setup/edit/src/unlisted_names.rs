@@ -1,4 +1,4 @@
-//! Finds the [unlisted hostnames](dynflare_report::unlisted_names) of zones for the setup and for
+//! Finds the [unlisted hostnames](dynflare_report::hostname_search) of zones for the setup and for
 //! `doctor`, which may look up further addresses for that.
 
 pub(crate) mod notes;
@@ -12,9 +12,9 @@ use dynflare_config::{ClaimedNames, Settings};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
-pub(crate) use dynflare_report::unlisted_names::MAX_OFFERED;
-pub use dynflare_report::unlisted_names::notes::UnlistedNote;
-use dynflare_report::unlisted_names::{self, SearchedAddresses, UnlistedHostname};
+pub(crate) use dynflare_report::hostname_search::MAX_OFFERED;
+pub use dynflare_report::hostname_search::notes::UnlistedNote;
+use dynflare_report::hostname_search::{self, SearchedAddresses, UnlistedHostname};
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_unlisted::follow::{self, FollowForecast, FollowingHostnames};
 use itertools::Itertools as _;
@@ -101,7 +101,7 @@ async fn search(
     let mut further_families = BTreeSet::new();
     for listing in listings {
         let is_used = settings.all_records().any(|record| record.name().is_within(&listing.zone));
-        for family in unlisted_names::needed_families(slice::from_ref(listing), &claimed) {
+        for family in hostname_search::needed_families(slice::from_ref(listing), &claimed) {
             if is_used {
                 addresses.look_up(family, settings, state).await;
             } else {
@@ -115,7 +115,7 @@ async fn search(
 
     let OwnAddresses { current, previous, .. } = addresses;
     let searched = SearchedAddresses { current, previous, includes_marked };
-    unlisted_names::find(listings, searched, &claimed, settings).map(UnlistedName).collect()
+    hostname_search::find(listings, searched, &claimed, settings).map(UnlistedName).collect()
 }
 
 /// The hostnames that have an address from which they would not follow.

@@ -11,7 +11,7 @@ use dynflare_edit::prepared::{PreparedEdit, TaskKind};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::idn::to_unicode;
 use dynflare_report::follow_status::FollowSwitch;
-use dynflare_report::unlisted_names::{MAX_OFFERED, foreign_mark};
+use dynflare_report::hostname_search::{MAX_OFFERED, foreign_mark};
 use maud::{Markup, html};
 
 /// The name of the button, whose value is `on` or `off`.

@@ -23,7 +23,8 @@ pub(super) fn render_follow_line(page: PageContent<'_>) -> Markup {
                 @if !page.frame.can_switch_following
                     && let Some(FollowSwitch { opposite: Some(setting), is_on }) = switch
                 {
-                    " To turn this " (if *is_on { "off" } else { "on" }) ", set " code { (setting) } "."
+                    " To turn this " (if *is_on { "off" } else { "on" })
+                    ", set " code { (setting) } "."
                 }
             }
             @if page.frame.can_switch_following && let Some(switch) = switch {
@@ -48,7 +49,9 @@ pub(super) fn render_prevention(page: PageContent<'_>) -> Markup {
                 " future changes. That repairs no outdated record."
             }
         } @else if let Some(setting) = &switch.opposite {
-            p.remark { "To let all your hostnames follow future changes, set " code { (setting) } "." }
+            p.remark {
+                "To let all your hostnames follow future changes, set " code { (setting) } "."
+            }
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The hints of the notes. Each says how to delete the address, and how to keep it.
 
-use crate::unlisted_names::is_from_configuration_tab;
+use crate::hostname_search::is_from_configuration_tab;
 use dynflare_config::{Origin, RecordSettings, Settings, StrandedRecord};
 use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::record::RecordType;

@@ -3,7 +3,7 @@
 use crate::block::Block;
 use crate::follow_status::setting_text;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::unlisted_names::{adding_hint, dismissal_hint, with_zone_id};
+use crate::hostname_search::{adding_hint, dismissal_hint, with_zone_id};
 use crate::words::{join_and, join_some, pluralize};
 use dynflare_config::Settings;
 use dynflare_config::following::FollowEffect;

@@ -1,6 +1,6 @@
 //! Says in advance what `update_unlisted` will do. The events are those of a planned round.
 
-use crate::own_addresses::planned_facts;
+use crate::address_facts::planned_facts;
 use crate::rules::{self, FollowingHostnames};
 use dynflare_config::following::FollowEffect;
 use dynflare_config::{ConfigNotice, Settings};

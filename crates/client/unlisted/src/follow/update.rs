@@ -1,8 +1,8 @@
 //! Lists the zones after a change of address, and passes the records that follow to an ordinary
 //! round. That round reads them again, so it notices a record that was changed in the meantime.
 
-use crate::further_zones::FurtherSearch;
 use crate::rules::{self, ConfigFacts, Replacement, stays};
+use crate::zone_search::FurtherSearch;
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
 use dynflare_config::following::FollowEffect;
 use dynflare_core::address::{DetectedAddress, Family};

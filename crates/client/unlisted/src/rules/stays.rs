@@ -3,7 +3,7 @@
 //! order in which they happen.
 //!
 //! In this example, the home has the address X, and `cloud` is one of its sites. The user's VPS has
-//! the address Y, and `shop` runs there. A VPN sends the home's traffic through the VPS for a while:
+//! the address Y, and `shop` runs there. For a while, the home's traffic leaves through the VPS:
 //!
 //! | event | saved for X | saved for Y | `cloud` | `shop` |
 //! |---|---|---|---|---|

@@ -5,10 +5,10 @@ use crate::unlisted_names::{MAX_OFFERED, UnlistedName};
 use dynflare_config::Settings;
 use dynflare_config::following::FollowObstacle;
 use dynflare_report::follow_status;
-use dynflare_report::unlisted_names::notes::{
+use dynflare_report::hostname_search::notes::{
     UnlistedNote, current_address_note, join_with_rest, previous_address_note,
 };
-use dynflare_report::unlisted_names::{self, UnlistedHostname};
+use dynflare_report::hostname_search::{self, UnlistedHostname};
 use dynflare_unlisted::follow::FollowingHostnames;
 
 /// The hostnames with a previous address get their own note, because they may be on another server.
@@ -24,7 +24,7 @@ pub(super) fn describe_for_doctor(
     let mut notes = Vec::new();
     for (note, names) in notes_with_names(names, settings) {
         let marked = names.iter().filter(|name| name.is_marked).count();
-        let dismissal = unlisted_names::dismissal_hint(names.len(), marked, Some(settings));
+        let dismissal = hostname_search::dismissal_hint(names.len(), marked, Some(settings));
         notes.push(UnlistedNote { hint: note.hint.with_detail(dismissal), ..note });
     }
     notes
@@ -44,7 +44,7 @@ pub(super) fn describe_following(
         "{} will follow your IP address, because `update_unlisted` is on",
         join_with_rest(names, following.len())
     );
-    let mark = unlisted_names::foreign_mark(Some(settings));
+    let mark = hostname_search::foreign_mark(Some(settings));
     let hint = format!("to keep a hostname out, write `{mark}` into the comment of its record");
     Some(UnlistedNote { message, hint: hint.into() })
 }

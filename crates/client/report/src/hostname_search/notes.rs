@@ -1,6 +1,6 @@
 //! Tells the user about the hostnames that a search has found, and how to add them.
 
-use crate::unlisted_names::{self, MAX_OFFERED, UnlistedHostname};
+use crate::hostname_search::{self, MAX_OFFERED, UnlistedHostname};
 use crate::words::{join_and, join_some};
 use dynflare_config::Settings;
 use dynflare_messages::hint::Hint;
@@ -56,6 +56,6 @@ pub fn join_with_rest(mut shown: Vec<String>, count: usize) -> String {
 
 fn adding_hint(condition: &str, names: &[&UnlistedHostname], settings: &Settings) -> Hint {
     let entries = names.iter().take(MAX_OFFERED).map(|name| name.entry()).collect_vec();
-    let list = unlisted_names::record_list(settings);
-    unlisted_names::adding_hint(condition, &entries, names.len(), &list, Some(settings))
+    let list = hostname_search::record_list(settings);
+    hostname_search::adding_hint(condition, &entries, names.len(), &list, Some(settings))
 }

@@ -1,6 +1,6 @@
 //! People often have several domains that all lead to their home, and only think of one of them.
-//! This module finds the zones of an account that have no configured hostname. The updates, the setup
-//! and `doctor` all use it.
+//! This module finds the zones of an account that have no configured hostname. The updates, the
+//! setup and `doctor` all use it.
 
 use dynflare_config::following::searched_accounts;
 use dynflare_config::{RecordSettings, Settings};

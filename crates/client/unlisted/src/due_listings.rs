@@ -4,7 +4,7 @@
 //! depends on it. [`dynflare_report::left_behind`] shows the saved hostnames until they are
 //! corrected or added.
 
-use crate::further_zones::FurtherSearch;
+use crate::zone_search::FurtherSearch;
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
 use dynflare_config::following::FollowEffect;
 use dynflare_config::{ClaimedNames, Settings};
@@ -13,8 +13,8 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::Record;
 use dynflare_core::saved_state::{HostnameWatch, LeftBehindName, SavedState, ZoneFindings};
 use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::hostname_search::{self, SearchedAddresses, UnlistedHostname};
 use dynflare_report::left_behind::LeftBehindNote;
-use dynflare_report::unlisted_names::{self, SearchedAddresses, UnlistedHostname};
 use dynflare_round_setup::time_limit;
 use dynflare_round_setup::zone_listing::{ListableZone, ZoneListing};
 use futures_util::future::join_all;
@@ -188,7 +188,7 @@ impl DueListings {
 
         let mut sought = BTreeMap::new();
         let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for hostname in unlisted_names::find(&self.listings, addresses, &claimed, settings) {
+        for hostname in hostname_search::find(&self.listings, addresses, &claimed, settings) {
             let zone = ZoneQuery::new(&hostname.account, &hostname.zone);
             let sought = sought
                 .entry(zone.clone())
@@ -213,6 +213,6 @@ fn findings(
         LeftBehindName { name: hostname.name, types, addresses: hostname.previous }
     });
 
-    let list = unlisted_names::record_list(settings);
+    let list = hostname_search::record_list(settings);
     ZoneFindings::new(saved.collect(), listing.zone_id, list).with_marked(marked)
 }
