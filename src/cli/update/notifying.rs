@@ -9,7 +9,7 @@ use dynflare_config::{RecordSettings, Settings};
 use dynflare_daemon::SingleRunOutcome;
 use dynflare_engine::state::StateHandle;
 use dynflare_net::Network;
-use dynflare_report::status::{DaemonProblem, DaemonStatus};
+use dynflare_report::status::{DaemonProblem, DaemonStatus, FailureImpact};
 use dynflare_report::words::join_some;
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
@@ -63,6 +63,11 @@ pub(super) fn notify(
     let SingleRunOutcome { mut events, remembered_events, status, has_urgent_failure } = evaluation;
     if state.is_usable() {
         events.extend(remembered_events);
+    } else {
+        // Earlier runs may have published another address than the one in the file.
+        for impact in events.iter_mut().filter_map(|event| event.impact.as_mut()) {
+            *impact = FailureImpact::Unknown;
+        }
     }
     notifications.note_check(&status);
     notifications.notify(&events);

@@ -5,6 +5,7 @@ use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::program::dynflare;
 use crate::support::state::pass_time;
+use dynflare_net::atomic_file::LOCK_FILE;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
@@ -110,6 +111,24 @@ async fn a_new_address_after_the_alarm_causes_one_more() {
     assert_eq!(world.tells(REVOKED, 1).await, alarm);
     world.says("203.0.113.9");
     assert_eq!(world.tells(REVOKED, 1).await, alarm[1..]);
+}
+
+#[dynflare_testkit::test]
+async fn an_alarm_does_not_rely_on_a_state_that_cannot_be_saved() {
+    let world = CronJob::new().await;
+    let tables = format!("[notify.webhook]\nwebhook_url = \"{}/{{text}}\"\n", world.server.base());
+    world.run("", TOKEN, &[]).await.exits(0);
+
+    // Unlike missing permissions, this also stops root.
+    let lock = world.lab.folder.path().join("state").join(LOCK_FILE);
+    fs::remove_file(&lock).expect("the run has created it");
+    fs::create_dir(&lock).expect("the name is free");
+    world.says("203.0.113.8");
+    world.run("", TOKEN, &[]).await.exits(0);
+
+    world.run(&tables, REVOKED, &[]).await.exits(1);
+    let told = world.told.lock().expect("the mutex is not poisoned").concat();
+    assert!(told.contains("cannot%20tell"), "{told}");
 }
 
 #[dynflare_testkit::test]

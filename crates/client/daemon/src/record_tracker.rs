@@ -364,6 +364,7 @@ impl RecordTracker {
         let mut status = self.status.clone().with_details(&self.details).with_dns(&self.dns);
         if status.is_address() && status.condition() == RecordCondition::Failing {
             status.impact = Some(self.impact.impact());
+            status.outdated_since = self.impact.outdated_since();
         }
         status
     }

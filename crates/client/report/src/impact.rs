@@ -65,8 +65,8 @@ pub struct ImpactGroup<'a> {
     pub version: Option<Family>,
     /// The hostnames.
     pub names: Vec<&'a str>,
-    /// Whether other hostnames have another kind of impact.
-    has_others: bool,
+    /// Whether there are other hostnames, so that the sentence must say which ones it means.
+    pub(crate) has_others: bool,
 }
 
 impl<'a> ImpactGroup<'a> {

@@ -505,6 +505,10 @@ pub struct RecordStatus {
     /// Whether an A or AAAA record still has the right address. Only set while it fails.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub impact: Option<FailureImpact>,
+    /// Since when such a record has been outdated, even if `impact` is unknown because of an
+    /// unclear write. Only the process that has checked it knows this.
+    #[serde(skip)]
+    pub outdated_since: Option<u64>,
     /// The number of consecutive failures.
     pub failures: u32,
     /// When the next request is sent after a failure. Without a daemon, the first run after this

@@ -170,9 +170,11 @@ impl ImpactTracker {
         matches!(self.verdict, Verdict::Same | Verdict::NothingMissing)
     }
 
-    /// Whether the latest result has found the record outdated, certainly or not.
-    pub(crate) fn is_outdated(&self) -> bool {
-        matches!(self.verdict, Verdict::Outdated | Verdict::ProbablyOutdated)
+    /// Since when the record has been outdated, if the latest result has found it so, certainly or
+    /// not.
+    pub(crate) fn outdated_since(&self) -> Option<u64> {
+        let is_outdated = matches!(self.verdict, Verdict::Outdated | Verdict::ProbablyOutdated);
+        self.outdated.filter(|_| is_outdated).map(|period| period.since)
     }
 
     /// When the record first became outdated in its current failure.

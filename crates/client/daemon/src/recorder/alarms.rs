@@ -84,7 +84,8 @@ impl Recorder {
             }
 
             if alarmed.contains(&index) {
-                incidents.note_alarm(key, was_reported || record.impact.is_outdated());
+                let is_outdated = record.impact.outdated_since().is_some();
+                incidents.note_alarm(key, was_reported || is_outdated);
             } else if !was_reported && let Some(alarm) = self.further_alarm(index, incident, now) {
                 incidents.note_alarm(key, true);
                 further.push((index, alarm));
@@ -104,13 +105,16 @@ impl Recorder {
         now: u64,
     ) -> Option<IncidentNotification> {
         let status = self.records[record].complete_status();
-        let FailureImpact::WrongAddress { since: outdated_since, .. } = status.impact? else {
-            return None;
-        };
+        let outdated_for = now.saturating_sub(status.outdated_since?);
 
-        // A connection often returns with a new address, and the first attempt may still fail.
-        let has_lasted = now.saturating_sub(outdated_since) >= PUBLICATION_TIME;
-        if status.unanswered.is_some() || !(tracked.needs_user || has_lasted) {
+        let is_due = if tracked.needs_user {
+            // Otherwise, the alarm would have the same text as the last one, as for a missing zone.
+            status.impact.is_some_and(FailureImpact::is_wrong_address)
+        } else {
+            // A connection often returns with a new address, and the first attempt may still fail.
+            outdated_for >= PUBLICATION_TIME
+        };
+        if !is_due || status.unanswered.is_some() {
             return None;
         }
 

@@ -297,6 +297,17 @@ fn a_new_address_during_a_reported_failure_causes_one_more_alarm() {
 }
 
 #[test]
+fn unclear_writes_of_a_new_address_also_cause_the_further_alarm() {
+    let same = &failed(FaultClass::Unavailable, "it fails");
+    let outcome = RecordOutcome::Unconfirmed(Fault::new(FaultClass::Unconfirmed, "HTTP 500"));
+    let new = &RecordEvent { outcome, ..with_new_address(FaultClass::Unconfirmed) };
+
+    let alarms = Runs::after_update().alarms(&[same, same, same, new, new, new]);
+    let right = Some(FailureImpact::RightAddress);
+    assert_eq!(alarms[2..], [right, None, Some(FailureImpact::Unknown), None]);
+}
+
+#[test]
 fn a_missing_zone_causes_no_second_alarm_with_the_same_text() {
     let same = &failed(FaultClass::NoSuchZone, "it fails");
     let new = &with_new_address(FaultClass::NoSuchZone);

@@ -96,10 +96,7 @@ impl MissingAlarm {
         record: Option<&RecordStatus>,
         checked_at: Option<u64>,
     ) -> bool {
-        let Some(FailureImpact::WrongAddress { since, .. }) = record.and_then(|one| one.impact)
-        else {
-            return false;
-        };
+        let Some(since) = record.and_then(|record| record.outdated_since) else { return false };
 
         let is_recent = checked_at.is_some_and(|at| at.abs_diff(since) < PUBLICATION_TIME);
         self.event.details.is_alarm() && !self.event.has_wrong_address() && is_recent

@@ -67,7 +67,8 @@ impl IpVersions {
     /// The versions that the records of a status use.
     pub fn of(status: &DaemonStatus) -> Self {
         let uses_ipv6 = |record: &RecordStatus| {
-            record.record.rtype == "AAAA" && record.condition() != RecordCondition::Skipped
+            record.record.rtype == "AAAA"
+                && !matches!(record.condition(), RecordCondition::Skipped | RecordCondition::Paused)
         };
         if status.records.iter().any(uses_ipv6) { Self::Both } else { Self::OnlyIpv4 }
     }
@@ -76,7 +77,13 @@ impl IpVersions {
 impl<'a> ImpactGroup<'a> {
     /// The groups of a status, the worst first. There are none unless an update fails.
     pub fn all(status: &'a DaemonStatus) -> Vec<Self> {
-        Self::of_records(record_impacts(status), IpVersions::of(status))
+        let mut groups = Self::of_records(record_impacts(status), IpVersions::of(status));
+
+        let hostnames = status.name_conditions().len();
+        for group in &mut groups {
+            group.has_others |= group.names.len() < hostnames;
+        }
+        groups
     }
 
     /// The group of one hostname with these records.

@@ -109,3 +109,18 @@ fn the_right_address_at_the_provider_is_not_enough() {
     let lost = RecordStatus { state: RecordState::LeftOver, ..failing("a", "AAAA", None) };
     assert!(sentences(vec![failing("a", "A", RIGHT), lost])[0].contains("cannot tell"));
 }
+
+#[test]
+fn the_sentence_names_the_hostname_if_others_do_not_fail() {
+    let other = RecordStatus {
+        state: RecordState::Paused,
+        cause: None,
+        right: true,
+        ..failing("b", "AAAA", None)
+    };
+
+    assert_eq!(
+        sentences(vec![failing("a", "A", RIGHT), other]),
+        ["for a.example.org, your IP address is the same as at the last update"]
+    );
+}
