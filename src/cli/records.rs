@@ -44,7 +44,7 @@ pub(super) async fn run(settings: &Settings, output: &Output) -> Exit {
 
     let mut settings = settings.clone();
     // `plan` reports the problems.
-    let _problems = settings.set_services(&saved_state);
+    let _problems = settings.set_apps(&saved_state);
     let settings = &settings;
 
     let listing =

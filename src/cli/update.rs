@@ -14,7 +14,7 @@ use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::{ConfigNotice, Settings};
 use dynflare_core::saved_state::SavedState;
-use dynflare_daemon::discovery::{self, ServiceProblems};
+use dynflare_daemon::discovery::{self, AppProblems};
 use dynflare_engine::round::{Round, RoundMode, RoundOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
@@ -67,7 +67,7 @@ struct SingleRun<'a> {
     command: RoundCommand,
     /// The settings, including the records of apps.
     settings: Cow<'a, Settings>,
-    app_problems: ServiceProblems,
+    app_problems: AppProblems,
     setup: RoundSetup,
     state: StateHandle,
     output: &'a Output,
@@ -257,14 +257,13 @@ async fn add_apps<'s>(
     network: &Network,
     saved_state: &mut SavedState,
     output: &Output,
-) -> (Cow<'s, Settings>, ServiceProblems) {
+) -> (Cow<'s, Settings>, AppProblems) {
     if settings.discovery.is_none() {
-        return (Cow::Borrowed(settings), ServiceProblems::default());
+        return (Cow::Borrowed(settings), AppProblems::default());
     }
 
     let mut settings = settings.clone();
-    let search =
-        discovery::find_services(&mut settings, network, saved_state, dynflare_engine::now());
+    let search = discovery::find_apps(&mut settings, network, saved_state, dynflare_engine::now());
     let problems = progress::show_while("looking for apps", output, search).await;
     for failure in &problems.failures {
         output.error(&failure.text(&output.cleaner));

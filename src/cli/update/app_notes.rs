@@ -4,7 +4,7 @@
 use crate::cli::update::note;
 use dynflare_config::Settings;
 use dynflare_core::saved_state::SavedState;
-use dynflare_daemon::discovery::ServiceProblems;
+use dynflare_daemon::discovery::AppProblems;
 use dynflare_engine::round::RoundOutcome;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::warning::record_warning;
@@ -12,7 +12,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 /// The complete texts of the notes.
 pub(super) fn select(
-    problems: &ServiceProblems,
+    problems: &AppProblems,
     round: &RoundOutcome,
     settings: &Settings,
     state: &mut SavedState,
@@ -21,7 +21,7 @@ pub(super) fn select(
     let are_new = note_shown(&problems.notes, state);
     let has_changes = round.records.iter().any(|record| record.outcome.is_changed());
     // Such a hostname is not updated, and nothing else in the output says so.
-    let has_refused_name = !settings.refused_service_names.is_empty();
+    let has_refused_name = !settings.refused_app_names.is_empty();
 
     let mut notes: Vec<String> = problems.stops.iter().map(note).collect();
     if is_interactive || are_new || has_changes || has_refused_name {

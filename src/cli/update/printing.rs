@@ -84,8 +84,8 @@ fn print_json(outcome: &CommandOutcome, paused: &[RecordSettings], output: &Outp
     let records = round.records.iter().map(|event| json::record(event, &output.cleaner));
     let paused = paused.iter().map(|record| {
         let mut value = json::paused_record(&record.identity());
-        if let Some(service) = record.requester() {
-            value["service"] = json!(output.cleaner.excerpt(service));
+        if let Some(app) = record.requester() {
+            value["service"] = json!(output.cleaner.excerpt(app));
         }
         value
     });

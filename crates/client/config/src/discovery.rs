@@ -1,10 +1,10 @@
-//! `[discovery]`: platforms whose services request names, such as Docker, and the domains in which
-//! they may do so.
+//! `[discovery]`: platforms whose apps request names, such as Docker, and the domains in which they
+//! may do so.
 //!
-//! A service can only request a name in a domain of the list, and never one of the configured
-//! records. Its record is created like one that is written as a name: [`DiscoveryDomain`] contains
-//! an example that was checked with the configuration, and
-//! [`Settings::set_services`](crate::Settings::set_services) replaces its name.
+//! An app can only request a name in a domain of the list, and never one of the configured records.
+//! Its record is created like one that is written as a name: [`DiscoveryDomain`] contains an
+//! example that was checked with the configuration, and
+//! [`Settings::set_apps`](crate::Settings::set_apps) replaces its name.
 
 mod nginx_folder;
 
@@ -107,21 +107,21 @@ declare_keys! {
 /// The table `[discovery]`.
 #[derive(Clone, Debug)]
 pub struct DiscoverySettings {
-    /// The platforms that report services.
+    /// The platforms that report apps.
     pub platforms: Vec<PlatformSettings>,
-    /// The domains in which services may request names, once for each of their accounts.
+    /// The domains in which apps may request names, once for each of their accounts.
     pub(super) domains: Vec<DiscoveryDomain>,
     /// The names that get no records.
     pub(super) excluded: Vec<ExcludedName>,
-    /// Whether services may take names that lead elsewhere.
+    /// Whether apps may take names that lead elsewhere.
     pub takeover: TakeoverPolicy,
     /// The settings that all apps share.
     pub(super) app_rules: AppRules,
-    /// How long a service must have stopped before its record is deleted, in seconds.
+    /// How long an app must have stopped before its record is deleted, in seconds.
     pub grace: u64,
 }
 
-/// A platform that reports services.
+/// A platform that reports apps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PlatformSettings {
     /// Caddy's admin API.
@@ -138,7 +138,7 @@ pub enum PlatformSettings {
 
 impl PlatformSettings {
     /// The identifier of the platform for the saved state. It contains the address, because another
-    /// server has other services.
+    /// server has other apps.
     pub fn id(&self) -> String {
         match self {
             Self::Caddy(server) => format!("caddy {server}"),
@@ -169,7 +169,7 @@ impl PlatformSettings {
     }
 }
 
-/// An entry of `domains`: a domain in which services may request names, at one account.
+/// An entry of `domains`: a domain in which apps may request names, at one account.
 #[derive(Clone, Debug)]
 pub(super) struct DiscoveryDomain {
     pub(super) name: DomainName,

@@ -13,6 +13,7 @@
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod accounts;
+mod apps;
 mod claimed_names;
 pub mod discovery;
 #[cfg(any(feature = "serve", feature = "setup"))]
@@ -27,12 +28,12 @@ mod records;
 mod secrets;
 #[cfg_attr(not(feature = "serve"), path = "without_serve.rs")]
 pub mod serve;
-mod services;
 mod settings;
 mod sources;
 mod values;
 
 pub use accounts::{ACCOUNT_KEYS, account_keys};
+pub use apps::StrandedRecord;
 pub use claimed_names::ClaimedNames;
 pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, NginxFolder, PlatformSettings};
 pub use dynflare_provider::AccountSettings;
@@ -83,7 +84,6 @@ pub use secrets::secret::{
 };
 pub use secrets::secret_files::{secret_files, server_files};
 pub use serve::ServeSettings;
-pub use services::StrandedRecord;
 pub use settings::calendar;
 pub use settings::{DECIDING_SETTINGS, DecidingValues, Settings};
 pub use sources::source_settings::SOURCE_KEYS;

@@ -52,8 +52,8 @@ pub type DecidingValues = BTreeMap<String, BTreeSet<String>>;
 pub struct Settings {
     /// Why a running daemon can only use all of these settings after a restart.
     pub restart_reason: Option<String>,
-    /// The names of running services that get no records, each with the reason.
-    pub refused_service_names: Vec<String>,
+    /// The names of running apps that get no records, each with the reason.
+    pub refused_app_names: Vec<String>,
     /// The settings whose values do not depend on others.
     pub general: GeneralSettings,
     /// The records that are updated, in the order of the configuration, with one entry per account,
@@ -65,7 +65,7 @@ pub struct Settings {
     /// The configured records that the names on the command line leave out, also paused ones. Their
     /// accounts and sources are not loaded.
     pub unselected: Vec<RecordSettings>,
-    /// The platforms whose services request names.
+    /// The platforms whose apps request names.
     pub discovery: Option<DiscoverySettings>,
     /// The accounts that the records use, by name.
     pub accounts: BTreeMap<String, AccountSettings>,
@@ -180,13 +180,13 @@ impl Settings {
         self.pool.value.iter().chain(&self.record_sources.used)
     }
 
-    /// The platforms whose services request names.
+    /// The platforms whose apps request names.
     pub fn platforms(&self) -> &[PlatformSettings] {
         self.discovery.as_ref().map_or(&[], |discovery| &discovery.platforms)
     }
 
-    /// How many seconds a service must have stopped before its record is deleted.
-    pub fn service_grace(&self) -> u64 {
+    /// How many seconds an app must have stopped before its record is deleted.
+    pub fn app_grace(&self) -> u64 {
         self.discovery.as_ref().map_or(0, |discovery| discovery.grace)
     }
 

@@ -40,7 +40,7 @@ pub(super) fn configured_sources(
     let layers = reader.layers;
     let named: BTreeSet<&str> = records.iter().filter_map(RecordSettings::source_name).collect();
 
-    // The label of a service can name any of the user's own sources.
+    // The label of an app can name any of the user's own sources.
     let is_for_labels = |name: &str| layers.discovery.is_some() && !is_built_in(name);
     // A server with a key also tests ports for `dynflare reach`.
     let is_for_ports = |name: &str| layers.sources[name].has("key") && !is_in_pool(name, layers);

@@ -1,14 +1,14 @@
-//! Asks platforms such as Docker which names their services request.
+//! Asks platforms such as Docker which names their apps request.
 //!
-//! A [`ServicePlatform`] translates between its API and [`ServiceListing`]. It decides nothing:
-//! [`dynflare_core::service_names`] decides which records exist, and [`Settings::set_services`]
-//! creates them like configured records. The daemon watches the platforms in
-//! `daemon::trigger::services`, and a single run asks them once ([`find_services`]).
+//! A [`AppPlatform`] translates between its API and [`AppListing`]. It decides nothing:
+//! [`dynflare_core::service_names`] decides which records exist, and [`Settings::set_apps`] creates
+//! them like configured records. The daemon watches the platforms in `daemon::trigger::apps`, and a
+//! single run asks them once ([`find_apps`]).
 //!
 //! To add a platform, add a variant to [`PlatformSettings`], and a file here that implements
-//! [`ServicePlatform`].
+//! [`AppPlatform`].
 //!
-//! [`Settings::set_services`]: dynflare_config::Settings::set_services
+//! [`Settings::set_apps`]: dynflare_config::Settings::set_apps
 
 mod api;
 mod caddy;
@@ -35,17 +35,17 @@ use dynflare_net::Network;
 pub(crate) use notes::{empty_platform_note, quote_labels};
 use serde_json::Value;
 pub(crate) use silent_platform::silent_platform;
-pub use single_run::{ServiceProblems, find_services, forget_deleted_names};
+pub use single_run::{AppProblems, find_apps, forget_deleted_names};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// How often a platform without events is asked.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
-/// A service, and the names that it requests.
+/// An app, and the names that it requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Service {
-    /// The service, for messages: `container web`.
+pub struct App {
+    /// The app, for messages: `container web`.
     pub title: String,
     /// The names, as the user wrote them.
     pub names: Vec<String>,
@@ -57,34 +57,33 @@ pub struct Service {
     /// Messages about invalid labels.
     pub problems: Vec<String>,
     /// Why the names get no new records.
-    pub obstacle: Option<ServiceObstacle>,
+    pub obstacle: Option<AppObstacle>,
 }
 
-/// Why the names of a service get no new records.
+/// Why the names of an app get no new records.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ServiceObstacle {
-    /// The service does not work, for this reason. The error may soon be corrected, so existing
-    /// records are kept.
+pub enum AppObstacle {
+    /// The app does not work, for this reason. The error may soon be corrected, so existing records
+    /// are kept.
     Inactive(&'static str),
-    /// The names should lead to this target instead of this machine, also if other services have
-    /// them.
+    /// The names should lead to this target instead of this machine, also if other apps have them.
     Target(String),
 }
 
-/// All services of a platform, or of one part of it.
+/// All apps of a platform, or of one part of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ServiceGroup {
+pub struct AppGroup {
     /// The part that the list covers, such as a kind of objects. Empty for the whole platform.
     pub part: String,
-    /// The services.
-    pub services: Vec<Service>,
+    /// The apps.
+    pub apps: Vec<App>,
 }
 
 /// The answer of a platform.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ServiceListing {
-    /// The services.
-    pub groups: Vec<ServiceGroup>,
+pub struct AppListing {
+    /// The apps.
+    pub groups: Vec<AppGroup>,
     /// Whether the missing groups are empty. Otherwise, they are unknown, so nothing happens to
     /// their records.
     pub has_all_groups: bool,
@@ -96,9 +95,9 @@ pub struct ServiceListing {
     pub searched_files: Vec<String>,
 }
 
-impl ServiceListing {
+impl AppListing {
     /// A listing with all groups.
-    fn complete(groups: Vec<ServiceGroup>, process: PlatformProcess) -> Self {
+    fn complete(groups: Vec<AppGroup>, process: PlatformProcess) -> Self {
         Self { groups, has_all_groups: true, process, ..Self::default() }
     }
 
@@ -118,20 +117,19 @@ impl ServiceListing {
 
     /// The names that should lead to another target.
     pub(crate) fn redirected_names(&self) -> impl Iterator<Item = &String> {
-        let services = self.groups.iter().flat_map(|group| &group.services);
-        let services =
-            services.filter(|service| matches!(service.obstacle, Some(ServiceObstacle::Target(_))));
-        services.flat_map(|service| &service.names)
+        let apps = self.groups.iter().flat_map(|group| &group.apps);
+        let apps = apps.filter(|app| matches!(app.obstacle, Some(AppObstacle::Target(_))));
+        apps.flat_map(|app| &app.names)
     }
 }
 
 /// The connection to a platform. It is dropped after an error, and opened again later.
 #[async_trait]
-pub trait ServicePlatform: Send {
-    /// Returns all services.
-    async fn list(&mut self) -> Result<ServiceListing, String>;
+pub trait AppPlatform: Send {
+    /// Returns all apps.
+    async fn list(&mut self) -> Result<AppListing, String>;
 
-    /// Waits until the services may differ from the last list. The caller sets a time limit.
+    /// Waits until the apps may differ from the last list. The caller sets a time limit.
     async fn changed(&mut self) {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -141,7 +139,7 @@ pub trait ServicePlatform: Send {
 pub(crate) fn open(
     settings: &PlatformSettings,
     network: &Network,
-) -> Result<Box<dyn ServicePlatform>, String> {
+) -> Result<Box<dyn AppPlatform>, String> {
     let api = |server| PlatformApi::new(network, server);
     Ok(match settings {
         PlatformSettings::Caddy(server) => Box::new(caddy::Caddy(api(server))),
@@ -162,19 +160,19 @@ fn items(value: &Value) -> impl Iterator<Item = &Value> {
 /// The messages about the answers of the platforms.
 #[derive(Debug, Default)]
 pub(crate) struct ListingNotes {
-    /// The problems of services, which each answer repeats.
+    /// The problems of apps, which each answer repeats.
     pub(crate) problems: BTreeSet<String>,
-    /// The services that have stopped since the previous answers.
+    /// The apps that have stopped since the previous answers.
     pub(crate) stops: Vec<String>,
 }
 
 /// Notes the last answers of all platforms in the saved state, and returns a message for each
-/// problem and each service that has stopped. Each answer has the identifier of its platform, and
-/// its time in seconds since 1970-01-01 UTC.
+/// problem and each app that has stopped. Each answer has the identifier of its platform, and its
+/// time in seconds since 1970-01-01 UTC.
 pub(crate) fn note_listings(
     settings: &Settings,
     state: &mut SavedState,
-    listings: &[(&str, &ServiceListing, u64)],
+    listings: &[(&str, &AppListing, u64)],
 ) -> ListingNotes {
     let Some(discovery) = &settings.discovery else { return ListingNotes::default() };
     let redirected = listings.iter().flat_map(|(_, listing, _)| listing.redirected_names());
@@ -185,9 +183,8 @@ pub(crate) fn note_listings(
     for (platform, listing, time) in listings {
         let mut answer =
             PlatformAnswer { process: listing.process.clone(), ..PlatformAnswer::default() };
-        for ServiceGroup { part, services } in &listing.groups {
-            let mut names =
-                requested_names(discovery, services, &mut answer.inactive, &mut problems);
+        for AppGroup { part, apps } in &listing.groups {
+            let mut names = requested_names(discovery, apps, &mut answer.inactive, &mut problems);
             names.retain(|request| !redirected.contains(&request.name));
             if !listing.is_outdated {
                 answer.lists.push(ServiceNameList { part: part.clone(), names });
@@ -198,7 +195,7 @@ pub(crate) fn note_listings(
         state.services.note_answer(platform, &answer, *time, discovery.grace);
         note_labelled_names(discovery, state, platform, listing);
     }
-    settings.retain_service_names(&mut state.services);
+    settings.retain_app_names(&mut state.services);
     settings.forget_excluded_records(state);
     state.forget_ended_services(discovery.grace);
     let requested = state.services.requests(discovery.grace);
@@ -226,11 +223,11 @@ fn note_labelled_names(
     discovery: &DiscoverySettings,
     state: &mut SavedState,
     platform: &str,
-    listing: &ServiceListing,
+    listing: &AppListing,
 ) {
-    for ServiceGroup { part, services } in &listing.groups {
-        let labelled = services.iter().filter(|service| service.is_explicit);
-        for text in labelled.flat_map(|service| &service.names) {
+    for AppGroup { part, apps } in &listing.groups {
+        let labelled = apps.iter().filter(|app| app.is_explicit);
+        for text in labelled.flat_map(|app| &app.names) {
             if let Ok(name) = allowed_name(discovery, text) {
                 state.services.note_labelled(platform, part, name);
             }
@@ -238,36 +235,35 @@ fn note_labelled_names(
     }
 }
 
-/// The names that services request. Adds those of inactive services, and a message for each
-/// problem.
+/// The names that apps request. Adds those of inactive apps, and a message for each problem.
 fn requested_names(
     settings: &DiscoverySettings,
-    services: &[Service],
+    apps: &[App],
     inactive: &mut BTreeSet<DomainName>,
     problems: &mut BTreeSet<String>,
 ) -> Vec<RequestedName> {
     let mut names = Vec::new();
-    for service in services {
-        let title = Cleaner::default().excerpt(&service.title);
-        problems.extend(service.problems.iter().map(|problem| format!("{title}: {problem}")));
-        for text in &service.names {
-            let problem = match (allowed_name(settings, text), &service.obstacle) {
+    for app in apps {
+        let title = Cleaner::default().excerpt(&app.title);
+        problems.extend(app.problems.iter().map(|problem| format!("{title}: {problem}")));
+        for text in &app.names {
+            let problem = match (allowed_name(settings, text), &app.obstacle) {
                 (Ok(name), None) => {
-                    let options = service.options.clone();
+                    let options = app.options.clone();
                     names.push(RequestedName { name, service: title.clone(), options });
                     continue;
                 }
-                (Ok(name), Some(ServiceObstacle::Inactive(reason))) => {
+                (Ok(name), Some(AppObstacle::Inactive(reason))) => {
                     inactive.insert(name);
                     format!("gets no new record, because {reason}")
                 }
-                (Ok(_), Some(ServiceObstacle::Target(target))) => {
+                (Ok(_), Some(AppObstacle::Target(target))) => {
                     format!(
                         "gets no record, because `target` requests `{target}` instead of this \
                          machine's IP address"
                     )
                 }
-                (Err(problem), _) if service.is_explicit => problem,
+                (Err(problem), _) if app.is_explicit => problem,
                 (Err(_), _) => continue,
             };
             problems.insert(format!("{title}: `{text}` {problem}"));
@@ -276,7 +272,7 @@ fn requested_names(
     names
 }
 
-/// Parses a name that services may have. The error continues a sentence that begins with the name.
+/// Parses a name that apps may have. The error continues a sentence that begins with the name.
 fn allowed_name(settings: &DiscoverySettings, text: &str) -> Result<DomainName, String> {
     match settings
         .parse_name(text)

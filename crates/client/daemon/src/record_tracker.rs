@@ -31,7 +31,7 @@ use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, Reco
 use dynflare_report::existing_names::reason_of_hostname;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
 use dynflare_report::status::{
-    EndedFailure, RecordCondition, RecordState, RecordStatus, ServiceStatus,
+    AppStatus, EndedFailure, RecordCondition, RecordState, RecordStatus,
 };
 use dynflare_report::warning::explain_warnings;
 use dynflare_report::words::clean_all;
@@ -92,7 +92,7 @@ fn unchecked_status(record: &RecordSettings, state: RecordState, now: u64) -> Re
     RecordStatus {
         record: record.identity(),
         state,
-        service: record.requester().map(|title| ServiceStatus {
+        app: record.requester().map(|title| AppStatus {
             title: title.to_owned(),
             running: !record.is_paused && !record.has_ended(),
             stopped_container: record.stopped_container.clone(),
@@ -118,7 +118,7 @@ impl RecordTracker {
     pub(super) fn new(record: &RecordSettings, previous: Option<Self>, now: u64) -> Self {
         let status = unchecked_status(record, RecordState::New, now);
         let Some(mut previous) = previous else { return Self { status, ..Self::default() } };
-        previous.status.service = status.service;
+        previous.status.app = status.app;
         // The record may have new settings, so it must be checked again.
         Self { up_to_date_values: None, reported: None, ..previous }
     }
@@ -444,7 +444,7 @@ fn has_values_of_earlier_source(event: &RecordEvent, state: &SavedState) -> bool
     let is_current =
         !event.entry.has_ended && (event.outcome.is_unchanged() || event.outcome.is_changed());
     let published = state.published(&event.account_rrset_key()).unwrap_or_default();
-    event.entry.service.is_some() && !is_current && !published.is_empty()
+    event.entry.app.is_some() && !is_current && !published.is_empty()
 }
 
 /// Whether the record has an incident of which the user was notified.

@@ -3,6 +3,7 @@
 //! The loop makes no decisions. Rounds, confirmations, questions of the sentinel and loading the
 //! configuration run in separate tasks, so that they never block it.
 
+mod apps;
 mod credentials;
 mod first_screen;
 mod forwarded_https;
@@ -14,7 +15,6 @@ mod replica;
 mod results;
 mod round_reports;
 mod rounds;
-mod services;
 mod shutdown;
 #[cfg(test)]
 mod tests;
@@ -29,6 +29,7 @@ use crate::late_results::LateResultSender;
 use crate::lease::{LeaseStateWriter, Replica};
 use crate::recorder::{Recorder, alarms};
 use crate::trigger::{Sentinel, Trigger};
+use apps::AppReports;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
@@ -50,7 +51,6 @@ use dynflare_report::words::pluralize;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use dynflare_unlisted::UnlistedWorker;
 use futures_util::future::OptionFuture;
-use services::ServiceReports;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -116,7 +116,7 @@ impl EventKind {
 struct ReloadState {
     /// Whether the user has requested it and expects a message about the result.
     is_requested: bool,
-    /// Whether the configuration has to be read. Otherwise, only the services have changed.
+    /// Whether the configuration has to be read. Otherwise, only the apps have changed.
     is_config_changed: bool,
     /// Whether the next round retries the stopped updates, because the user has requested a reload.
     lifts_suspensions: bool,
@@ -146,9 +146,9 @@ pub(super) struct Daemon {
     /// replica has learned of that alarm, so this one must report its end.
     has_own_alarm: bool,
     reload: ReloadState,
-    service_reports: ServiceReports,
-    /// The problems with services that have been reported.
-    service_problems: BTreeSet<String>,
+    app_reports: AppReports,
+    /// The problems with apps that have been reported.
+    app_problems: BTreeSet<String>,
     /// The problems with their options that have been reported.
     option_problems: BTreeSet<String>,
     platform_outage: Option<problems::PlatformOutage>,
@@ -187,7 +187,7 @@ impl Daemon {
         if let Some(replica) = &dependencies.replica {
             state = state.with_store(Arc::new(replica.state_writer()));
         }
-        services::restore(&mut settings, &mut state.lock());
+        apps::restore(&mut settings, &mut state.lock());
 
         let budgets = RequestBudgets::new();
         let setup = RoundSetup::new(&settings, &budgets);
@@ -216,8 +216,8 @@ impl Daemon {
             was_standby: false,
             has_own_alarm: false,
             reload: ReloadState::default(),
-            service_reports: ServiceReports::default(),
-            service_problems: BTreeSet::new(),
+            app_reports: AppReports::default(),
+            app_problems: BTreeSet::new(),
             option_problems: BTreeSet::new(),
             platform_outage: None,
             logged_addresses: BTreeMap::new(),

@@ -6,18 +6,18 @@
 //! the tasks and reports their status. [`Sentinel`] is not a task, because the loop calls it when
 //! the scheduler requests it.
 
+mod apps;
 pub mod clock;
 mod files;
 mod interfaces;
 mod router;
 pub mod sentinel;
-mod services;
 mod signals;
 mod watcher;
 
+pub use apps::AppReport;
 pub use dynflare_source::router::events::RouterEventMode;
 pub use sentinel::Sentinel;
-pub use services::ServiceReport;
 pub use signals::install_early_handlers;
 #[cfg(windows)]
 pub use signals::request_stop;
@@ -52,8 +52,8 @@ pub enum Trigger {
     /// The configuration must be reloaded, because it changed on disk or the process received
     /// SIGHUP.
     Reload(ReloadCause),
-    /// The services of a platform such as Docker. They may be the same as before.
-    Services(Arc<ServiceReport>),
+    /// The apps of a platform such as Docker. They may be the same as before.
+    Apps(Arc<AppReport>),
     /// Something that the host adds to the status has changed.
     HostStatus,
     /// The process must end: SIGTERM or SIGINT.
@@ -104,14 +104,14 @@ pub enum TriggerKind {
 }
 
 impl TriggerKind {
-    /// Whether it reports services, and not changes of the network or of this process.
+    /// Whether it reports apps, and not changes of the network or of this process.
     pub fn is_platform(self) -> bool {
         matches!(self, Self::Caddy | Self::Docker | Self::Kubernetes | Self::Nginx | Self::Traefik)
     }
 }
 
 impl Trigger {
-    /// The watcher that sends this trigger, if it reports a change. [`Self::Services`] may not.
+    /// The watcher that sends this trigger, if it reports a change. [`Self::Apps`] may not.
     pub fn kind(&self) -> Option<TriggerKind> {
         match self {
             Self::Interfaces => Some(TriggerKind::Interfaces),
@@ -120,7 +120,7 @@ impl Trigger {
             Self::Resumed | Self::ClockSet => Some(TriggerKind::Resume),
             Self::Kick | Self::Reload(ReloadCause::Requested) => Some(TriggerKind::Kick),
             Self::Reload(ReloadCause::File) => Some(TriggerKind::Config),
-            Self::Services(_) | Self::HostStatus | Self::Stop => None,
+            Self::Apps(_) | Self::HostStatus | Self::Stop => None,
         }
     }
 }
@@ -147,9 +147,9 @@ pub struct TriggerWatchers {
     running: BTreeMap<TriggerKind, JoinSet<()>>,
     router_stop: watch::Sender<bool>,
     targets: WatchTargets,
-    /// The platforms whose services are watched, with the interval between their reports.
+    /// The platforms whose apps are watched, with the interval between their reports.
     platforms: BTreeMap<TriggerKind, (PlatformSettings, Duration)>,
-    service_reports: Arc<services::ReportQueue>,
+    app_reports: Arc<apps::ReportQueue>,
 }
 
 /// The time limit for unsubscribing from the router at the end.
@@ -186,7 +186,7 @@ impl TriggerWatchers {
             router_stop: watch::Sender::new(false),
             targets,
             platforms: BTreeMap::new(),
-            service_reports: Arc::default(),
+            app_reports: Arc::default(),
         };
         // This must happen first: a signal without a handler ends the process.
         let signals = Mutex::new(signals::ProcessSignals::register().ok());
@@ -217,10 +217,10 @@ impl TriggerWatchers {
         self.run(kind, move |reporter| files::watch(reporter, files.clone(), trigger.clone()));
     }
 
-    /// Watches what the records of these settings depend on: the platforms of services, and the
-    /// files of sources.
+    /// Watches what the records of these settings depend on: the platforms of apps, and the files
+    /// of sources.
     pub fn watch_records(&mut self, settings: &Settings) {
-        self.watch_services(settings);
+        self.watch_apps(settings);
         self.remove(TriggerKind::SourceFiles);
         let files = settings.source_files();
         if !files.is_empty() {

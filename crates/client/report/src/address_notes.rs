@@ -190,7 +190,7 @@ impl<'a> ConfiguredKeys<'a> {
         let mut app_names = BTreeSet::new();
         if settings.discovery.is_some() {
             app_names.extend(state.services.requests(u64::MAX).into_keys());
-            for record in settings.all_records().filter(|record| record.service.is_none()) {
+            for record in settings.all_records().filter(|record| record.app.is_none()) {
                 app_names.remove(record.name());
             }
         }

@@ -61,8 +61,8 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
     if let Some(source) = &event.entry.named_source {
         object["source"] = json!(source);
     }
-    if let Some(service) = &event.entry.service {
-        object["service"] = json!(cleaner.excerpt(service));
+    if let Some(app) = &event.entry.app {
+        object["service"] = json!(cleaner.excerpt(app));
     }
     if let Some(entry) = &event.entry.overridden {
         object["overrides"] = json!(entry);

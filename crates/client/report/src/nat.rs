@@ -233,7 +233,7 @@ impl NatReport {
     /// hostname to IPv6.
     pub fn advice_for(&self, record: Option<&RecordSettings>) -> Option<Hint> {
         let can_switch = self.reachability == Reachability::CarrierGrade && self.has_ipv6;
-        let Some(record) = record.filter(|record| can_switch && record.service.is_none()) else {
+        let Some(record) = record.filter(|record| can_switch && record.app.is_none()) else {
             return self.advice().map(Hint::from);
         };
 

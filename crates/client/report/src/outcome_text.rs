@@ -21,16 +21,16 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
         return Some(format!("{text}; the command line overrides {}", cleaner.clean(entry)));
     }
 
-    let Some(service) = &record.entry.service else {
+    let Some(app) = &record.entry.app else {
         return Some(if is_created_with_proxy(record) {
             format!("{text} (proxied)")
         } else {
             text
         });
     };
-    let service = cleaner.excerpt(service);
+    let app = cleaner.excerpt(app);
     if record.entry.has_ended {
-        return Some(format!("{text}, because {service} no longer requests it"));
+        return Some(format!("{text}, because {app} no longer requests it"));
     }
     if let Some(AppFinding::InheritedProxy(wildcard)) = record.provider.app_finding() {
         let subdomain = record.zone.as_ref().and_then(|zone| record.key.name.relative_to(zone));
@@ -39,9 +39,9 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
         } else {
             ""
         };
-        return Some(format!("{text} for {service}, proxied like {wildcard}{certificate}"));
+        return Some(format!("{text} for {app}, proxied like {wildcard}{certificate}"));
     }
-    Some(format!("{text} for {service}"))
+    Some(format!("{text} for {app}"))
 }
 
 /// The proxy only forwards websites, so the user must know that a new record has it.

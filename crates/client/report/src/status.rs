@@ -534,9 +534,9 @@ pub struct RecordStatus {
     pub dns: Option<DnsFinding>,
     /// The result of querying the authoritative name servers, if they were queried.
     pub confirmation: Option<Confirmation>,
-    /// The service that requests the name. `None` for a configured record.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub service: Option<ServiceStatus>,
+    /// The app that requests the name. `None` for a configured record.
+    #[serde(rename = "service", skip_serializing_if = "Option::is_none")]
+    pub app: Option<AppStatus>,
     /// Where the hostname leads, if Dynflare leaves all of it alone.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left_alone: Option<String>,
@@ -566,10 +566,10 @@ pub struct EndedFailure {
     pub has_same_values: bool,
 }
 
-/// A service that requests a name.
+/// An app that requests a name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ServiceStatus {
-    /// The service: `container web`.
+pub struct AppStatus {
+    /// The app: `container web`.
     pub title: String,
     /// Whether it is running. Otherwise, the record will be deleted.
     pub running: bool,

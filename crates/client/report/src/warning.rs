@@ -73,7 +73,7 @@ fn address_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> 
     }
 
     let warnings = event.detections.iter().filter_map(|detection| address_warning(detection));
-    let place = if event.entry.service.is_some() { OptionPlace::App } else { OptionPlace::Entry };
+    let place = if event.entry.app.is_some() { OptionPlace::App } else { OptionPlace::Entry };
     let revealed = event.provider.revealed_address().map(|one| explain_revealed(one, place));
     warnings.chain(revealed).map(|warning| warning.cleaned(cleaner)).collect()
 }
@@ -162,7 +162,7 @@ pub fn is_difference(event: &RecordEvent, note: &PlanNote) -> bool {
         PlanNote::Drift { wanted, there, .. } => !is_only_earlier_comment(event, wanted, there),
         // Otherwise, the update was just sent again.
         PlanNote::Overwritten { .. } => event.dns.error().is_some() || event.dns.has_warning(),
-        // A record without any desired value is reported as outdated, or its service has ended.
+        // A record without any desired value is reported as outdated, or its app has ended.
         PlanNote::NotCreated(_) => !event.desired_values().is_empty(),
         _ => false,
     }
@@ -230,7 +230,7 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
     }
 
     let to_apply = |step: &str| format!("to apply the configuration, {step}");
-    let apply: Hint = match (&event.entry.service, &event.entry.text) {
+    let apply: Hint = match (&event.entry.app, &event.entry.text) {
         (Some(_), _) => to_apply(&option_step_for_app("enforce")).into(),
         (None, Some(text)) => {
             let selector = format!("{}:{}", event.account, event.key.name);

@@ -154,7 +154,7 @@ pub fn managed_record(settings: &Settings, record: &RecordSettings) -> ManagedRe
     }
 }
 
-/// Where the addresses of a record come from. The record of a service that has ended has none.
+/// Where the addresses of a record come from. The record of an app that has ended has none.
 fn address_input(record: &RecordSettings) -> AddressInput {
     if record.has_ended() {
         let no_addresses =
@@ -335,10 +335,10 @@ pub fn time_limit(settings: &Settings, usual: Duration) -> Duration {
     usual.mul_f64(factor.max(1.0))
 }
 
-/// Adds to an outcome which service or argument has requested its record.
+/// Adds to an outcome which app or argument has requested its record.
 pub fn note_requester(event: &mut RecordEvent, record: &RecordSettings) {
-    event.entry.service = record.requester().map(str::to_owned);
-    event.entry.is_in_file = record.service.is_none() && record.location.file().is_some();
+    event.entry.app = record.requester().map(str::to_owned);
+    event.entry.is_in_file = record.app.is_none() && record.location.file().is_some();
     event.entry.has_ended = record.has_ended();
     event.entry.ipv6_remedy.clone_from(&record.ipv6_remedy);
     if let RecordDefinition::Overriding(entry) = &record.definition {

@@ -114,7 +114,7 @@ impl<'a> ConfigFacts<'a> {
     pub(crate) fn new(settings: &'a Settings, state: &SavedState) -> Self {
         // The hostname of an app may lead to another machine, and is then left alone.
         let records = settings.records.iter();
-        let listed = records.filter(|record| is_public(record) && record.service.is_none());
+        let listed = records.filter(|record| is_public(record) && record.app.is_none());
         Self {
             rule: FollowRule::new(settings, state),
             listed: listed.map(|record| (record.account.as_str(), record.key())).collect(),

@@ -72,9 +72,7 @@ impl<'a> NameCoverage<'a> {
 
     /// Whether `records` has a hostname, which discovery then skips.
     pub(crate) fn is_configured(&self, name: &DomainName) -> bool {
-        self.settings
-            .known_records()
-            .any(|record| record.service.is_none() && record.name() == name)
+        self.settings.known_records().any(|record| record.app.is_none() && record.name() == name)
     }
 
     /// The settings of the record that visitors get: its own, or those of a wildcard.
@@ -111,7 +109,7 @@ impl<'a> NameCoverage<'a> {
     fn public_records(&self) -> impl Iterator<Item = &'a RecordSettings> {
         self.settings
             .known_records()
-            .filter(|record| record.service.is_none() || self.is_public_app(record))
+            .filter(|record| record.app.is_none() || self.is_public_app(record))
     }
 
     fn is_public_app(&self, record: &RecordSettings) -> bool {

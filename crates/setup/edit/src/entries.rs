@@ -77,7 +77,7 @@ impl<'s> ConfigEntries<'s> {
     pub(crate) fn missing_error(&self, text: &str, verb: &str) -> EditError {
         let selector = RecordSelector::parse(text);
         let head = format!("cannot {verb} {text}");
-        if self.is_requested_by_service(&selector.name) {
+        if self.is_requested_by_app(&selector.name) {
             let hint = "set its account and options in `domains` of `[discovery]`, or give its \
                         container the label `dynflare.name` and a label for each option";
             return EditError::usage(&head, REQUESTED_BY_APP, Some(hint));
@@ -95,7 +95,7 @@ impl<'s> ConfigEntries<'s> {
     /// The same for `remove`. Its hint must affect no other hostname or account.
     pub(crate) fn removal_error(&self, text: &str) -> EditError {
         let selector = RecordSelector::parse(text);
-        if !self.is_requested_by_service(&selector.name) {
+        if !self.is_requested_by_app(&selector.name) {
             return self.missing_error(text, "remove");
         }
 
@@ -110,8 +110,7 @@ impl<'s> ConfigEntries<'s> {
     /// `None` for other hostnames.
     pub(crate) fn pausing_error(&self, text: &str) -> Option<EditError> {
         let name = DomainName::parse(&RecordSelector::parse(text).name).ok()?;
-        if self.by_name.contains_key(name.as_str()) || !self.is_requested_by_service(name.as_str())
-        {
+        if self.by_name.contains_key(name.as_str()) || !self.is_requested_by_app(name.as_str()) {
             return None;
         }
 
@@ -137,8 +136,8 @@ impl<'s> ConfigEntries<'s> {
         Some(format!("add `{entry}` to `exclude` in `[discovery]`"))
     }
 
-    /// Whether a service has requested this name in an earlier check.
-    pub(crate) fn is_requested_by_service(&self, name: &str) -> bool {
+    /// Whether an app has requested this name in an earlier check.
+    pub(crate) fn is_requested_by_app(&self, name: &str) -> bool {
         if self.settings.discovery.is_none() {
             return false;
         }

@@ -15,7 +15,7 @@ use dynflare_config::{
 };
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
-use dynflare_daemon::discovery::find_services;
+use dynflare_daemon::discovery::find_apps;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
@@ -110,7 +110,7 @@ async fn plan(
     adapters: &OpenAdapters,
 ) -> Vec<RecordEvent> {
     let network = round_setup::network(settings);
-    find_services(settings, &network, state, dynflare_engine::now()).await;
+    find_apps(settings, &network, state, dynflare_engine::now()).await;
 
     let setup = RoundSetup::with_adapters(network, settings, adapters);
     let state = StateHandle::new(state.clone(), None);

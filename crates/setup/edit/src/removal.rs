@@ -100,7 +100,7 @@ fn select<'s>(
             let mut known = earlier.get(&selector.name).cloned().unwrap_or_default();
             known.retain(|key| selector.matches(&RecordIdentity::from(key)));
             if let Some(discovery) = &settings.discovery
-                && entries.is_requested_by_service(&selector.name)
+                && entries.is_requested_by_app(&selector.name)
             {
                 known
                     .retain(|key| discovery.has_dropped_account(&key.account, true, &key.key.name));

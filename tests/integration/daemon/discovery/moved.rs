@@ -1,5 +1,5 @@
-//! Services that stop on one machine and continue on another. Both machines have the default
-//! settings and the same zone.
+//! Apps that stop on one machine and continue on another. Both machines have the default settings
+//! and the same zone.
 
 use crate::support::discovery::{lab, names, run_beyond_grace, single_run};
 use crate::support::fake_docker::FakeDocker;
@@ -31,7 +31,7 @@ fn delete_by_hand(lab: &Lab) {
 }
 
 #[dynflare_testkit::test]
-async fn a_stopped_service_neither_takes_its_name_back_nor_deletes_it() {
+async fn a_stopped_app_neither_takes_its_name_back_nor_deletes_it() {
     let lab = lab().await;
     let home = start(&lab, "home", "203.0.113.7").await;
     home.stop("web");
@@ -48,7 +48,7 @@ async fn a_stopped_service_neither_takes_its_name_back_nor_deletes_it() {
 }
 
 #[dynflare_testkit::test]
-async fn a_stopped_service_does_not_create_its_record_again() {
+async fn a_stopped_app_does_not_create_its_record_again() {
     let lab = lab().await;
     let home = start(&lab, "home", "203.0.113.7").await;
     home.stop("web");

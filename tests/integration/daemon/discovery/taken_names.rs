@@ -51,7 +51,7 @@ async fn a_wildcard_that_this_machine_updates_does_not_prevent_records() {
 }
 
 #[dynflare_testkit::test]
-async fn a_name_with_a_target_or_in_exclude_gets_no_record_from_any_service() {
+async fn a_name_with_a_target_or_in_exclude_gets_no_record_from_any_app() {
     let (lab, docker) = (lab().await, FakeDocker::start().await);
     let target = ("external-dns.kubernetes.io/target", "tunnel.example.net");
     docker.run("tunnel", &[("dynflare.name", "photos.example.org"), target]);

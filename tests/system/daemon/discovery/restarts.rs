@@ -1,4 +1,4 @@
-//! Platforms that restart between two lists, and then have fewer services or none.
+//! Platforms that restart between two lists, and then have fewer apps or none.
 
 use super::run_until;
 use crate::support::discovery::{lab, names, run_beyond_grace};

@@ -77,7 +77,7 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
             server,
         );
     }
-    // The label of a service can turn `confirm` on.
+    // The label of an app can turn `confirm` on.
     if settings.records.iter().any(|record| record.is_compared_with_dns)
         || settings.discovery.is_some()
     {

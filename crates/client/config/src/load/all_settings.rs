@@ -131,7 +131,7 @@ impl<'a> ConfigReader<'a> {
         let mut settings = Settings {
             has_leftover_variables: !leftovers.is_empty(),
             restart_reason: None,
-            refused_service_names: Vec::new(),
+            refused_app_names: Vec::new(),
             named_files,
             quota_usage,
             general,

@@ -54,8 +54,8 @@ pub struct RecordSettings {
     pub source: Option<Source>,
     /// When Dynflare deletes the record, and when it writes an unchanged one again.
     pub policy: RecordPolicy,
-    /// The service that requests the name. `None` for a configured record.
-    pub service: Option<ServiceRequest>,
+    /// The app that requests the name. `None` for a configured record.
+    pub app: Option<ServiceRequest>,
     /// Why the record of an app is deleted. `None` as long as it is needed.
     pub removal: Option<AppRemoval>,
     /// The stopped container whose labels still apply to it, such as `container web`.
@@ -145,7 +145,7 @@ impl RecordSettings {
         if self.removal == Some(AppRemoval::Unwanted) {
             return Some("the configuration");
         }
-        Some(&self.service.as_ref()?.service)
+        Some(&self.app.as_ref()?.service)
     }
 
     /// The keys of the options that are set.
@@ -303,7 +303,7 @@ pub(crate) fn parse_record_settings(
         match options.to_template(key, owner, &fields.type_location) {
             Ok(template) => records.push(RecordSettings {
                 policy: RecordPolicy::default(),
-                service: None,
+                app: None,
                 removal: None,
                 stopped_container: None,
                 definition: RecordDefinition::Configured,

@@ -56,13 +56,13 @@ impl RecordSources {
     /// Sets the source of each record that names one. Returns the errors.
     pub(crate) fn assign(&self, records: &mut [RecordSettings]) -> Vec<Diagnostic> {
         let mut errors = Vec::new();
-        // The record of an ended service is deleted, whatever its source. That of a running one can
+        // The record of an ended app is deleted, whatever its source. That of a running one can
         // already have the source of its entry in `domains`.
         let needs_source =
             |record: &&mut RecordSettings| !record.has_ended() && record.source.is_none();
         for record in records.iter_mut().filter(needs_source) {
             let Some(value) = &record.options.source else { continue };
-            let found = self.find(value, record.service.is_none());
+            let found = self.find(value, record.app.is_none());
             match found.and_then(|source| check_families(source, record, value)) {
                 Ok(source) => record.source = Some(source),
                 Err(error) => errors.push(error.with_key("source")),

@@ -1,4 +1,4 @@
-//! Tests of `[discovery]`, from the configuration to the records of services.
+//! Tests of `[discovery]`, from the configuration to the records of apps.
 
 use super::*;
 use dynflare_core::saved_state::SavedState;
@@ -34,7 +34,7 @@ fn request(need: ServiceNeed, options: &[(&str, &str)]) -> ServiceRequest {
     ServiceRequest { service: "container web".to_owned(), options, need }
 }
 
-/// Sets one service, and returns its records and the problems.
+/// Sets one app, and returns its records and the problems.
 fn records(
     settings: &mut Settings,
     text: &str,
@@ -42,8 +42,7 @@ fn records(
 ) -> (Vec<RecordSettings>, Vec<String>) {
     let problems =
         settings.set_requests(&BTreeMap::from([(name(text), request)]), &SavedState::default());
-    let records =
-        settings.all_records().filter(|record| record.service.is_some()).cloned().collect();
+    let records = settings.all_records().filter(|record| record.app.is_some()).cloned().collect();
     (records, problems)
 }
 
@@ -51,7 +50,7 @@ const DOCKER: &str =
     "[discovery]\ndomains = [\"example.org\"]\ndocker = \"http://127.0.0.1:2375\"\n";
 
 #[test]
-fn a_service_gets_records_like_a_configured_name() {
+fn an_app_gets_records_like_a_configured_name() {
     let mut settings = load(DOCKER, &[]).expect("valid");
     assert!(settings.records.is_empty() && !settings.is_without_records());
     let requested = request(ServiceNeed::Running, &[("ttl", "300"), ("proxied", "true")]);
@@ -70,7 +69,7 @@ fn a_service_gets_records_like_a_configured_name() {
 }
 
 #[test]
-fn services_get_neither_configured_names_nor_names_of_other_domains() {
+fn apps_get_neither_configured_names_nor_names_of_other_domains() {
     let mut settings =
         load(&format!("records = [\"web.example.org\"]\n{DOCKER}"), &[]).expect("valid");
     for text in ["web.example.org", "example.net", "badexample.org", "org"] {
@@ -83,7 +82,7 @@ fn services_get_neither_configured_names_nor_names_of_other_domains() {
 }
 
 #[test]
-fn services_do_not_get_paused_names() {
+fn apps_do_not_get_paused_names() {
     let mut settings = load(&format!("records = [\"web.example.org?paused=true\"]\n{DOCKER}"), &[])
         .expect("valid");
     let (records, _) =
@@ -107,7 +106,7 @@ fn an_invalid_option_is_reported_and_ignored() {
 }
 
 #[test]
-fn the_record_of_an_ended_service_is_deleted_unless_deletions_are_forbidden() {
+fn the_record_of_an_ended_app_is_deleted_unless_deletions_are_forbidden() {
     let ended = || request(ServiceNeed::Ended, &[]);
     let (deleted, _) = records(&mut load(DOCKER, &[]).expect("valid"), "web.example.org", ended());
     assert!(deleted.iter().all(RecordSettings::has_ended) && !deleted.is_empty());
@@ -121,7 +120,7 @@ fn the_record_of_an_ended_service_is_deleted_unless_deletions_are_forbidden() {
 }
 
 #[test]
-fn the_record_of_an_ended_service_is_kept_if_the_provider_does_not_show_it() {
+fn the_record_of_an_ended_app_is_kept_if_the_provider_does_not_show_it() {
     let discovery = DOCKER.replace("example.org", "duckdns:home.duckdns.org");
     let account = "[providers.duckdns]\ntoken = \"00000000-0000-0000-0000-000000000000\"\n";
     let mut settings =
@@ -131,7 +130,7 @@ fn the_record_of_an_ended_service_is_kept_if_the_provider_does_not_show_it() {
 }
 
 #[test]
-fn the_records_of_a_service_are_paused_while_it_is_stopped() {
+fn the_records_of_an_app_are_paused_while_it_is_stopped() {
     let mut settings = load(DOCKER, &[]).expect("valid");
     for (need, expected) in [(ServiceNeed::Stopped, (0, 2)), (ServiceNeed::Running, (2, 0))] {
         records(&mut settings, "web.example.org", request(need, &[]));
@@ -217,7 +216,7 @@ fn reports_what_is_missing_or_wrong() {
 }
 
 #[test]
-fn only_names_that_services_can_request_are_remembered() {
+fn only_names_that_apps_can_request_are_remembered() {
     let (platform, grace) = ("docker http://127.0.0.1:2375", 600);
     let list = |names: &[&str]| {
         let requested = |text: &&str| RequestedName {
@@ -236,7 +235,7 @@ fn only_names_that_services_can_request_are_remembered() {
     let configured = "records = [\"configured.example.org\", \"stopped.example.org\"]\n";
     let retained = |file: &str| -> Vec<String> {
         let mut names = names.clone();
-        load(file, &[]).expect("valid").retain_service_names(&mut names);
+        load(file, &[]).expect("valid").retain_app_names(&mut names);
         names.requests(grace).keys().map(ToString::to_string).collect()
     };
     assert_eq!(

@@ -127,8 +127,8 @@ fn a_label_names_an_interface_or_a_table() {
 }
 
 #[test]
-fn a_name_only_counts_as_refused_while_its_service_runs() {
-    let refused = |need| with_label("nope", need).0.refused_service_names.len();
+fn a_name_only_counts_as_refused_while_its_app_runs() {
+    let refused = |need| with_label("nope", need).0.refused_app_names.len();
 
     assert_eq!(refused(ServiceNeed::Running), 1);
     assert_eq!(refused(ServiceNeed::Stopped), 0);

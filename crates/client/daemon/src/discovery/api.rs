@@ -11,7 +11,7 @@ use std::time::Duration;
 /// How long a request may take.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The maximum size of a response in bytes, enough for thousands of services.
+/// The maximum size of a response in bytes, enough for thousands of apps.
 const MAX_SIZE: usize = 64 * 1024 * 1024;
 
 /// The API of a platform.

@@ -1,9 +1,7 @@
 //! Caddy: the hosts of its sites, read from its admin API (<https://caddyserver.com/docs/api>). A
 //! Caddyfile results in the same configuration as JSON.
 
-use crate::discovery::{
-    PlatformApi, Service, ServiceGroup, ServiceListing, ServicePlatform, items,
-};
+use crate::discovery::{App, AppGroup, AppListing, AppPlatform, PlatformApi, items};
 use async_trait::async_trait;
 use dynflare_core::service_names::PlatformProcess;
 use serde_json::Value;
@@ -19,8 +17,8 @@ const MAX_DEPTH: usize = 128;
 pub(super) struct Caddy(pub(super) PlatformApi);
 
 #[async_trait]
-impl ServicePlatform for Caddy {
-    async fn list(&mut self) -> Result<ServiceListing, String> {
+impl AppPlatform for Caddy {
+    async fn list(&mut self) -> Result<AppListing, String> {
         // Read first, so that no site of an earlier process counts as loaded by this one.
         let metrics = self.0.get("/metrics").await?.body;
         let metrics = String::from_utf8_lossy(&metrics);
@@ -37,10 +35,10 @@ impl ServicePlatform for Caddy {
         let mut groups = Vec::new();
         if !hosts.is_empty() {
             let names = hosts.into_iter().map(str::to_owned).collect();
-            let service = Service { title: "Caddy".to_owned(), names, ..Service::default() };
-            groups.push(ServiceGroup { part: String::new(), services: vec![service] });
+            let app = App { title: "Caddy".to_owned(), names, ..App::default() };
+            groups.push(AppGroup { part: String::new(), apps: vec![app] });
         }
-        Ok(ServiceListing::complete(groups, process))
+        Ok(AppListing::complete(groups, process))
     }
 }
 

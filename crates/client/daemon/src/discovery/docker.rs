@@ -8,7 +8,7 @@
 mod events;
 
 use crate::discovery::{
-    POLL_INTERVAL, PlatformApi, Service, ServiceGroup, ServiceListing, ServicePlatform, labels,
+    App, AppGroup, AppListing, AppPlatform, POLL_INTERVAL, PlatformApi, labels,
 };
 use async_trait::async_trait;
 use dynflare_core::service_names::PlatformProcess;
@@ -69,8 +69,8 @@ impl Docker {
 }
 
 #[async_trait]
-impl ServicePlatform for Docker {
-    async fn list(&mut self) -> Result<ServiceListing, String> {
+impl AppPlatform for Docker {
+    async fn list(&mut self) -> Result<AppListing, String> {
         let prefix = self.prefix().await?;
         if self.events.is_none() && self.has_events {
             // Before the list, so that no later change is missed.
@@ -78,14 +78,12 @@ impl ServicePlatform for Docker {
         }
         let containers: Vec<Container> =
             self.api.read(&format!("{prefix}/containers/json?all=true")).await?;
-        let services = containers
-            .iter()
-            .filter(|container| container.is_running())
-            .filter_map(Container::service);
-        let group = ServiceGroup { part: String::new(), services: services.collect() };
+        let apps =
+            containers.iter().filter(|container| container.is_running()).filter_map(Container::app);
+        let group = AppGroup { part: String::new(), apps: apps.collect() };
         let groups = if containers.is_empty() { Vec::new() } else { vec![group] };
         let may_have_restarted = std::mem::take(&mut self.was_interrupted);
-        Ok(ServiceListing::complete(
+        Ok(AppListing::complete(
             groups,
             PlatformProcess { start: self.start(), may_have_restarted },
         ))
@@ -110,7 +108,7 @@ impl Container {
         matches!(self.state.as_str(), "running" | "restarting" | "paused")
     }
 
-    fn service(&self) -> Option<Service> {
+    fn app(&self) -> Option<App> {
         let name = self
             .names
             .iter()

@@ -11,7 +11,7 @@ mod objects;
 #[cfg(test)]
 mod tests;
 
-use crate::discovery::{Service, ServiceGroup, ServiceListing, ServicePlatform};
+use crate::discovery::{App, AppGroup, AppListing, AppPlatform};
 use crate::kubernetes::{ApiError, ApiServer};
 use async_trait::async_trait;
 use dynflare_config::ClusterSettings;
@@ -89,7 +89,7 @@ impl Kubernetes {
     }
 
     /// The groups of all kinds that are known. `None` if a kind was not read yet.
-    fn groups(&mut self) -> Option<Result<Vec<ServiceGroup>, String>> {
+    fn groups(&mut self) -> Option<Result<Vec<AppGroup>, String>> {
         let (mut groups, mut problems) = (Vec::new(), Vec::new());
         let states = self.states.borrow_and_update();
         let gateways = states.get(GATEWAYS.plural)?;
@@ -107,9 +107,9 @@ impl Kubernetes {
                 }
             };
 
-            let services = match gateways {
+            let apps = match gateways {
                 KindState::Forbidden(_) if kind.is_route() && !self.has_read_gateways => {
-                    objects.values().flat_map(|route| gateways::own_services(kind, route)).collect()
+                    objects.values().flat_map(|route| gateways::own_apps(kind, route)).collect()
                 }
                 KindState::Forbidden(reason) | KindState::Unreadable(reason)
                     if kind.is_route() && !objects.is_empty() =>
@@ -119,27 +119,27 @@ impl Kubernetes {
                 }
                 _ => objects
                     .values()
-                    .flat_map(|object| gateways::services(kind, object, known))
+                    .flat_map(|object| gateways::apps(kind, object, known))
                     .collect(),
             };
-            groups.push(ServiceGroup { part: part.to_owned(), services });
+            groups.push(AppGroup { part: part.to_owned(), apps });
         }
         if groups.is_empty() && !problems.is_empty() {
             return Some(Err(problems.swap_remove(0)));
         }
-        // A group of its own, because the services of these kinds are unknown.
-        let service = Service { title: "Kubernetes".to_owned(), problems, ..Service::default() };
-        groups.push(ServiceGroup { part: "problems".to_owned(), services: vec![service] });
+        // A group of its own, because the apps of these kinds are unknown.
+        let app = App { title: "Kubernetes".to_owned(), problems, ..App::default() };
+        groups.push(AppGroup { part: "problems".to_owned(), apps: vec![app] });
         Some(Ok(groups))
     }
 }
 
 #[async_trait]
-impl ServicePlatform for Kubernetes {
-    async fn list(&mut self) -> Result<ServiceListing, String> {
+impl AppPlatform for Kubernetes {
+    async fn list(&mut self) -> Result<AppListing, String> {
         loop {
             if let Some(groups) = self.groups() {
-                return Ok(ServiceListing { groups: groups?, ..ServiceListing::default() });
+                return Ok(AppListing { groups: groups?, ..AppListing::default() });
             }
             self.changed().await;
         }

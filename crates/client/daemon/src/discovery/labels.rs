@@ -2,7 +2,7 @@
 //! options, or those of external-dns
 //! (<https://kubernetes-sigs.github.io/external-dns/latest/docs/annotations/annotations/>).
 
-use crate::discovery::{Service, ServiceObstacle};
+use crate::discovery::{App, AppObstacle};
 use dynflare_core::quantity::parse_duration;
 use dynflare_net::suggest;
 use std::collections::BTreeMap;
@@ -29,38 +29,34 @@ pub fn is_relevant(key: &str) -> bool {
     key.starts_with(OWN) || EXTERNAL_DNS.iter().any(|prefix| key.starts_with(prefix))
 }
 
-/// Reads the labels of a service. `None` if it requests no name and has no invalid label.
-pub fn read<'l>(
-    title: &str,
-    labels: impl IntoIterator<Item = (&'l str, &'l str)>,
-) -> Option<Service> {
-    let mut service = read_labels(title, labels, &mut Vec::new());
+/// Reads the labels of an app. `None` if it requests no name and has no invalid label.
+pub fn read<'l>(title: &str, labels: impl IntoIterator<Item = (&'l str, &'l str)>) -> Option<App> {
+    let mut app = read_labels(title, labels, &mut Vec::new());
 
     // Dynflare cannot tell which site of a reverse proxy leads to this container.
-    if service.names.is_empty() && !service.options.is_empty() {
-        let options = suggest::quoted_list(service.options.keys().map(String::as_str));
-        service.problems.push(format!(
+    if app.names.is_empty() && !app.options.is_empty() {
+        let options = suggest::quoted_list(app.options.keys().map(String::as_str));
+        app.problems.push(format!(
             "its options ({options}) have no effect without a hostname in the label `{OWN}name`"
         ));
     }
-    Some(service).filter(has_content)
+    Some(app).filter(has_content)
 }
 
 /// Reads the annotations of a Kubernetes object that also has hosts of its own, such as an Ingress.
-/// The hosts are a service of their own, because they may also be outside of the allowed domains.
+/// The hosts are an app of their own, because they may also be outside of the allowed domains.
 pub fn read_object<'l>(
     title: &str,
     labels: impl IntoIterator<Item = (&'l str, &'l str)>,
     mut hosts: Vec<String>,
-) -> Vec<Service> {
-    let service = read_labels(title, labels, &mut hosts);
-    let of_hosts =
-        Service { names: hosts, is_explicit: false, problems: Vec::new(), ..service.clone() };
-    [service, of_hosts].into_iter().filter(has_content).collect()
+) -> Vec<App> {
+    let app = read_labels(title, labels, &mut hosts);
+    let of_hosts = App { names: hosts, is_explicit: false, problems: Vec::new(), ..app.clone() };
+    [app, of_hosts].into_iter().filter(has_content).collect()
 }
 
-fn has_content(service: &Service) -> bool {
-    !service.names.is_empty() || !service.problems.is_empty()
+fn has_content(app: &App) -> bool {
+    !app.names.is_empty() || !app.problems.is_empty()
 }
 
 /// Reads the names and options. Clears `hosts` if an annotation says that they do not count.
@@ -68,20 +64,20 @@ fn read_labels<'l>(
     title: &str,
     labels: impl IntoIterator<Item = (&'l str, &'l str)>,
     hosts: &mut Vec<String>,
-) -> Service {
+) -> App {
     let labels: BTreeMap<&str, &str> =
         labels.into_iter().map(|(key, value)| (key, value.trim())).collect();
-    let mut service = Service { title: title.to_owned(), is_explicit: true, ..Service::default() };
-    read_external_dns(&labels, hosts, &mut service);
+    let mut app = App { title: title.to_owned(), is_explicit: true, ..App::default() };
+    read_external_dns(&labels, hosts, &mut app);
     for (key, value) in &labels {
         let Some(option) = key.strip_prefix(OWN) else { continue };
         if option == "name" {
-            service.names = split_names(value);
-            if service.names.is_empty() {
-                service.problems.push(format!("the label `{key}` is empty"));
+            app.names = split_names(value);
+            if app.names.is_empty() {
+                app.problems.push(format!("the label `{key}` is empty"));
             }
         } else if OPTIONS.contains(&option) {
-            service.options.insert(option.to_owned(), shorten(value));
+            app.options.insert(option.to_owned(), shorten(value));
         } else {
             let hint = match suggest::nearest(option, OPTIONS.into_iter().chain(["name"])) {
                 Some(word) => format!("did you mean `{OWN}{word}`?"),
@@ -89,17 +85,13 @@ fn read_labels<'l>(
                          `dynflare.ttl`, `dynflare.enforce` and `dynflare.confirm`"
                     .to_owned(),
             };
-            service.problems.push(format!("unknown label `{}`; {hint}", shorten(key)));
+            app.problems.push(format!("unknown label `{}`; {hint}", shorten(key)));
         }
     }
-    service
+    app
 }
 
-fn read_external_dns(
-    labels: &BTreeMap<&str, &str>,
-    hosts: &mut Vec<String>,
-    service: &mut Service,
-) {
+fn read_external_dns(labels: &BTreeMap<&str, &str>, hosts: &mut Vec<String>, app: &mut App) {
     let value = |key: &str| {
         EXTERNAL_DNS
             .iter()
@@ -117,15 +109,15 @@ fn read_external_dns(
     }
     // With an empty target, a route does not use that of its Gateway.
     let target = value("target").filter(|target| !target.is_empty());
-    service.obstacle = target.map(|target| ServiceObstacle::Target(shorten(target)));
-    service.names = names;
+    app.obstacle = target.map(|target| AppObstacle::Target(shorten(target)));
+    app.names = names;
     if let Some(ttl) = value("ttl") {
         let seconds =
             parse_duration(ttl).map_or_else(|| shorten(ttl), |ttl| ttl.as_secs().to_string());
-        service.options.insert("ttl".to_owned(), seconds);
+        app.options.insert("ttl".to_owned(), seconds);
     }
     if let Some(proxied) = value("cloudflare-proxied") {
-        service.options.insert("proxied".to_owned(), shorten(proxied));
+        app.options.insert("proxied".to_owned(), shorten(proxied));
     }
 }
 
@@ -146,35 +138,34 @@ fn shorten(text: &str) -> String {
 mod tests {
     use super::*;
 
-    fn service(labels: &[(&str, &str)]) -> Service {
-        read("container web", labels.iter().copied()).expect("a service")
+    fn app(labels: &[(&str, &str)]) -> App {
+        read("container web", labels.iter().copied()).expect("an app")
     }
 
-    fn option<'s>(service: &'s Service, key: &str) -> Option<&'s str> {
-        service.options.get(key).map(String::as_str)
+    fn option<'s>(app: &'s App, key: &str) -> Option<&'s str> {
+        app.options.get(key).map(String::as_str)
     }
 
     #[test]
     fn reads_names_and_options() {
         let labels =
             [("dynflare.name", "home.example.org, www.example.org"), ("dynflare.proxied", "true")];
-        let service = service(&labels);
-        assert_eq!(service.names, ["home.example.org", "www.example.org"]);
-        assert_eq!((option(&service, "proxied"), option(&service, "ttl")), (Some("true"), None));
-        assert!(service.problems.is_empty());
+        let app = app(&labels);
+        assert_eq!(app.names, ["home.example.org", "www.example.org"]);
+        assert_eq!((option(&app, "proxied"), option(&app, "ttl")), (Some("true"), None));
+        assert!(app.problems.is_empty());
     }
 
     #[test]
     fn reads_the_label_confirm() {
-        let service =
-            service(&[("dynflare.name", "home.example.org"), ("dynflare.confirm", "false")]);
-        assert_eq!(option(&service, "confirm"), Some("false"));
+        let app = app(&[("dynflare.name", "home.example.org"), ("dynflare.confirm", "false")]);
+        assert_eq!(option(&app, "confirm"), Some("false"));
     }
 
     #[test]
     fn reads_the_annotations_of_external_dns() {
         let hostname = ("external-dns.alpha.kubernetes.io/hostname", "a.example.org,b.example.org");
-        let annotated = service(&[
+        let annotated = app(&[
             hostname,
             ("external-dns.alpha.kubernetes.io/ttl", "1m30s"),
             ("external-dns.alpha.kubernetes.io/cloudflare-proxied", "false"),
@@ -184,23 +175,22 @@ mod tests {
             (option(&annotated, "ttl"), option(&annotated, "proxied")),
             (Some("90"), Some("false"))
         );
-        let plain = service(&[hostname, ("external-dns.alpha.kubernetes.io/ttl", "300")]);
+        let plain = app(&[hostname, ("external-dns.alpha.kubernetes.io/ttl", "300")]);
         assert_eq!(option(&plain, "ttl"), Some("300"));
         let controller = |name| {
             let labels = [hostname, ("external-dns.alpha.kubernetes.io/controller", name)];
             read("", labels).is_some()
         };
         assert_eq!(["dns-controller", "dynflare", "other"].map(controller), [true, true, false]);
-        let elsewhere =
-            service(&[hostname, ("external-dns.alpha.kubernetes.io/target", "192.0.2.1")]);
-        assert_eq!(elsewhere.obstacle, Some(ServiceObstacle::Target("192.0.2.1".to_owned())));
+        let elsewhere = app(&[hostname, ("external-dns.alpha.kubernetes.io/target", "192.0.2.1")]);
+        assert_eq!(elsewhere.obstacle, Some(AppObstacle::Target("192.0.2.1".to_owned())));
     }
 
     #[test]
     fn annotations_with_both_prefixes_apply_to_the_hosts_of_an_object() {
         check_annotations("external-dns.kubernetes.io/");
         check_annotations("external-dns.alpha.kubernetes.io/");
-        let both = service(&[
+        let both = app(&[
             ("external-dns.alpha.kubernetes.io/hostname", "old.example.org"),
             ("external-dns.alpha.kubernetes.io/ttl", "300"),
             ("external-dns.kubernetes.io/hostname", "new.example.org"),
@@ -218,13 +208,13 @@ mod tests {
             let pairs = annotations.iter().map(|(key, value)| (key.as_str(), *value));
             read_object("Ingress web/blog", pairs, vec!["host.example.org".to_owned()])
         };
-        let names = |services: &[Service]| -> Vec<String> {
-            services.iter().flat_map(|service| service.names.clone()).collect()
+        let names = |apps: &[App]| -> Vec<String> {
+            apps.iter().flat_map(|app| app.names.clone()).collect()
         };
         let hostname = ("hostname", "a.example.org");
         let both = read(&[hostname, ("ttl", "5m")]);
         assert_eq!(names(&both), ["a.example.org", "host.example.org"]);
-        assert!(both.iter().all(|service| option(service, "ttl") == Some("300")), "{both:?}");
+        assert!(both.iter().all(|app| option(app, "ttl") == Some("300")), "{both:?}");
         assert_eq!([both[0].is_explicit, both[1].is_explicit], [true, false]);
         assert_eq!(
             names(&read(&[hostname, ("ingress-hostname-source", "annotation-only")])),
@@ -236,28 +226,28 @@ mod tests {
         let elsewhere = read(&[("target", "tunnel.example.net")]);
         assert_eq!(
             elsewhere[0].obstacle,
-            Some(ServiceObstacle::Target("tunnel.example.net".to_owned()))
+            Some(AppObstacle::Target("tunnel.example.net".to_owned()))
         );
         assert_eq!(read(&[("target", "")])[0].obstacle, None);
     }
 
     #[test]
     fn own_labels_have_priority() {
-        let service = service(&[
+        let app = app(&[
             ("external-dns.alpha.kubernetes.io/hostname", "a.example.org"),
             ("external-dns.alpha.kubernetes.io/ttl", "300"),
             ("dynflare.name", "b.example.org"),
             ("dynflare.ttl", "60"),
         ]);
         assert_eq!(
-            (service.names.as_slice(), option(&service, "ttl")),
+            (app.names.as_slice(), option(&app, "ttl")),
             (&["b.example.org".to_owned()][..], Some("60"))
         );
     }
 
     #[test]
     fn reports_unknown_labels_and_ignores_those_of_others() {
-        let problem = |key| service(&[(key, "x")]).problems.join("; ");
+        let problem = |key| app(&[(key, "x")]).problems.join("; ");
         assert_eq!(
             problem("dynflare.names"),
             "unknown label `dynflare.names`; did you mean `dynflare.name`?"
@@ -267,10 +257,7 @@ mod tests {
             "{}",
             problem("dynflare.port")
         );
-        assert_eq!(
-            service(&[("dynflare.name", " ")]).problems,
-            ["the label `dynflare.name` is empty"]
-        );
+        assert_eq!(app(&[("dynflare.name", " ")]).problems, ["the label `dynflare.name` is empty"]);
         assert_eq!(
             read("", [("com.docker.compose.project", "web"), ("traefik.enable", "true")]),
             None

@@ -7,7 +7,7 @@
 mod server_names;
 mod tokens;
 
-use crate::discovery::{Service, ServiceGroup, ServiceListing, ServicePlatform};
+use crate::discovery::{App, AppGroup, AppListing, AppPlatform};
 use async_trait::async_trait;
 use dynflare_config::NginxFolder;
 use dynflare_core::name::DomainName;
@@ -56,8 +56,8 @@ impl Nginx {
 }
 
 #[async_trait]
-impl ServicePlatform for Nginx {
-    async fn list(&mut self) -> Result<ServiceListing, String> {
+impl AppPlatform for Nginx {
+    async fn list(&mut self) -> Result<AppListing, String> {
         // The folder can be on a network drive.
         let reader = Arc::clone(&self.0);
         let listing = tokio::task::spawn_blocking(move || reader.lock().read_listing()).await;
@@ -66,18 +66,18 @@ impl ServicePlatform for Nginx {
 }
 
 impl FolderReader {
-    fn read_listing(&mut self) -> Result<ServiceListing, String> {
+    fn read_listing(&mut self) -> Result<AppListing, String> {
         let names = self.read_names()?;
 
         // Without any name, the files may be about to be written again.
         let process = PlatformProcess { start: None, may_have_restarted: names.is_empty() };
-        let mut listing = ServiceListing::complete(Vec::new(), process);
+        let mut listing = AppListing::complete(Vec::new(), process);
         if names.is_empty() {
             let files = self.known.keys().flat_map(|path| path.strip_prefix(&self.folder.path));
             listing.searched_files = files.map(shown_path).sorted().collect();
         } else {
-            let service = Service { title: "nginx".to_owned(), names, ..Service::default() };
-            listing.groups.push(ServiceGroup { part: String::new(), services: vec![service] });
+            let app = App { title: "nginx".to_owned(), names, ..App::default() };
+            listing.groups.push(AppGroup { part: String::new(), apps: vec![app] });
         }
         Ok(listing)
     }

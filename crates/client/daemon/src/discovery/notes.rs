@@ -1,6 +1,6 @@
 //! The notes about an app that has stopped, and about a platform without hostnames.
 
-use crate::discovery::ServiceListing;
+use crate::discovery::AppListing;
 use dynflare_config::{DiscoverySettings, NginxFolder, PlatformSettings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
@@ -23,7 +23,7 @@ pub(super) fn stop_note(
     discovery: &DiscoverySettings,
     state: &SavedState,
     name: &DomainName,
-    service: &str,
+    app: &str,
 ) -> Option<String> {
     let mut deleted = Vec::new();
     let mut kept = Vec::new();
@@ -57,7 +57,7 @@ pub(super) fn stop_note(
             join_and(&kept)
         ),
     };
-    Some(format!("{service} no longer requests {name}; {end}"))
+    Some(format!("{app} no longer requests {name}; {end}"))
 }
 
 /// What was read, if a platform has answered without any hostname in the domains. A typo in
@@ -65,11 +65,11 @@ pub(super) fn stop_note(
 pub(crate) fn empty_platform_note(
     discovery: &DiscoverySettings,
     platform: &PlatformSettings,
-    listing: &ServiceListing,
+    listing: &AppListing,
     cleaner: &Cleaner,
 ) -> Option<Problem> {
-    let services = listing.groups.iter().flat_map(|group| &group.services);
-    let names = services.flat_map(|service| &service.names);
+    let apps = listing.groups.iter().flat_map(|group| &group.apps);
+    let names = apps.flat_map(|app| &app.names);
     let is_wanted = |name: &String| matches!(discovery.parse_name(name), Ok(Some(_)));
     if listing.is_outdated || names.clone().any(is_wanted) {
         return None;

@@ -1,5 +1,4 @@
-//! Describes a platform that does not answer. Its services may request any names, so this is a
-//! failure.
+//! Describes a platform that does not answer. Its apps may request any names, so this is a failure.
 
 use dynflare_config::{Installation, InstallationKind, PlatformSettings};
 use dynflare_messages::shell::without_commands;

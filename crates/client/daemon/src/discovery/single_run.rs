@@ -1,7 +1,7 @@
-//! Services in a single run, such as `dynflare plan`.
+//! Apps in a single run, such as `dynflare plan`.
 
 use crate::discovery::{
-    ServiceListing, empty_platform_note, note_listings, open, quote_labels, silent_platform,
+    AppListing, empty_platform_note, note_listings, open, quote_labels, silent_platform,
 };
 use dynflare_config::{DiscoverySettings, Settings};
 use dynflare_core::saved_state::SavedState;
@@ -11,41 +11,41 @@ use dynflare_net::Network;
 use dynflare_report::status::DaemonProblem;
 use std::collections::BTreeSet;
 
-/// What has gone wrong in the search for services.
+/// What has gone wrong in the search for apps.
 #[derive(Debug, Default)]
-pub struct ServiceProblems {
+pub struct AppProblems {
     /// The platforms that did not answer.
     pub failures: Vec<DaemonProblem>,
-    /// A message for each problem of a service.
+    /// A message for each problem of an app.
     pub notes: Vec<String>,
-    /// A message for each service that has stopped since the last run.
+    /// A message for each app that has stopped since the last run.
     pub stops: Vec<String>,
     /// A note for each platform without a name in the domains.
     pub empty_platforms: Vec<Problem>,
 }
 
-/// Asks all platforms at the same time, notes their services in the saved state, and adds the
-/// records to the settings.
-pub async fn find_services(
+/// Asks all platforms at the same time, notes their apps in the saved state, and adds the records
+/// to the settings.
+pub async fn find_apps(
     settings: &mut Settings,
     network: &Network,
     state: &mut SavedState,
     now: u64,
-) -> ServiceProblems {
-    let Some(discovery) = settings.discovery.clone() else { return ServiceProblems::default() };
+) -> AppProblems {
+    let Some(discovery) = settings.discovery.clone() else { return AppProblems::default() };
     let cleaner = settings.cleaner();
     let answers = discovery.platforms.iter().map(|platform| {
         let connection = open(platform, network);
         (platform, tokio::spawn(async move { connection?.list().await }))
     });
-    let (mut listings, mut problems) = (Vec::new(), ServiceProblems::default());
+    let (mut listings, mut problems) = (Vec::new(), AppProblems::default());
     for (platform, answer) in answers.collect::<Vec<_>>() {
         let id = platform.id();
         let answer =
             answer.await.unwrap_or_else(|_| Err("an internal error interrupted it".to_owned()));
         let mut listing = answer.unwrap_or_else(|reason| {
             problems.failures.push(silent_platform(platform, &reason));
-            ServiceListing { is_outdated: true, ..ServiceListing::default() }
+            AppListing { is_outdated: true, ..AppListing::default() }
         });
         // Every run has a new connection, so only an empty answer points to a restart.
         listing.process.may_have_restarted =
@@ -58,7 +58,7 @@ pub async fn find_services(
     let listings: Vec<_> =
         listings.iter().map(|(id, listing)| (id.as_str(), listing, now)).collect();
     let notes = note_listings(settings, state, &listings);
-    let option_problems = settings.set_services(state);
+    let option_problems = settings.set_apps(state);
 
     let quote = |message: &String| quote_labels(message, &cleaner);
     problems.notes = notes.problems.iter().chain(&option_problems).map(quote).collect();
@@ -66,9 +66,9 @@ pub async fn find_services(
     problems
 }
 
-/// Forgets the names of services that have ended, after a round has deleted their records. Records
-/// that existed before are kept, so `is_done` also counts: whether a record, by its position in the
-/// settings, is as desired. Returns whether the records of services have changed.
+/// Forgets the names of apps that have ended, after a round has deleted their records. Records that
+/// existed before are kept, so `is_done` also counts: whether a record, by its position in the
+/// settings, is as desired. Returns whether the records of apps have changed.
 pub fn forget_deleted_names(
     settings: &Settings,
     state: &mut SavedState,
@@ -83,7 +83,7 @@ pub fn forget_deleted_names(
     let mut open = BTreeSet::new();
     let mut has_deleted_unwanted = false;
     for (index, record) in settings.records.iter().enumerate().filter(|(_, one)| one.has_ended()) {
-        // The service still has the name, but the configuration no longer wants this record.
+        // The app still has the name, but the configuration no longer wants this record.
         if requests.get(record.name()).is_some_and(|request| request.need != ServiceNeed::Ended) {
             has_deleted_unwanted |= state.managed_values(&record.account_rrset_key()).is_empty();
         } else if is_done(index) {

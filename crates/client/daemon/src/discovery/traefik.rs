@@ -7,9 +7,7 @@
 
 mod rule;
 
-use crate::discovery::{
-    PlatformApi, Service, ServiceGroup, ServiceListing, ServiceObstacle, ServicePlatform,
-};
+use crate::discovery::{App, AppGroup, AppListing, AppObstacle, AppPlatform, PlatformApi};
 use async_trait::async_trait;
 use dynflare_core::service_names::PlatformProcess;
 use serde::Deserialize;
@@ -34,8 +32,8 @@ struct Router {
 pub(super) struct Traefik(pub(super) PlatformApi);
 
 #[async_trait]
-impl ServicePlatform for Traefik {
-    async fn list(&mut self) -> Result<ServiceListing, String> {
+impl AppPlatform for Traefik {
+    async fn list(&mut self) -> Result<AppListing, String> {
         // Read first, so that no router of an earlier process counts as loaded by this one.
         let version: Value = self.0.read("/api/version").await?;
         let start = version["startDate"].as_str().map(str::to_owned);
@@ -51,7 +49,7 @@ impl ServicePlatform for Traefik {
             }
             routers.extend(of_kind);
         }
-        Ok(ServiceListing::complete(
+        Ok(AppListing::complete(
             group(routers),
             PlatformProcess { start, may_have_restarted: false },
         ))
@@ -59,19 +57,19 @@ impl ServicePlatform for Traefik {
 }
 
 /// Groups the routers by their provider. Traefik's own routers are left out.
-fn group(routers: Vec<Router>) -> Vec<ServiceGroup> {
-    let mut groups: BTreeMap<String, Vec<Service>> = BTreeMap::new();
+fn group(routers: Vec<Router>) -> Vec<AppGroup> {
+    let mut groups: BTreeMap<String, Vec<App>> = BTreeMap::new();
     for router in routers.into_iter().filter(|router| router.provider != "internal") {
         let is_disabled = router.status == "disabled";
-        groups.entry(router.provider).or_default().push(Service {
+        groups.entry(router.provider).or_default().push(App {
             title: format!("Traefik router {}", router.name),
             names: rule::hosts(&router.rule),
             obstacle: is_disabled
-                .then_some(ServiceObstacle::Inactive("Traefik has disabled the router")),
-            ..Service::default()
+                .then_some(AppObstacle::Inactive("Traefik has disabled the router")),
+            ..App::default()
         });
     }
-    groups.into_iter().map(|(part, services)| ServiceGroup { part, services }).collect()
+    groups.into_iter().map(|(part, apps)| AppGroup { part, apps }).collect()
 }
 
 #[cfg(test)]
@@ -83,7 +81,7 @@ mod tests {
         let router = |provider: &str| Router { provider: provider.to_owned(), ..Router::default() };
         let groups = group(["docker", "internal", "file", "docker"].map(router).into());
         let sizes: Vec<_> =
-            groups.iter().map(|group| (group.part.as_str(), group.services.len())).collect();
+            groups.iter().map(|group| (group.part.as_str(), group.apps.len())).collect();
         assert_eq!(sizes, [("docker", 2), ("file", 1)]);
     }
 }

@@ -202,7 +202,7 @@ impl<'a> NameRow<'a> {
     }
 
     fn render(&self, page: PageContent<'_>, layout: TableLayout) -> Markup {
-        let RecordStatus { record, service, .. } = self.worst();
+        let RecordStatus { record, app, .. } = self.worst();
         let name = text(&to_unicode(&record.name));
         // Only the provider can verify a proxied record, so it is normal that this was a while ago.
         let visible_in_dns =
@@ -214,13 +214,13 @@ impl<'a> NameRow<'a> {
         html! {
             tr.compact[is_compact] role="row" {
                 th.name role="rowheader" scope="row" {
-                    @if page.frame.is_for_owner() && service.is_none() {
+                    @if page.frame.is_for_owner() && app.is_none() {
                         a href=(name_address(&record.account, &record.name)) { (name) }
                     } @else {
                         (name)
                     }
                     (self.render_badge())
-                    @if let Some(service) = service { " " small.quiet { (text(&service.title)) } }
+                    @if let Some(app) = app { " " small.quiet { (text(&app.title)) } }
                 }
                 td.values role="cell" { (self.render_values()) }
                 @if layout.has_accounts { td.account role="cell" { (text(&record.account)) } }

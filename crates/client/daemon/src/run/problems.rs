@@ -38,13 +38,13 @@ impl Daemon {
             );
             problems.push(DaemonProblem::new("the state file cannot be saved", cause, Some(&hint)));
         }
-        problems.extend(self.refused_service_names());
+        problems.extend(self.refused_app_names());
         problems
     }
 
     /// One warning for all names that get no records. They have no row in the status.
-    fn refused_service_names(&self) -> Option<DaemonProblem> {
-        let refused = &self.settings.refused_service_names;
+    fn refused_app_names(&self) -> Option<DaemonProblem> {
+        let refused = &self.settings.refused_app_names;
         let cause = quote_labels(refused.first()?, &self.cleaner);
 
         let title =

@@ -31,7 +31,7 @@ impl Daemon {
     /// Starts to load the configuration.
     pub(super) fn load(&mut self) {
         if !std::mem::take(&mut self.reload.is_config_changed) {
-            self.replace_services();
+            self.replace_apps();
             return;
         }
         self.dependencies.service.reloading();
@@ -65,8 +65,8 @@ impl Daemon {
                     self.log_notice(notice);
                 }
                 self.check_lease_setting(&settings);
-                self.repeat_service_reports(&settings);
-                self.add_services(&mut settings);
+                self.repeat_app_reports(&settings);
+                self.add_apps(&mut settings);
                 // A task has saved which of the records that it removes are kept.
                 self.state.refresh();
                 self.replace_settings(RoundSetup::new(&settings, &self.budgets), settings);

@@ -39,7 +39,7 @@ impl Daemon {
             && let Some(mut shared) = self.replica().and_then(Replica::writer_state)
         {
             let mut state = self.state.lock();
-            // This replica observes the services itself.
+            // This replica observes the apps itself.
             shared.services = std::mem::take(&mut state.services);
             state.adopt_shared_part(shared);
         }
@@ -66,8 +66,8 @@ impl Daemon {
     fn begin_term(&mut self, lease: LeaseStateWriter) {
         self.state = self.state.detach_rounds().with_store(Arc::new(lease.clone()));
         if let Some(mut inherited) = lease.inherited() {
-            // This replica has observed the services differently, or not yet.
-            inherited.services.note_interruption(self.settings.service_grace());
+            // This replica has observed the apps differently, or not yet.
+            inherited.services.note_interruption(self.settings.app_grace());
             if self.has_own_alarm {
                 inherited.troubles = self.state.lock().troubles.clone();
             }
@@ -77,7 +77,7 @@ impl Daemon {
         self.was_standby = false;
         // If there was none, the other replicas need the state of this one.
         self.save_with_lease();
-        self.repeat_service_reports(&self.settings.clone());
+        self.repeat_app_reports(&self.settings.clone());
         let now = self.clock.now();
         self.recorder.scheduler.take_over(&self.state.lock().troubles, now);
         // Another replica may have changed the records.

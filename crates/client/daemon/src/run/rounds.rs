@@ -108,7 +108,7 @@ impl Daemon {
         let was_interrupted = running.interrupt.is_set();
         let mut endings = self.store_results(round.records, |_, _| was_interrupted);
         self.add_unanswered(&mut endings, &running.records, now);
-        self.forget_deleted_services(&endings);
+        self.forget_deleted_apps(&endings);
         self.report_stranded_records(&round.detections);
         self.start_unlisted_work(now);
 

@@ -26,8 +26,8 @@ impl Daemon {
                 self.reload.is_config_changed = true;
                 DaemonEvent::ConfigChanged
             }
-            Trigger::Services(report) => {
-                if self.note_services(&report) {
+            Trigger::Apps(report) => {
+                if self.note_apps(&report) {
                     self.count_trigger(report.kind);
                 }
                 DaemonEvent::Tick

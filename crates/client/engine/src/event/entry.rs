@@ -12,9 +12,9 @@ pub struct EntryFacts {
     pub is_in_file: bool,
     /// The source that the record names. `None` if it has the public address.
     pub named_source: Option<String>,
-    /// The service that requests the name. `None` for a configured record.
-    pub service: Option<String>,
-    /// Whether that service no longer requests the record.
+    /// The app that requests the name. `None` for a configured record.
+    pub app: Option<String>,
+    /// Whether that app no longer requests the record.
     pub has_ended: bool,
     /// Where the configuration has other settings for the name than the command line.
     pub overridden: Option<String>,

@@ -179,7 +179,7 @@ fn command_step(arguments: &str, settings: &Settings) -> String {
 
 /// The hint for the values of a record that is skipped.
 pub fn for_skipped_record(record: &RecordSettings, settings: &Settings) -> String {
-    let (Some(family), None) = (record.key().rtype.family(), &record.service) else {
+    let (Some(family), None) = (record.key().rtype.family(), &record.app) else {
         return format!("{DELETE}; {IGNORE}");
     };
     let staying = RecordType::from(family.other());

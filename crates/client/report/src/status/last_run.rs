@@ -121,11 +121,11 @@ impl LastRunRecords {
         for record in configured.into_iter().flatten() {
             records.entry(record.clone()).or_default();
         }
-        let services = saved_state.services.requests(u64::MAX);
-        let services: BTreeSet<&str> = services.keys().map(DomainName::as_str).collect();
+        let apps = saved_state.services.requests(u64::MAX);
+        let apps: BTreeSet<&str> = apps.keys().map(DomainName::as_str).collect();
         let is_configured = |record: &RecordIdentity| {
             configured.is_some_and(|all| all.contains(record))
-                || services.contains(record.name.as_str())
+                || apps.contains(record.name.as_str())
         };
         for (record, known) in &mut records {
             if configuration.is_some_and(|records| records.is_paused(record)) {

@@ -26,7 +26,7 @@ pub(super) fn name_rows(
 fn is_pair(ipv4: &RecordStatus, ipv6: &RecordStatus) -> bool {
     let (first, second) = (&ipv4.record, &ipv6.record);
     let is_same_name = first.account == second.account && first.name == second.name;
-    let is_alike = ipv4.proxied == ipv6.proxied && ipv4.service == ipv6.service;
+    let is_alike = ipv4.proxied == ipv6.proxied && ipv4.app == ipv6.app;
 
     is_same_name && is_alike && first.rtype == "A" && second.rtype == "AAAA"
 }

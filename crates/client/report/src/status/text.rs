@@ -10,8 +10,8 @@ use crate::left_behind::LeftBehindNote;
 use crate::record_problem::{ListLength, WAITS_FOR_USER, describe_records};
 use crate::status::name_rows::name_rows;
 use crate::status::{
-    AddressStatus, AddressVerdict, ConfirmationState, DaemonProblem, DaemonStatus, FailureImpact,
-    ImpactGroup, IpVersions, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus,
+    AddressStatus, AddressVerdict, AppStatus, ConfirmationState, DaemonProblem, DaemonStatus,
+    FailureImpact, ImpactGroup, IpVersions, RecordCondition, RecordStatus, TriggerStatus,
     confirmation_text, describe_confirmation,
 };
 use crate::style::Style;
@@ -389,7 +389,7 @@ fn record_list(status: &DaemonStatus, now: u64) -> Vec<Block> {
         if has_several_impacts && let Some(impact) = ImpactGroup::of_hostname(&[record], versions) {
             state = format!("{state} · {}", impact.label(now));
         }
-        let state = with_service(state, record);
+        let state = with_app(state, record);
         rows.push((&record.record, clean(values_text(record)), state));
     }
     for note in &status.other_addresses {
@@ -472,13 +472,13 @@ fn values_text(record: &RecordStatus) -> String {
     if values.is_empty() { values } else { format!("{values}{proxied}{source}") }
 }
 
-/// Adds the service that requests the name to the state of a record.
-fn with_service(state: String, record: &RecordStatus) -> String {
-    let Some(ServiceStatus { title, running, stopped_container }) = &record.service else {
+/// Adds the app that requests the name to the state of a record.
+fn with_app(state: String, record: &RecordStatus) -> String {
+    let Some(AppStatus { title, running, stopped_container }) = &record.app else {
         return state;
     };
     let title = clean(title);
-    let service = match stopped_container {
+    let app = match stopped_container {
         _ if !running => format!("no longer requested by {title}"),
         Some(container) => format!(
             "{title}, with the labels of the stopped {}; to stop using them, start it with only \
@@ -487,7 +487,7 @@ fn with_service(state: String, record: &RecordStatus) -> String {
         ),
         None => title,
     };
-    if state.is_empty() { service } else { format!("{state} · {service}") }
+    if state.is_empty() { app } else { format!("{state} · {app}") }
 }
 
 /// The state of a record as a clause. `None` if it is up to date.
@@ -573,7 +573,7 @@ fn record_table(status: &DaemonStatus, now: u64) -> Option<Block> {
             record.record.rtype.clone(),
             record.record.account.clone(),
             values_text(record),
-            with_service(
+            with_app(
                 state.into_iter().chain(evidence_text(status, record, now)).join(" · "),
                 record,
             ),

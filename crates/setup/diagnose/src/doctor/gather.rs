@@ -77,7 +77,7 @@ pub(super) async fn gather(
     }
 }
 
-/// The checks of sources and providers. Adds the names of discovered services to the settings.
+/// The checks of sources and providers. Adds the names of discovered apps to the settings.
 async fn check_with_accounts(
     settings: &mut Settings,
     arguments: Args,
@@ -86,7 +86,7 @@ async fn check_with_accounts(
 ) -> CheckResults {
     let now = dynflare_engine::now();
     let LoadedState { mut saved_state, warning, .. } = round_setup::read_saved_state(settings);
-    let problems = discovery::find_services(settings, network, &mut saved_state, now).await;
+    let problems = discovery::find_apps(settings, network, &mut saved_state, now).await;
     let history = read_history(settings, cleaner);
     let adapters = OpenAdapters::default();
 

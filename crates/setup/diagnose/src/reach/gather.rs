@@ -10,7 +10,7 @@ use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
-use dynflare_daemon::discovery::find_services;
+use dynflare_daemon::discovery::find_apps;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, ResolverAnswer};
 use dynflare_engine::round::ExpectedAddresses;
 use dynflare_messages::explanation::fault_cause;
@@ -50,8 +50,7 @@ pub(super) async fn gather(target: &ServiceTarget, settings: &Settings) -> [Visi
 
     let mut with_apps = settings.clone();
     let mut state = round_setup::read_saved_state(settings).saved_state;
-    let problems =
-        find_services(&mut with_apps, &network, &mut state, dynflare_engine::now()).await;
+    let problems = find_apps(&mut with_apps, &network, &mut state, dynflare_engine::now()).await;
     let settings = &with_apps;
     let has_silent_platform = !problems.failures.is_empty();
     let coverage = NameCoverage { settings, state: &state, has_silent_platform };

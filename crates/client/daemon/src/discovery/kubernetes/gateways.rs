@@ -1,10 +1,10 @@
-//! Turns objects into services. A route of the Gateway API only works through the Gateways that
-//! have accepted it, and these decide its names and its target
+//! Turns objects into apps. A route of the Gateway API only works through the Gateways that have
+//! accepted it, and these decide its names and its target
 //! (<https://gateway-api.sigs.k8s.io/reference/spec/>, `Listener` and `ParentReference`).
 
 use crate::discovery::kubernetes::ClusterObjects;
 use crate::discovery::kubernetes::objects::{ClusterObject, ObjectKind};
-use crate::discovery::{Service, ServiceObstacle, labels};
+use crate::discovery::{App, AppObstacle, labels};
 use serde_json::Value;
 
 #[cfg(test)]
@@ -14,11 +14,11 @@ mod tests;
 const ANY_HOST: &str = "*";
 
 /// The names that an object requests. `gateways` is `None` if the cluster does not have this kind.
-pub(super) fn services(
+pub(super) fn apps(
     kind: &ObjectKind,
     object: &ClusterObject,
     gateways: Option<&ClusterObjects>,
-) -> Vec<Service> {
+) -> Vec<App> {
     // Without this kind and without parents, nothing restricts a route.
     if !kind.is_route() || (gateways.is_none() && object.parents.is_none()) {
         return read(object, None, object.hosts.clone());
@@ -34,32 +34,26 @@ pub(super) fn services(
         let hosts = listeners.flat_map(|listener| common_hosts(listener, &object.hosts));
         Some(read(object, Some(gateway), hosts.collect()))
     };
-    let accepted: Vec<Vec<Service>> = object.parents.iter().flatten().filter_map(through).collect();
+    let accepted: Vec<Vec<App>> = object.parents.iter().flatten().filter_map(through).collect();
     if !accepted.is_empty() {
         return accepted.concat();
     }
-    let mut services = read(object, None, object.hosts.clone());
-    for service in &mut services {
-        service
-            .obstacle
-            .get_or_insert(ServiceObstacle::Inactive("no Gateway has accepted the route"));
+    let mut apps = read(object, None, object.hosts.clone());
+    for app in &mut apps {
+        app.obstacle.get_or_insert(AppObstacle::Inactive("no Gateway has accepted the route"));
     }
-    services
+    apps
 }
 
 /// The names that a route requests if its Gateways must not be read. Its status still shows whether
 /// one has accepted it.
-pub(super) fn own_services(kind: &ObjectKind, route: &ClusterObject) -> Vec<Service> {
+pub(super) fn own_apps(kind: &ObjectKind, route: &ClusterObject) -> Vec<App> {
     let is_accepted = route.parents.as_ref().is_some_and(|parents| !parents.is_empty());
-    if is_accepted { read(route, None, route.hosts.clone()) } else { services(kind, route, None) }
+    if is_accepted { read(route, None, route.hosts.clone()) } else { apps(kind, route, None) }
 }
 
 /// Reads the annotations of an object. Its own target replaces that of the Gateway.
-fn read(
-    object: &ClusterObject,
-    gateway: Option<&ClusterObject>,
-    hosts: Vec<String>,
-) -> Vec<Service> {
+fn read(object: &ClusterObject, gateway: Option<&ClusterObject>, hosts: Vec<String>) -> Vec<App> {
     let inherited = gateway.into_iter().flat_map(|gateway| &gateway.annotations);
     let annotations =
         inherited.filter(|(key, _)| key.ends_with("/target")).chain(&object.annotations);

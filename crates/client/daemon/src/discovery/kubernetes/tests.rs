@@ -3,9 +3,8 @@
 use super::*;
 use serde_json::json;
 
-/// The services of an accepted route after these states of the Gateways. `None` if they are
-/// unknown.
-fn services_after(gateway_states: impl IntoIterator<Item = KindState>) -> Option<Vec<Service>> {
+/// The apps of an accepted route after these states of the Gateways. `None` if they are unknown.
+fn apps_after(gateway_states: impl IntoIterator<Item = KindState>) -> Option<Vec<App>> {
     let parent = json!({ "name": "public" });
     let conditions = json!([{ "type": "Accepted", "status": "True" }]);
     let route = json!({
@@ -29,24 +28,23 @@ fn services_after(gateway_states: impl IntoIterator<Item = KindState>) -> Option
         groups = cluster.groups().expect("all kinds were read").unwrap_or_default();
     }
 
-    groups.into_iter().find(|group| group.part == kind.plural).map(|group| group.services)
+    groups.into_iter().find(|group| group.part == kind.plural).map(|group| group.apps)
 }
 
 #[test]
 fn a_route_gets_its_own_hosts_if_the_role_has_no_gateways() {
-    let services =
-        services_after([KindState::Forbidden(String::new())]).expect("the routes are known");
+    let apps = apps_after([KindState::Forbidden(String::new())]).expect("the routes are known");
 
-    let names: Vec<&String> = services.iter().flat_map(|service| &service.names).collect();
+    let names: Vec<&String> = apps.iter().flat_map(|app| &app.names).collect();
     assert_eq!(names, ["shop.example.org"]);
-    assert!(services.iter().all(|service| service.obstacle.is_none()));
+    assert!(apps.iter().all(|app| app.obstacle.is_none()));
 }
 
 #[test]
 fn routes_are_unknown_if_the_gateways_fail_or_the_permission_is_lost() {
-    assert_eq!(services_after([KindState::Unreadable(String::new())]), None);
+    assert_eq!(apps_after([KindState::Unreadable(String::new())]), None);
 
     let lost_permission =
         [KindState::Known(ClusterObjects::new()), KindState::Forbidden(String::new())];
-    assert_eq!(services_after(lost_permission), None);
+    assert_eq!(apps_after(lost_permission), None);
 }

@@ -122,7 +122,7 @@ pub(crate) fn update_or_fault(decision: RecordDecision) -> Result<UpdateDecision
     match decision {
         RecordDecision::Update(update) => Ok(update),
         RecordDecision::NeverListed => Err(unlisted_fault()),
-        RecordDecision::UnconfirmedService => Err(unconfirmed_service_fault()),
+        RecordDecision::UnconfirmedService => Err(unconfirmed_app_fault()),
         _ => Err(Fault::unexpected("the checks of this change are incomplete")),
     }
 }
@@ -136,8 +136,8 @@ pub(crate) fn unlisted_fault() -> Fault {
     )
 }
 
-/// The fault of a record whose service may have moved to another machine.
-fn unconfirmed_service_fault() -> Fault {
+/// The fault of a record whose app may have moved to another machine.
+fn unconfirmed_app_fault() -> Fault {
     let what = "the record was deleted or changed elsewhere, and its app may no longer run here";
     Fault::new(FaultClass::Unavailable, what)
         .with_hint("check that the platform in `[discovery]` answers and lists the app")

@@ -32,14 +32,12 @@ fn names(title: &str, object: &Value) -> Vec<String> {
     let (gateways, kind) =
         (gateways.into(), KINDS.iter().find(|kind| kind.title == title).expect("a kind"));
     let mut names = Vec::new();
-    for service in
-        kind.read(object).iter().flat_map(|object| services(kind, object, Some(&gateways)))
-    {
-        assert_eq!(service.title, format!("{title} web/blog"));
-        names.extend(service.names.iter().map(|name| match &service.obstacle {
+    for app in kind.read(object).iter().flat_map(|object| apps(kind, object, Some(&gateways))) {
+        assert_eq!(app.title, format!("{title} web/blog"));
+        names.extend(app.names.iter().map(|name| match &app.obstacle {
             None => name.clone(),
-            Some(ServiceObstacle::Inactive(_)) => format!("{name} is inactive"),
-            Some(ServiceObstacle::Target(target)) => format!("{name} leads to {target}"),
+            Some(AppObstacle::Inactive(_)) => format!("{name} is inactive"),
+            Some(AppObstacle::Target(target)) => format!("{name} leads to {target}"),
         }));
     }
     names.sort();
@@ -71,7 +69,7 @@ fn an_ingress_has_the_hosts_of_its_rules_and_certificates() {
 }
 
 #[test]
-fn only_services_that_can_be_reached_from_outside_get_records() {
+fn only_apps_that_can_be_reached_from_outside_get_records() {
     let annotations = json!({ "external-dns.kubernetes.io/hostname": "a.example.org" });
     let names =
         |kind: &str| names("Service", &object("blog", &json!({ "type": kind }), &annotations));

@@ -1,4 +1,4 @@
-//! The records of the names that services request.
+//! The records of the names that apps request.
 //!
 //! A domain can have several accounts, such as Cloudflare for visitors and Pi-hole for the home
 //! network. Each gets the name independently of the others, with the options of its own entry.
@@ -26,14 +26,14 @@ use std::collections::{BTreeMap, BTreeSet};
 impl Settings {
     /// The names of the records in the configuration.
     fn configured_names(&self) -> BTreeSet<&DomainName> {
-        let configured = self.known_records().filter(|record| record.service.is_none());
+        let configured = self.known_records().filter(|record| record.app.is_none());
         configured.map(RecordSettings::name).collect()
     }
 
-    /// Forgets the names that services cannot request any more. The name of a stopped service is
-    /// also forgotten if it is configured: its record must stay when it is removed from the
+    /// Forgets the names that apps cannot request any more. The name of a stopped app is also
+    /// forgotten if it is configured: its record must stay when it is removed from the
     /// configuration.
-    pub fn retain_service_names(&self, names: &mut ServiceNames) {
+    pub fn retain_app_names(&self, names: &mut ServiceNames) {
         let platforms = self.platforms().iter().map(PlatformSettings::id).collect_vec();
         let configured = self.configured_names();
         names.retain(&platforms, |name, is_running| {
@@ -64,11 +64,11 @@ impl Settings {
         }
     }
 
-    /// Replaces the records of services with those that the state requests. Those of stopped
-    /// services are paused, because another machine may use their names now. Returns a message for
-    /// each invalid option, which is ignored. A name with an invalid `source` gets no record.
-    pub fn set_services(&mut self, state: &SavedState) -> Vec<String> {
-        self.set_requests(&state.services.requests(self.service_grace()), state)
+    /// Replaces the records of apps with those that the state requests. Those of stopped apps are
+    /// paused, because another machine may use their names now. Returns a message for each invalid
+    /// option, which is ignored. A name with an invalid `source` gets no record.
+    pub fn set_apps(&mut self, state: &SavedState) -> Vec<String> {
+        self.set_requests(&state.services.requests(self.app_grace()), state)
     }
 
     pub(super) fn set_requests(
@@ -76,9 +76,9 @@ impl Settings {
         requests: &BTreeMap<DomainName, ServiceRequest>,
         state: &SavedState,
     ) -> Vec<String> {
-        self.records.retain(|record| record.service.is_none());
-        self.paused.retain(|record| record.service.is_none());
-        self.refused_service_names.clear();
+        self.records.retain(|record| record.app.is_none());
+        self.paused.retain(|record| record.app.is_none());
+        self.refused_app_names.clear();
         let Some(discovery) = &self.discovery else { return Vec::new() };
         let configured = self.configured_names();
         let stopped_containers = state.services.stopped_containers();
@@ -105,17 +105,17 @@ impl Settings {
                 record.stopped_container = stopped.map(ToString::to_string);
             }
 
-            let service = origin_of_labels(request, stopped.copied());
-            let errors = service_messages(&service, &found.name_errors);
+            let app = origin_of_labels(request, stopped.copied());
+            let errors = app_messages(&app, &found.name_errors);
             if !errors.is_empty() && request.need == ServiceNeed::Running {
                 refused.push(format!("{name} of {}", errors.join("; ")));
             }
             problems.extend(errors);
-            problems.extend(service_messages(&service, &found.label_errors));
+            problems.extend(app_messages(&app, &found.label_errors));
             records.extend(found.records);
         }
 
-        self.refused_service_names = refused;
+        self.refused_app_names = refused;
         for mut record in records {
             let rules = discovery.rules_of(&record);
             record.template = record.template.for_app(rules);
@@ -185,7 +185,7 @@ impl DiscoverySettings {
     fn rules_of(&self, record: &RecordSettings) -> AppRules {
         let entries = self.entries_for(record.name());
         let entry = entries.iter().find(|entry| entry.account == record.account);
-        let source_label = record.service.as_ref().and_then(|app| app.options.get("source"));
+        let source_label = record.app.as_ref().and_then(|app| app.options.get("source"));
 
         AppRules {
             source_label: source_label.cloned(),
@@ -216,7 +216,7 @@ fn origin_of_labels(request: &ServiceRequest, stopped_container: Option<&str>) -
     }
 }
 
-/// The messages of the errors, each with the name of the service.
-fn service_messages(service: &str, errors: &[Diagnostic]) -> Vec<String> {
-    errors.iter().map(|error| format!("{service}: {}", error.message())).unique().collect()
+/// The messages of the errors, each with the name of the app.
+fn app_messages(app: &str, errors: &[Diagnostic]) -> Vec<String> {
+    errors.iter().map(|error| format!("{app}: {}", error.message())).unique().collect()
 }

@@ -1,10 +1,10 @@
 //! The records that an app gets from one entry of `domains`. Each is a copy of the entry's example,
 //! with the app's hostname and options.
 
+use crate::apps::options::AppOptions;
 use crate::discovery::DiscoveryDomain;
 use crate::records::provider_support::check_provider_support;
 use crate::records::record::{AppRemoval, RecordSettings};
-use crate::services::options::AppOptions;
 use crate::values::diagnostic::Diagnostic;
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
@@ -35,7 +35,7 @@ impl DiscoveryDomain {
         let mut records = Vec::new();
         for example in &self.examples {
             let mut record = self.copy_example(example, name, options)?;
-            record.service = Some(ServiceRequest {
+            record.app = Some(ServiceRequest {
                 service: request.service.clone(),
                 options: options.used_labels.clone(),
                 need,

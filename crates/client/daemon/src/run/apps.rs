@@ -1,7 +1,7 @@
-//! Notes the services of platforms such as Docker, and replaces their records when they change.
+//! Notes the apps of platforms such as Docker, and replaces their records when they change.
 
 use crate::run::Daemon;
-use crate::trigger::{ServiceReport, TriggerKind};
+use crate::trigger::{AppReport, TriggerKind};
 use crate::{discovery, translate};
 use dynflare_config::{PlatformSettings, Settings};
 use dynflare_core::name::DomainName;
@@ -15,23 +15,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The last answer of each platform, with its time in seconds since 1970-01-01 UTC.
-pub(super) type ServiceReports = BTreeMap<TriggerKind, (u64, Arc<ServiceReport>)>;
+pub(super) type AppReports = BTreeMap<TriggerKind, (u64, Arc<AppReport>)>;
 
-/// Adds the records of the services that an earlier process has noted. Their addresses stay up to
-/// date until the platforms answer.
+/// Adds the records of the apps that an earlier process has noted. Their addresses stay up to date
+/// until the platforms answer.
 pub(super) fn restore(settings: &mut Settings, state: &mut SavedState) {
-    settings.retain_service_names(&mut state.services);
-    let grace = settings.service_grace();
-    // Services may have started since then.
+    settings.retain_app_names(&mut state.services);
+    let grace = settings.app_grace();
+    // Apps may have started since then.
     state.services.note_interruption(grace);
     // The first report of the platform repeats the problems.
-    let _reported_later = settings.set_services(state);
+    let _reported_later = settings.set_apps(state);
 }
 
 /// Notes the last answers of the configured platforms, and forgets those of others. Returns a
 /// message for each problem.
 fn note_reports(
-    reports: &mut ServiceReports,
+    reports: &mut AppReports,
     settings: &Settings,
     state: &mut SavedState,
 ) -> BTreeSet<String> {
@@ -45,24 +45,23 @@ fn note_reports(
 }
 
 impl Daemon {
-    /// Notes the services of a platform. Returns whether they request other names or options.
-    pub(super) fn note_services(&mut self, report: &Arc<ServiceReport>) -> bool {
+    /// Notes the apps of a platform. Returns whether they request other names or options.
+    pub(super) fn note_apps(&mut self, report: &Arc<AppReport>) -> bool {
         let now = self.clock.now();
-        let before = self.service_requests(&self.settings);
+        let before = self.app_requests(&self.settings);
         let confirmed = self.confirmed_failures();
-        let previous = self.service_reports.insert(report.kind, (now.wall, Arc::clone(report)));
+        let previous = self.app_reports.insert(report.kind, (now.wall, Arc::clone(report)));
         if previous.is_none()
             && let Some(note) = self.empty_platform_note(report)
         {
             self.log_notice(note);
         }
 
-        let problems =
-            note_reports(&mut self.service_reports, &self.settings, &mut self.state.lock());
-        self.log_new_problems(&problems, &self.service_problems);
-        self.service_problems = problems;
-        let has_changed = before != self.service_requests(&self.settings);
-        // A record may have failed because its service was not known to run.
+        let problems = note_reports(&mut self.app_reports, &self.settings, &mut self.state.lock());
+        self.log_new_problems(&problems, &self.app_problems);
+        self.app_problems = problems;
+        let has_changed = before != self.app_requests(&self.settings);
+        // A record may have failed because its app was not known to run.
         if has_changed || self.confirmed_failures() > confirmed {
             self.recorder.scheduler.note_services_changed(now);
         }
@@ -71,7 +70,7 @@ impl Daemon {
     }
 
     /// The line for the log if a platform has no name in the domains.
-    fn empty_platform_note(&self, report: &ServiceReport) -> Option<String> {
+    fn empty_platform_note(&self, report: &AppReport) -> Option<String> {
         let settings = self.settings.discovery.as_ref()?;
         let platform = settings.platforms.iter().find(|one| one.id() == report.platform)?;
         let note =
@@ -81,13 +80,13 @@ impl Daemon {
 
     /// Notes the last answers of the platforms again, because the configuration or the saved state
     /// has changed.
-    pub(super) fn repeat_service_reports(&mut self, settings: &Settings) {
-        let problems = note_reports(&mut self.service_reports, settings, &mut self.state.lock());
-        self.log_new_problems(&problems, &self.service_problems);
-        self.service_problems = problems;
+    pub(super) fn repeat_app_reports(&mut self, settings: &Settings) {
+        let problems = note_reports(&mut self.app_reports, settings, &mut self.state.lock());
+        self.log_new_problems(&problems, &self.app_problems);
+        self.app_problems = problems;
     }
 
-    /// The number of failing records whose service is known to run.
+    /// The number of failing records whose app is known to run.
     fn confirmed_failures(&self) -> usize {
         let state = self.state.lock();
         let records = self.settings.records.iter().enumerate();
@@ -95,7 +94,7 @@ impl Daemon {
         failing.filter(|(_, record)| state.services.is_confirmed(record.name())).count()
     }
 
-    fn service_requests(&self, settings: &Settings) -> BTreeMap<DomainName, ServiceRequest> {
+    fn app_requests(&self, settings: &Settings) -> BTreeMap<DomainName, ServiceRequest> {
         let Some(discovery) = &settings.discovery else { return BTreeMap::new() };
         self.state.lock().services.requests(discovery.grace)
     }
@@ -107,18 +106,18 @@ impl Daemon {
         }
     }
 
-    /// Adds the records of the services to the configuration.
-    pub(super) fn add_services(&mut self, settings: &mut Settings) {
-        settings.retain_service_names(&mut self.state.lock().services);
-        let problems = settings.set_services(&self.state.lock()).into_iter().collect();
+    /// Adds the records of the apps to the configuration.
+    pub(super) fn add_apps(&mut self, settings: &mut Settings) {
+        settings.retain_app_names(&mut self.state.lock().services);
+        let problems = settings.set_apps(&self.state.lock()).into_iter().collect();
         self.log_new_problems(&problems, &self.option_problems);
         self.option_problems = problems;
     }
 
-    /// Replaces the records of the services without loading the configuration.
-    pub(super) fn replace_services(&mut self) {
+    /// Replaces the records of the apps without loading the configuration.
+    pub(super) fn replace_apps(&mut self) {
         let mut settings = self.settings.clone();
-        self.add_services(&mut settings);
+        self.add_apps(&mut settings);
         let setup =
             RoundSetup::with_network(self.setup.network().clone(), &settings, &self.budgets);
         self.replace_settings(setup, settings);
@@ -140,8 +139,8 @@ impl Daemon {
         self.notify_incidents(&warnings);
     }
 
-    /// Forgets the services whose records were deleted in a round.
-    pub(super) fn forget_deleted_services(&mut self, endings: &BTreeMap<usize, AttemptOutcome>) {
+    /// Forgets the apps whose records were deleted in a round.
+    pub(super) fn forget_deleted_apps(&mut self, endings: &BTreeMap<usize, AttemptOutcome>) {
         let is_done = |record| {
             matches!(endings.get(&record), Some(AttemptOutcome::Right | AttemptOutcome::Changed))
         };
@@ -154,7 +153,7 @@ impl Daemon {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::discovery::{Service, ServiceGroup, ServiceListing};
+    use crate::discovery::{App, AppGroup, AppListing};
     use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
     use dynflare_core::plan::PlanEffect;
     use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
@@ -170,16 +169,16 @@ mod tests {
         let file = (Path::new("dynflare.toml"), CONFIG);
         let loaded = load_text(&environment, &ConfigArguments::default(), file, SecretsToRead::Run);
         let (mut settings, _) = loaded.expect("valid");
-        let web = Service {
+        let web = App {
             title: "container web".to_owned(),
             names: vec!["web.example.org".to_owned()],
-            ..Service::default()
+            ..App::default()
         };
         let mut state = SavedState::default();
-        let note = |state: &mut SavedState, services: &[Service], minutes: std::ops::Range<u64>| {
+        let note = |state: &mut SavedState, apps: &[App], minutes: std::ops::Range<u64>| {
             for minute in minutes {
-                let group = ServiceGroup { part: String::new(), services: services.to_vec() };
-                let listing = ServiceListing { groups: vec![group], ..ServiceListing::default() };
+                let group = AppGroup { part: String::new(), apps: apps.to_vec() };
+                let listing = AppListing { groups: vec![group], ..AppListing::default() };
                 let listings = [("docker http://192.0.2.1", &listing, minute * 60)];
                 let stops = discovery::note_listings(&settings, state, &listings).stops;
                 assert_eq!(

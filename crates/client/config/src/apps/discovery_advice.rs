@@ -25,7 +25,7 @@ impl Settings {
     /// hostname may be private on purpose.
     pub fn missing_local_records(&self, state: &SavedState) -> Vec<String> {
         let Some(discovery) = &self.discovery else { return Vec::new() };
-        let configured = self.known_records().filter(|record| record.service.is_none());
+        let configured = self.known_records().filter(|record| record.app.is_none());
         let configured = configured.into_group_map_by(|record| record.name());
 
         let mut notes = Vec::new();

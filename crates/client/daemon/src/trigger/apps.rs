@@ -1,10 +1,10 @@
-//! Watches a platform such as Docker for services that request names.
+//! Watches a platform such as Docker for apps that request names.
 //!
 //! Several platforms can have the same name, such as a container with options and its router
 //! without any. So no answer is reported while another platform is being asked. Otherwise, the
 //! faster one would decide how the record is created.
 
-use crate::discovery::{self, ServiceListing};
+use crate::discovery::{self, AppListing};
 use crate::trigger::watcher::{WatcherOutcome, WatcherReporter};
 use crate::trigger::{Trigger, TriggerKind, TriggerWatchers};
 use dynflare_config::{PlatformSettings, Settings};
@@ -25,20 +25,20 @@ const LONGEST_RETRY: Duration = Duration::from_secs(15);
 /// `docker compose up`.
 const QUIET: Duration = Duration::from_millis(100);
 
-/// The services of a platform.
+/// The apps of a platform.
 #[derive(Debug, PartialEq, Eq)]
-pub struct ServiceReport {
+pub struct AppReport {
     /// The platform, as a trigger.
     pub kind: TriggerKind,
     /// The identifier of the platform in the saved state.
     pub platform: String,
     /// Its last answer.
-    pub listing: ServiceListing,
+    pub listing: AppListing,
 }
 
 /// The answers that wait for other platforms. A watcher holds the read lock while it asks its
 /// platform.
-pub(super) type ReportQueue = RwLock<Mutex<Vec<ServiceReport>>>;
+pub(super) type ReportQueue = RwLock<Mutex<Vec<AppReport>>>;
 
 /// The shortest and the longest time between two reports without a change.
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(500);
@@ -59,9 +59,9 @@ impl TriggerKind {
 
 impl TriggerWatchers {
     /// Watches the configured platforms, and no others. Unchanged watchers continue.
-    pub(super) fn watch_services(&mut self, settings: &Settings) {
+    pub(super) fn watch_apps(&mut self, settings: &Settings) {
         // The end of a grace period needs at least three reports.
-        let grace = Duration::from_secs(settings.service_grace());
+        let grace = Duration::from_secs(settings.app_grace());
         let interval = (grace / 4).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
         let mut targets = BTreeMap::new();
         for platform in settings.platforms() {
@@ -79,7 +79,7 @@ impl TriggerWatchers {
 
             let (settings, interval) = target;
             let network = self.targets.network.clone();
-            let queue = Arc::clone(&self.service_reports);
+            let queue = Arc::clone(&self.app_reports);
             self.run(kind, move |reporter| {
                 let watcher = PlatformWatcher {
                     reporter,
@@ -95,8 +95,8 @@ impl TriggerWatchers {
     }
 }
 
-/// Reports the services after each change, and after `interval` without one, because the end of a
-/// grace period needs several reports. Also reports when the platform does not answer any more.
+/// Reports the apps after each change, and after `interval` without one, because the end of a grace
+/// period needs several reports. Also reports when the platform does not answer any more.
 struct PlatformWatcher {
     reporter: WatcherReporter,
     settings: PlatformSettings,
@@ -104,7 +104,7 @@ struct PlatformWatcher {
     interval: Duration,
     queue: Arc<ReportQueue>,
     /// The last answer of this connection that was reported, and when.
-    last: Option<(ServiceListing, Instant)>,
+    last: Option<(AppListing, Instant)>,
 }
 
 impl PlatformWatcher {
@@ -116,16 +116,16 @@ impl PlatformWatcher {
             self.reporter.report_not_watching(reason);
             if let Some((listing, _)) = self.last.take() {
                 wait = FIRST_RETRY;
-                let report = self.report(ServiceListing { is_outdated: true, ..listing });
-                self.reporter.fire(Trigger::Services(Arc::new(report))).await;
+                let report = self.report(AppListing { is_outdated: true, ..listing });
+                self.reporter.fire(Trigger::Apps(Arc::new(report))).await;
             }
             sleep(wait).await;
             wait = LONGEST_RETRY.min(wait * 2);
         }
     }
 
-    /// Connects to the platform and reports its services until it fails. The others do not wait for
-    /// one that `has_failed`.
+    /// Connects to the platform and reports its apps until it fails. The others do not wait for one
+    /// that `has_failed`.
     async fn follow(&mut self, has_failed: bool) -> Result<Infallible, String> {
         let mut platform = discovery::open(&self.settings, &self.network)?;
         let mut asking = if has_failed { None } else { Some(self.queue.read().await) };
@@ -153,8 +153,8 @@ impl PlatformWatcher {
         }
     }
 
-    fn report(&self, listing: ServiceListing) -> ServiceReport {
-        ServiceReport {
+    fn report(&self, listing: AppListing) -> AppReport {
+        AppReport {
             kind: TriggerKind::of_platform(&self.settings),
             platform: self.settings.id(),
             listing,
@@ -167,7 +167,7 @@ impl PlatformWatcher {
         // A target also applies to the names in the other answers.
         queue.get_mut().sort_by_key(|report| report.listing.redirected_names().next().is_none());
         for report in std::mem::take(queue.get_mut()) {
-            self.reporter.fire(Trigger::Services(Arc::new(report))).await;
+            self.reporter.fire(Trigger::Apps(Arc::new(report))).await;
         }
     }
 }
