@@ -10,6 +10,7 @@ pub mod completions;
 mod container_start;
 mod context;
 mod daemon_listeners;
+mod daemon_parts;
 mod detect;
 pub mod general_options;
 mod help;
@@ -25,7 +26,6 @@ pub mod reader;
 mod records;
 mod reload;
 mod run;
-mod run_services;
 #[cfg(feature = "serve")]
 mod server;
 #[cfg_attr(not(feature = "setup"), path = "cli/without_setup.rs")]

@@ -19,7 +19,7 @@ use dynflare_config::ConfigArguments;
 #[cfg(feature = "setup")]
 use dynflare_config::record::full_name;
 #[cfg(feature = "setup")]
-use dynflare_diagnose::reach::ServiceTarget;
+use dynflare_diagnose::reach::ReachTarget;
 #[cfg(feature = "setup")]
 use dynflare_install::service::ServiceCommand;
 use dynflare_messages::problem::Problem;
@@ -107,7 +107,7 @@ pub enum CliCommand {
     /// `doctor` with a name and a port.
     #[cfg(feature = "setup")]
     #[command(skip)]
-    Reach(ServiceTarget),
+    Reach(ReachTarget),
     /// Check the configuration for errors, without using the network
     Check,
     /// List the IP lookup services and other sources, with their past results
@@ -471,14 +471,14 @@ fn with_service_target(
 ) -> Result<(CliCommand, Vec<String>), String> {
     let CliCommand::Doctor(doctor) = command else { return Ok((command, names)) };
     let (services, names): (Vec<_>, Vec<_>) =
-        names.into_iter().partition(|word| ServiceTarget::is_meant(word));
+        names.into_iter().partition(|word| ReachTarget::is_meant(word));
     match services.as_slice() {
         [] => Ok((command, names)),
         [_] if doctor.write => {
             Err("--write tests the providers, and cannot be used with a port".to_owned())
         }
         [service] => {
-            let target = ServiceTarget::parse(service)
+            let target = ReachTarget::parse(service)
                 .map_err(|reason| format!("the argument of `doctor` is invalid: {reason}"))?;
 
             // A record for the same name says what its address should be.

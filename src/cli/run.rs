@@ -2,8 +2,8 @@
 //! pages.
 
 use crate::cli::daemon_listeners::{NoticeSink, StatusPageListeners, open_control_socket};
+use crate::cli::daemon_parts::{self, DaemonParts};
 use crate::cli::reload::{ConfigReloader, DaemonLimits};
-use crate::cli::run_services::{self, RunServices};
 use dynflare_command::event_logger::EventLogger;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
@@ -63,12 +63,11 @@ pub(super) async fn run(
     let loaded_state = round_setup::load_saved_state(settings);
 
     let (sender, triggers) = mpsc::channel(TRIGGER_QUEUE);
-    let services =
-        RunServices::start(settings, EventLogger::new(output, environment), sender.clone());
-    let watcher_states = services.watchers.states();
-    let recent_events = Arc::clone(&services.recent_events);
-    let state = share_state(loaded_state, &services, output);
-    let service = connect_to_service_manager(environment, &services, output);
+    let parts = DaemonParts::start(settings, EventLogger::new(output, environment), sender.clone());
+    let watcher_states = parts.watchers.states();
+    let recent_events = Arc::clone(&parts.recent_events);
+    let state = share_state(loaded_state, &parts, output);
+    let service = connect_to_service_manager(environment, &parts, output);
 
     let log = notice_sink(output, environment);
     #[cfg(feature = "setup")]
@@ -87,11 +86,11 @@ pub(super) async fn run(
         tasks: Arc::clone(&tasks),
     };
 
-    let services = Rc::new(RefCell::new(services));
+    let parts = Rc::new(RefCell::new(parts));
     let dependencies = DaemonDependencies {
         actions: Box::new(daemon::DefaultDaemonActions),
         load_config: Arc::new(move || reloader.load()),
-        host: Rc::<RefCell<RunServices>>::clone(&services),
+        host: Rc::<RefCell<DaemonParts>>::clone(&parts),
         triggers,
         watcher_states,
         confirmation_settings: confirm::ConfirmationSettings::default(),
@@ -113,7 +112,7 @@ pub(super) async fn run(
         tasks: None,
     };
     data.allowed_hosts.set(&settings.general.listen_names.value);
-    let log_notice = |text| services.borrow().log_notice(text, &output.cleaner);
+    let log_notice = |text| parts.borrow().log_notice(text, &output.cleaner);
     let inherited = open_inherited_listeners(environment, &data, &log_notice);
     let control_socket =
         match open_control_socket(settings, status.clone(), sender, Arc::clone(&log)) {
@@ -123,12 +122,12 @@ pub(super) async fn run(
 
     let mut pages = StatusPageListeners::new(data, log);
     pages.reconfigure(settings);
-    services.borrow_mut().pages = Some(pages);
+    parts.borrow_mut().pages = Some(pages);
 
-    services.borrow_mut().report_corrected_config(settings, &output.cleaner);
+    parts.borrow_mut().report_corrected_config(settings, &output.cleaner);
     tokio::select! {
         () = Box::pin(daemon_loop) => {}
-        () = run_services::follow_deliveries(&services) => {}
+        () = daemon_parts::follow_deliveries(&parts) => {}
     }
 
     drop(control_socket);
@@ -136,8 +135,8 @@ pub(super) async fn run(
     tasks.finish().await;
     drop(inherited);
     // The daemon has ended, so no other reference is left.
-    if let Ok(services) = Rc::try_unwrap(services) {
-        services.into_inner().stop().await;
+    if let Ok(parts) = Rc::try_unwrap(parts) {
+        parts.into_inner().stop().await;
     }
     Exit::Success
 }
@@ -155,22 +154,22 @@ fn initial_settings(settings: &Settings, limits: &DaemonLimits, output: &Output)
 }
 
 /// The state for all rounds. Logs why its file cannot be used.
-fn share_state(loaded: LoadedState, services: &RunServices, output: &Output) -> StateHandle {
+fn share_state(loaded: LoadedState, parts: &DaemonParts, output: &Output) -> StateHandle {
     let LoadedState { file, saved_state, warning } = loaded;
     if let Some(warning) = warning {
-        services.log_notice(warning.to_string(), &output.cleaner);
+        parts.log_notice(warning.to_string(), &output.cleaner);
     }
     StateHandle::new(saved_state, file)
 }
 
 fn connect_to_service_manager(
     environment: &Environment,
-    services: &RunServices,
+    parts: &DaemonParts,
     output: &Output,
 ) -> ServiceManager {
     let manager = ServiceManager::from_environment(environment);
     if let Some(warning) = manager.warning() {
-        services.log_notice(warning.to_owned(), &output.cleaner);
+        parts.log_notice(warning.to_owned(), &output.cleaner);
     }
     manager
 }

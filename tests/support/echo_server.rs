@@ -1,6 +1,6 @@
 //! The echo service of `dynflare serve` inside the test, and requests to it.
 
-use dynflare_endpoints::echo::EchoService;
+use dynflare_endpoints::echo::EchoHandler;
 use dynflare_net::echo_signature::EchoSigner;
 use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
@@ -18,7 +18,7 @@ pub(crate) async fn serve(
     let proxies = proxies.iter().map(|text| text.parse().expect("a prefix")).collect();
     start(
         "127.0.0.1:0",
-        EchoService {
+        EchoHandler {
             trusted_proxies: TrustedProxies { proxies, method },
             signer,
             connect_back: None,
@@ -30,7 +30,7 @@ pub(crate) async fn serve(
 
 pub(crate) async fn start(
     address: &str,
-    echo: EchoService,
+    echo: EchoHandler,
     limits: HttpServerLimits,
 ) -> HttpServer {
     let listener = TcpListener::bind(address).await.expect("loopback has free ports");

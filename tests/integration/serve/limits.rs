@@ -1,7 +1,7 @@
 //! The echo service: its responses, trusted proxies, and limits for clients.
 
 use crate::support::echo_server::{body, exchange, get, serve, start};
-use dynflare_endpoints::echo::EchoService;
+use dynflare_endpoints::echo::EchoHandler;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::http_server::listen::HttpServerLimits;
 use dynflare_testkit::requirements::ipv6_loopback;
@@ -37,7 +37,7 @@ async fn reports_ipv6_addresses_as_ipv6() {
     if !ipv6_loopback() {
         return;
     }
-    let echo = EchoService::default();
+    let echo = EchoHandler::default();
     let server = start("[::1]:0", echo, HttpServerLimits::default()).await;
     assert_eq!(body(&get(server.address(), "/json", "").await), r#"{"family":6,"ip":"::1"}"#);
 }
@@ -94,7 +94,7 @@ async fn disconnects_idle_and_slow_clients_in_favour_of_others() {
         connection_timeout: Duration::from_millis(400),
         ..HttpServerLimits::default()
     };
-    let echo = EchoService::default();
+    let echo = EchoHandler::default();
     let server = start("127.0.0.1:0", echo, limits).await;
     let mut quiet = TcpStream::connect(server.address()).await.expect("the server listens");
     let mut slow = TcpStream::connect(server.address()).await.expect("the server listens");

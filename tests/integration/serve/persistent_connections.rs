@@ -2,7 +2,7 @@
 
 use crate::support::echo_server::{body, exchange};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
-use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
+use dynflare_net::http_server::{EventualResponse, HttpHandler, IncomingRequest, ServerResponse};
 use dynflare_testkit::port;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,7 @@ struct Parrot {
     heard: Notify,
 }
 
-impl HttpService for Parrot {
+impl HttpHandler for Parrot {
     fn answer<'a>(&'a self, asked: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         let text = String::from_utf8_lossy(asked.body).into_owned();
         match asked.path {

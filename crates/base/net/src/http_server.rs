@@ -2,7 +2,7 @@
 //!
 //! [`listen`] accepts connections, [`client_address`] determines the client's address, and [`tls`]
 //! loads certificates. [`host_header`] and [`metrics`] are for status pages. A request body is only
-//! read if the service accepts forms.
+//! read if the handler accepts forms.
 
 pub mod accept;
 pub mod client_address;
@@ -19,7 +19,7 @@ use hyper::HeaderMap;
 use hyper::header::{HeaderName, HeaderValue};
 use std::net::SocketAddr;
 
-/// An HTTP request, as services receive it.
+/// An HTTP request, as handlers receive it.
 #[derive(Debug)]
 pub struct IncomingRequest<'a> {
     /// The remote end of the connection. Behind a proxy, this is the proxy.
@@ -34,7 +34,7 @@ pub struct IncomingRequest<'a> {
     pub query: Option<&'a str>,
     /// The headers.
     pub headers: &'a HeaderMap,
-    /// The body, if the service accepts one.
+    /// The body, if the handler accepts one.
     pub body: &'a [u8],
 }
 
@@ -82,7 +82,7 @@ pub enum EventualResponse<'a> {
 }
 
 /// Responds to the requests of a server. It cannot fail: errors are responses, too.
-pub trait HttpService: Send + Sync + 'static {
+pub trait HttpHandler: Send + Sync + 'static {
     /// Responds to a request.
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a>;
 

@@ -18,9 +18,9 @@ use std::time::{Duration, Instant};
 /// The limit for all clients together. One check needs a connection for each address family.
 const RATE: ClientRateLimit = ClientRateLimit { burst: 10, interval: Duration::from_secs(5) };
 
-/// The service that connects back.
+/// The handler that connects back.
 #[derive(Debug)]
-pub struct ConnectBackService {
+pub struct ConnectBackHandler {
     key: ConnectBackKey,
     limiter: Mutex<ClientRateLimiter<()>>,
     /// The accepted requests that are still valid. The rate limits their number.
@@ -28,8 +28,8 @@ pub struct ConnectBackService {
     start: Instant,
 }
 
-impl ConnectBackService {
-    /// Creates the service. The error is the end of a sentence that begins with the setting that
+impl ConnectBackHandler {
+    /// Creates the handler. The error is the end of a sentence that begins with the setting that
     /// turns it on.
     pub fn new(signer: Option<&EchoSigner>) -> Result<Self, &'static str> {
         let key = signer.and_then(ConnectBackKey::of_server).ok_or(
@@ -112,20 +112,20 @@ mod tests {
     const NOW: u64 = 1_700_000_000;
     const CLIENT: &str = "203.0.113.7";
 
-    fn service(kind: SigningKeyKind) -> Result<ConnectBackService, &'static str> {
+    fn handler(kind: SigningKeyKind) -> Result<ConnectBackHandler, &'static str> {
         let key = generate_key(kind).expect("randomness").server;
-        ConnectBackService::new(Some(&EchoSigner::parse(&key).expect("a key")))
+        ConnectBackHandler::new(Some(&EchoSigner::parse(&key).expect("a key")))
     }
 
-    fn query(service: &ConnectBackService, to: &str, time: u64) -> String {
+    fn query(handler: &ConnectBackHandler, to: &str, time: u64) -> String {
         let to = (to.parse::<IpAddr>().expect("an address"), 443).into();
         let path = ConnectBackRequest { nonce: Nonce::fresh().expect("randomness"), to, time }
-            .path(&service.key);
+            .path(&handler.key);
         path.split_once('?').expect("a query").1.to_owned()
     }
 
-    fn refusal(service: &ConnectBackService, query: &str, client: &str) -> Option<String> {
-        service
+    fn refusal(handler: &ConnectBackHandler, query: &str, client: &str) -> Option<String> {
+        handler
             .accept(query, client.parse().expect("an address"), NOW)
             .err()
             .map(|response| response.body)
@@ -134,26 +134,26 @@ mod tests {
     #[test]
     fn requires_a_shared_key() {
         assert!(
-            service(SigningKeyKind::Ed25519).is_err() && ConnectBackService::new(None).is_err()
+            handler(SigningKeyKind::Ed25519).is_err() && ConnectBackHandler::new(None).is_err()
         );
     }
 
     #[test]
     fn only_accepts_a_recent_signed_request_for_its_public_sender() {
-        let [service, other] =
-            [SigningKeyKind::HmacSha256; 2].map(|kind| service(kind).expect("a service"));
-        assert_eq!(refusal(&service, &query(&service, CLIENT, NOW - WINDOW), CLIENT), None);
+        let [handler, other] =
+            [SigningKeyKind::HmacSha256; 2].map(|kind| handler(kind).expect("a handler"));
+        assert_eq!(refusal(&handler, &query(&handler, CLIENT, NOW - WINDOW), CLIENT), None);
         let own_network = ["127.0.0.1", "10.0.0.1", "100.64.5.5", "0.0.0.0", "::1", "fd00::1"]
-            .map(|client| (query(&service, client, NOW), client, "own network"));
+            .map(|client| (query(&handler, client, NOW), client, "own network"));
         let others = [
             (String::new(), CLIENT, "not signed"),
             (query(&other, CLIENT, NOW), CLIENT, "not signed"),
-            (query(&service, CLIENT, NOW - WINDOW - 1), CLIENT, "clocks"),
-            (query(&service, CLIENT, NOW + WINDOW + 1), CLIENT, "clocks"),
-            (query(&service, "203.0.113.8", NOW), CLIENT, "only connects to the sender"),
+            (query(&handler, CLIENT, NOW - WINDOW - 1), CLIENT, "clocks"),
+            (query(&handler, CLIENT, NOW + WINDOW + 1), CLIENT, "clocks"),
+            (query(&handler, "203.0.113.8", NOW), CLIENT, "only connects to the sender"),
         ];
         for (query, client, reason) in own_network.into_iter().chain(others) {
-            let found = refusal(&service, &query, client);
+            let found = refusal(&handler, &query, client);
             assert!(
                 found.as_ref().is_some_and(|found| found.contains(reason)),
                 "{query}: {found:?}"
@@ -163,24 +163,24 @@ mod tests {
 
     #[test]
     fn a_repeated_request_is_refused_and_does_not_use_up_the_limit() {
-        let service = service(SigningKeyKind::HmacSha256).expect("a service");
-        let recorded = query(&service, CLIENT, NOW);
-        assert_eq!(refusal(&service, &recorded, CLIENT), None);
+        let handler = handler(SigningKeyKind::HmacSha256).expect("a handler");
+        let recorded = query(&handler, CLIENT, NOW);
+        assert_eq!(refusal(&handler, &recorded, CLIENT), None);
         for _ in 0..100 {
             assert!(
-                refusal(&service, &recorded, CLIENT)
+                refusal(&handler, &recorded, CLIENT)
                     .is_some_and(|reason| reason.contains("already answered"))
             );
         }
-        assert_eq!(refusal(&service, &query(&service, CLIENT, NOW), CLIENT), None);
+        assert_eq!(refusal(&handler, &query(&handler, CLIENT, NOW), CLIENT), None);
     }
 
     #[test]
     fn limits_the_rate_and_does_not_count_requests_without_a_signature() {
-        let service = service(SigningKeyKind::HmacSha256).expect("a service");
-        assert!((0..100).all(|_| refusal(&service, "", CLIENT).is_some()));
+        let handler = handler(SigningKeyKind::HmacSha256).expect("a handler");
+        assert!((0..100).all(|_| refusal(&handler, "", CLIENT).is_some()));
         let refusals: Vec<_> =
-            (0..100).map(|_| refusal(&service, &query(&service, CLIENT, NOW), CLIENT)).collect();
+            (0..100).map(|_| refusal(&handler, &query(&handler, CLIENT, NOW), CLIENT)).collect();
         assert!(refusals[..10].iter().all(Option::is_none), "{refusals:?}");
         assert!(
             refusals.iter().flatten().filter(|reason| reason.contains("too many")).count() > 50

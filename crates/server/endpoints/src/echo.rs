@@ -5,7 +5,7 @@
 //! lowercase hexadecimal digits), the document also contains the server's time and a signature over
 //! the nonce, the address and the time. `/connect-back` belongs to [`crate::connect_back`].
 
-use crate::connect_back::ConnectBackService;
+use crate::connect_back::ConnectBackHandler;
 use crate::options::DEFAULT_LISTEN;
 use crate::sockets::{InheritedSockets, open_each};
 use crate::start_error::ServerStartError;
@@ -15,46 +15,46 @@ use dynflare_net::echo_signature::{EchoSigner, EchoStatement, Nonce};
 use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies, UNKNOWN_CLIENT};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::tls::TlsIdentity;
-use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
+use dynflare_net::http_server::{EventualResponse, HttpHandler, IncomingRequest, ServerResponse};
 use serde_json::json;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 use tokio::net::TcpListener;
 
-/// The echo service.
+/// Answers the requests to the echo service.
 #[derive(Debug, Default)]
-pub struct EchoService {
+pub struct EchoHandler {
     /// The proxies whose forwarded addresses are accepted.
     pub trusted_proxies: TrustedProxies,
     /// The key that signs the responses.
     pub signer: Option<EchoSigner>,
     /// Connects back to clients, if the owner has turned this on.
-    pub connect_back: Option<ConnectBackService>,
+    pub connect_back: Option<ConnectBackHandler>,
 }
 
 /// Serves only echo requests, at these addresses or at the default ones. Needs a tokio runtime.
 pub fn start(
     addresses: Option<&[SocketAddr]>,
     identity: Option<&Arc<dyn TlsIdentity>>,
-    service: EchoService,
+    handler: EchoHandler,
 ) -> Result<Vec<HttpServer>, ServerStartError> {
-    let service = Arc::new(service);
+    let handler = Arc::new(handler);
     let distinct = dynflare_datagram::distinct_addresses(addresses.unwrap_or(&DEFAULT_LISTEN));
     let servers = open_each(&distinct, addresses.is_none(), |address| {
         let listener =
             TcpListener::from_std(InheritedSockets::default().inherit_or_open_tcp(address)?)?;
-        HttpServer::start(listener, identity.cloned(), HttpServerLimits::default(), service.clone())
+        HttpServer::start(listener, identity.cloned(), HttpServerLimits::default(), handler.clone())
     })?;
     Ok(servers.into_iter().map(|(_, server)| server).collect())
 }
 
-impl EchoService {
+impl EchoHandler {
     /// Responds to a request.
     pub(crate) async fn reply(&self, request: &IncomingRequest<'_>) -> ServerResponse {
         let connect_back = match (request.path, &self.connect_back) {
             ("/" | "/ip" | "/json" | "/trace" | "/cdn-cgi/trace", _) => None,
-            (connect_back::PATH, Some(service)) => Some(service),
+            (connect_back::PATH, Some(handler)) => Some(handler),
             (connect_back::PATH, None) => {
                 let text = "this is off; turn it on with --connect-back or connect_back = true";
                 return ServerResponse::text(404, text);
@@ -69,8 +69,8 @@ impl EchoService {
         let Some(address) = self.trusted_proxies.client(request) else {
             return ServerResponse::text(400, UNKNOWN_CLIENT);
         };
-        if let Some(service) = connect_back {
-            return service.reply(request.query.unwrap_or_default(), address).await;
+        if let Some(handler) = connect_back {
+            return handler.reply(request.query.unwrap_or_default(), address).await;
         }
         if request.path.ends_with("/trace") {
             let time = UNIX_EPOCH.elapsed().unwrap_or_default();
@@ -104,7 +104,7 @@ impl EchoService {
     }
 }
 
-impl HttpService for EchoService {
+impl HttpHandler for EchoHandler {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         EventualResponse::Later(Box::pin(self.reply(request)))
     }

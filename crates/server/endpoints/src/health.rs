@@ -16,7 +16,7 @@ use dynflare_net::http_server::metrics::{
     self, MetricFamily, MetricKind, MetricsFormat, to_sample_value,
 };
 use dynflare_net::http_server::{
-    EventualResponse, HttpService, IncomingRequest, ServerResponse, header_values,
+    EventualResponse, HttpHandler, IncomingRequest, ServerResponse, header_values,
 };
 use serde_json::{Value, json};
 use std::io;
@@ -25,7 +25,7 @@ use std::time::SystemTime;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-/// The services whose status is reported, as far as new options can replace them.
+/// The parts whose status is reported, as far as new options can replace them.
 #[derive(Default)]
 pub(crate) struct HealthInputs {
     pub(crate) database: Option<Arc<Database>>,
@@ -40,7 +40,7 @@ pub(crate) struct HealthPages {
     pub(crate) inputs: ArcSwap<HealthInputs>,
 }
 
-struct HealthService {
+struct HealthHandler {
     pages: Arc<HealthPages>,
     /// Whether the listener is on a loopback address. It then only accepts requests to an IP
     /// address or `localhost`.
@@ -58,12 +58,12 @@ impl HealthPages {
         listener: std::net::TcpListener,
     ) -> io::Result<HttpServer> {
         let is_loopback = listener.local_addr()?.ip().to_canonical().is_loopback();
-        let service = Arc::new(HealthService { pages: Arc::clone(self), is_loopback });
+        let handler = Arc::new(HealthHandler { pages: Arc::clone(self), is_loopback });
         HttpServer::start(
             TcpListener::from_std(listener)?,
             None,
             HttpServerLimits::for_status_pages(),
-            service,
+            handler,
         )
     }
 
@@ -92,7 +92,7 @@ impl HealthPages {
     }
 }
 
-impl HttpService for HealthService {
+impl HttpHandler for HealthHandler {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         if self.is_loopback && !header_values(request.headers, "host").all(is_local_host) {
             return ServerResponse::text(421, "unknown host name: use the IP address or localhost")

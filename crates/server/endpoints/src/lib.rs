@@ -1,8 +1,8 @@
 //! Everything behind `dynflare serve`.
 //!
-//! [`server`] starts all services with their [`options`] and applies changes. [`services`] routes
-//! HTTP requests to [`echo`] and [`update`], [`name_server`] runs the name server, [`acme`] gets
-//! the certificate, [`stun`] answers STUN requests, and `health` serves the status. [`database`]
+//! [`server`] starts all parts with their [`options`] and applies changes. [`handlers`] routes HTTP
+//! requests to [`echo`] and [`update`], [`name_server`] runs the name server, [`acme`] gets the
+//! certificate, [`stun`] answers STUN requests, and `health` serves the status. [`database`]
 //! contains what several instances share.
 //!
 //! The program writes the records: it implements [`update::handler::ZoneWriter`]. Nothing here
@@ -15,12 +15,12 @@ pub mod connect_back;
 pub mod database;
 pub mod echo;
 pub mod event;
+pub mod handlers;
 mod health;
 mod https_identity;
 pub mod name_server;
 pub mod options;
 pub mod server;
-pub mod services;
 pub mod sockets;
 mod start_error;
 pub mod stun;

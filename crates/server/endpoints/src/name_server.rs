@@ -31,7 +31,7 @@ const HOST_TTL: u32 = 3600;
 pub type CurrentNameServer = Arc<ArcSwap<NameServer>>;
 
 /// The running name server.
-pub(crate) struct NameServerService {
+pub(crate) struct RunningNameServer {
     pub(crate) server: CurrentNameServer,
     /// Replaced if the name server listens on other addresses.
     pub(crate) listener: Arc<DnsListener>,
@@ -49,7 +49,7 @@ pub(crate) struct NameServerStats {
 /// Returns the current numbers.
 pub(crate) type NameServerStatsFn = Arc<dyn Fn() -> NameServerStats + Send + Sync>;
 
-impl NameServerService {
+impl RunningNameServer {
     /// Starts the name server, if one is configured.
     pub(crate) fn open(
         options: &ServerOptions,

@@ -1,16 +1,16 @@
-//! Runs all services of `dynflare serve`, and applies other options without interrupting the
-//! services that they do not change.
+//! Runs all parts of `dynflare serve`, and applies other options without interrupting the parts
+//! that they do not change.
 
 use crate::acme::ManagedCertificate;
-use crate::connect_back::ConnectBackService;
+use crate::connect_back::ConnectBackHandler;
 use crate::database::Database;
-use crate::echo::EchoService;
+use crate::echo::EchoHandler;
 use crate::event::{ServerEvent, ServerEventSink};
+use crate::handlers::{HttpHandlers, ListenerAccess, RoutingHandler};
 use crate::health::{HealthInputs, HealthPages};
 use crate::https_identity::{HTTP_PORT, HttpsIdentity, HttpsIdentityInputs};
-use crate::name_server::{CurrentNameServer, NameServerService};
+use crate::name_server::{CurrentNameServer, RunningNameServer};
 use crate::options::ServerOptions;
-use crate::services::{HttpServices, ListenerAccess, ServiceRouter};
 use crate::sockets::{InheritedSockets, listen_error, open_each};
 use crate::start_error::ServerStartError;
 use crate::stun::StunResponder;
@@ -33,17 +33,17 @@ use tokio::net::TcpListener;
 /// How long requests and updates in progress may take when a server stops.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// All services.
+/// All parts.
 pub struct Server {
     inherited: InheritedSockets,
     event_sink: ServerEventSink,
     writer: Arc<dyn ZoneWriter>,
     audit_log: Weak<AuditLog>,
     endpoint: Arc<UpdateEndpoint>,
-    services: Arc<ArcSwap<HttpServices>>,
+    handlers: Arc<ArcSwap<HttpHandlers>>,
     web: BTreeMap<SocketAddr, WebListener>,
     status: BTreeMap<SocketAddr, HttpServer>,
-    name_server: Option<NameServerService>,
+    name_server: Option<RunningNameServer>,
     database: Option<Arc<Database>>,
     identity: Option<Arc<HttpsIdentity>>,
     health: Arc<HealthPages>,
@@ -67,7 +67,7 @@ struct NewParts {
     identity: Option<Arc<HttpsIdentity>>,
     database: Option<Arc<Database>>,
     endpoint_settings: UpdateEndpointSettings,
-    echo: EchoService,
+    echo: EchoHandler,
     /// The sockets of the listeners that are missing or must be replaced.
     web: Vec<(SocketAddr, std::net::TcpListener)>,
     status: Vec<(SocketAddr, std::net::TcpListener)>,
@@ -86,7 +86,7 @@ struct WebListener {
 type ListenerMode = (ListenerAccess, Option<HttpsIdentityInputs>);
 
 impl Server {
-    /// Starts all services. Calls `configure_writer` before it accepts requests. Needs a tokio
+    /// Starts all parts. Calls `configure_writer` before it accepts requests. Needs a tokio
     /// runtime.
     pub fn start(
         options: &ServerOptions,
@@ -95,7 +95,7 @@ impl Server {
         writer: Arc<dyn ZoneWriter>,
         configure_writer: impl FnOnce(ZoneWriterInputs),
     ) -> Result<Self, ServerStartError> {
-        let name_server = NameServerService::open(options, &mut inherited)?;
+        let name_server = RunningNameServer::open(options, &mut inherited)?;
         let counters = Arc::new(UpdateCounters::default());
         let directory = options.directory.as_deref();
         let audit_log = directory
@@ -112,7 +112,7 @@ impl Server {
             writer,
             audit_log: weak_audit_log,
             endpoint: Arc::new(endpoint.map_err(no_random_numbers)?.refusing_after_pauses()),
-            services: Arc::default(),
+            handlers: Arc::default(),
             web: BTreeMap::new(),
             status: BTreeMap::new(),
             stun: BTreeMap::new(),
@@ -130,14 +130,14 @@ impl Server {
         self.inherited.unused()
     }
 
-    /// The addresses of all services, by kind.
+    /// The addresses of all parts, by kind.
     pub fn listen_addresses(&self) -> Vec<(&'static str, Vec<String>)> {
         let scheme = |web: &WebListener| if web.mode.1.is_some() { "https" } else { "http" };
         let web =
             self.web.values().map(|web| format!("{}://{}", scheme(web), web.server.address()));
         let stun = self.stun.values().flat_map(StunResponder::addresses);
         let status = self.status.values().map(|server| format!("http://{}", server.address()));
-        let names = self.name_server.iter().flat_map(|service| service.listener.addresses());
+        let names = self.name_server.iter().flat_map(|running| running.listener.addresses());
         vec![
             ("web", web.collect()),
             ("names", names.map(ToString::to_string).collect()),
@@ -147,7 +147,7 @@ impl Server {
     }
 
     /// Applies other options and returns messages about the parts that failed. After an error, the
-    /// previous services continue, and `configure_writer` is not called.
+    /// previous parts continue, and `configure_writer` is not called.
     pub async fn reconfigure(
         &mut self,
         options: &ServerOptions,
@@ -156,11 +156,11 @@ impl Server {
         // The steps that can fail are first, and they change nothing.
         let parts = self.prepare(options)?;
         match &mut self.name_server {
-            Some(service) if !options.dns.is_empty() => {
-                service.reconfigure(options, &mut self.inherited).await?;
+            Some(running) if !options.dns.is_empty() => {
+                running.reconfigure(options, &mut self.inherited).await?;
             }
             other => {
-                *other = NameServerService::open(options, &mut self.inherited)?;
+                *other = RunningNameServer::open(options, &mut self.inherited)?;
             }
         }
         let errors = self.apply(options, parts, configure_writer);
@@ -174,7 +174,7 @@ impl Server {
         Ok(errors)
     }
 
-    /// Creates the parts for these options without changing a running service. Existing sockets are
+    /// Creates the parts for these options without changing a running one. Existing sockets are
     /// duplicated.
     fn prepare(&mut self, options: &ServerOptions) -> Result<NewParts, ServerStartError> {
         let identity = match (HttpsIdentityInputs::of(options), &self.identity) {
@@ -187,7 +187,7 @@ impl Server {
         let database = self.open_database(options)?;
         let endpoint_settings =
             options.endpoint_settings(database.clone().map(|database| database as _))?;
-        let echo = echo_service(options)?;
+        let echo = echo_handler(options)?;
         let inherited = &mut self.inherited;
         let addresses = inherited.distinct_addresses(options.web_addresses());
         let web = open_each(&addresses, options.listen.is_none(), |address| {
@@ -235,7 +235,7 @@ impl Server {
         self.identity = parts.identity;
         self.database = parts.database;
         configure_writer(ZoneWriterInputs {
-            name_server: self.name_server.as_ref().map(|service| Arc::clone(&service.server)),
+            name_server: self.name_server.as_ref().map(|running| Arc::clone(&running.server)),
             database: self.database.clone(),
             permissions: UpdatePermissions::of(&parts.endpoint_settings.accounts),
             audit_log: Weak::clone(&self.audit_log),
@@ -245,14 +245,14 @@ impl Server {
             self.endpoint.reconfigure(parts.endpoint_settings).err().map(no_random_numbers),
         );
         let acme = self.identity.as_ref().and_then(|identity| identity.acme.as_ref());
-        self.services.store(Arc::new(HttpServices {
+        self.handlers.store(Arc::new(HttpHandlers {
             echo: parts.echo,
             update: Some(Arc::clone(&self.endpoint)),
             challenge_lookup: acme.map(ManagedCertificate::challenge_lookup),
         }));
         self.health.inputs.store(Arc::new(HealthInputs {
             database: self.database.clone(),
-            name_server: self.name_server.as_ref().map(NameServerService::stats_fn),
+            name_server: self.name_server.as_ref().map(RunningNameServer::stats_fn),
             certificate: acme.map(ManagedCertificate::status),
         }));
         for (address, web) in std::mem::take(&mut self.web) {
@@ -298,12 +298,12 @@ impl Server {
             per_address: options.limits.connections_per_address as usize,
             ..HttpServerLimits::for_public_listener()
         };
-        let service = Arc::new(ServiceRouter { services: Arc::clone(&self.services), access });
-        let server = HttpServer::start(socket, identity, limits, service)?;
+        let handler = Arc::new(RoutingHandler { handlers: Arc::clone(&self.handlers), access });
+        let server = HttpServer::start(socket, identity, limits, handler)?;
         Ok(WebListener { server, listener, mode: (access, inputs) })
     }
 
-    /// Stops all services. Requests in progress are still answered.
+    /// Stops all parts. Requests in progress are still answered.
     pub async fn stop(self) {
         let servers = self.web.into_values().map(|web| web.server).chain(self.status.into_values());
         let tasks: Vec<_> =
@@ -334,13 +334,13 @@ fn listener_mode(options: &ServerOptions, address: SocketAddr) -> ListenerMode {
     }
 }
 
-fn echo_service(options: &ServerOptions) -> Result<EchoService, String> {
+fn echo_handler(options: &ServerOptions) -> Result<EchoHandler, String> {
     let signer = options.echo_key.as_ref().map(EchoSigner::parse).transpose();
     let signer = signer.map_err(|error| format!("`echo_key` {error}"))?;
     let connect_back =
-        options.connects_back.then(|| ConnectBackService::new(signer.as_ref())).transpose();
+        options.connects_back.then(|| ConnectBackHandler::new(signer.as_ref())).transpose();
     let connect_back = connect_back.map_err(|error| format!("`connect_back` {error}"))?;
-    Ok(EchoService { trusted_proxies: options.trusted_proxies.clone(), signer, connect_back })
+    Ok(EchoHandler { trusted_proxies: options.trusted_proxies.clone(), signer, connect_back })
 }
 
 fn open_audit_log(

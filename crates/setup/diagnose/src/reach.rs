@@ -11,7 +11,7 @@ mod name_links;
 mod port_links;
 mod target;
 
-pub use target::ServiceTarget;
+pub use target::ReachTarget;
 
 use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
@@ -36,7 +36,7 @@ pub struct VisitorPath {
 }
 
 /// Checks the way to a service, and prints the result.
-pub async fn run(target: &ServiceTarget, settings: &Settings, output: &Output) -> Exit {
+pub async fn run(target: &ReachTarget, settings: &Settings, output: &Output) -> Exit {
     let paths = progress::show_while(
         "checking whether visitors can connect",
         output,
@@ -67,7 +67,7 @@ pub async fn run(target: &ServiceTarget, settings: &Settings, output: &Output) -
 }
 
 /// Checks the way to a service over both address families.
-pub async fn follow(target: &ServiceTarget, settings: &Settings) -> [VisitorPath; 2] {
+pub async fn follow(target: &ReachTarget, settings: &Settings) -> [VisitorPath; 2] {
     let [v4, v6] = Box::pin(gather::gather(target, settings)).await;
     // A name without any address is reported once.
     let is_unused = !v4.is_used() && !v6.is_used();
@@ -76,7 +76,7 @@ pub async fn follow(target: &ServiceTarget, settings: &Settings) -> [VisitorPath
 
 impl VisitorPath {
     /// Judges all links. A family that the name does not use is skipped, unless it `is_required`.
-    fn judge(target: &ServiceTarget, facts: &VisitorFacts, is_required: bool) -> Self {
+    fn judge(target: &ReachTarget, facts: &VisitorFacts, is_required: bool) -> Self {
         let mut outcomes = Vec::new();
         let skip_reason = if facts.is_used() || is_required {
             outcomes.extend(name_links::judge(target, facts));

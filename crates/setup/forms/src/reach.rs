@@ -4,7 +4,7 @@ use crate::layout::{FormField, FormPage};
 use dynflare_config::{RecordSelector, SecretsToRead};
 use dynflare_daemon::page::{PageRoute, StatusIcon, hidden, name_address, prose};
 use dynflare_diagnose::reach::link::{LinkOutcome, LinkState, VisitorLink};
-use dynflare_diagnose::reach::{self, ServiceTarget, VisitorPath};
+use dynflare_diagnose::reach::{self, ReachTarget, VisitorPath};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_messages::problem::Problem;
@@ -43,7 +43,7 @@ pub(super) async fn answer(
         div.card.panel { (form(page, page.form.text("name"))) }
         p { a href=(name_address(&record.account, name)) { "Back to " (name) } }
     };
-    let target = match ServiceTarget::parse(&format!(
+    let target = match ReachTarget::parse(&format!(
         "{name}:{}",
         page.form.text("port").trim().trim_start_matches(':')
     )) {

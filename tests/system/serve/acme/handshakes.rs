@@ -2,7 +2,7 @@
 
 use super::site::Place;
 use crate::support::echo_server::body;
-use dynflare_endpoints::echo::EchoService;
+use dynflare_endpoints::echo::EchoHandler;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
 use rustls::crypto::{CryptoProvider, SupportedKxGroup};
@@ -19,7 +19,7 @@ use tokio_rustls::client::TlsStream;
 
 async fn serve(identity: Arc<dyn TlsIdentity>, limits: HttpServerLimits) -> HttpServer {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
-    let echo = EchoService::default();
+    let echo = EchoHandler::default();
     HttpServer::start(listener, Some(identity), limits, Arc::new(echo)).expect("the server starts")
 }
 

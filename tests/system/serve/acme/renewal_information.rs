@@ -5,7 +5,7 @@ use super::site::{NAME, Place};
 use dynflare_endpoints::acme::ChallengeKind;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::tls::FileCertificate;
-use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
+use dynflare_net::http_server::{EventualResponse, HttpHandler, IncomingRequest, ServerResponse};
 use hyper::header::{HeaderValue, RETRY_AFTER};
 use serde_json::json;
 use std::sync::{Arc, Mutex};
@@ -19,7 +19,7 @@ struct Front {
     asked: Mutex<Vec<String>>,
 }
 
-impl HttpService for Front {
+impl HttpHandler for Front {
     fn answer<'a>(&'a self, asked: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         let Some(identifier) = asked.path.strip_prefix("/renewal/") else {
             return ServerResponse::new(200, "application/json", self.directory.clone()).into();

@@ -4,9 +4,9 @@ use dynflare_core::name::DomainName;
 use dynflare_endpoints::acme::{
     self, AcmeDependencies, AcmeSettings, CertificateStatus, ChallengeKind, ManagedCertificate,
 };
-use dynflare_endpoints::echo::EchoService;
+use dynflare_endpoints::echo::EchoHandler;
 use dynflare_endpoints::event::ServerEvent;
-use dynflare_endpoints::services::{HttpServices, ListenerAccess, ServiceRouter};
+use dynflare_endpoints::handlers::{HttpHandlers, ListenerAccess, RoutingHandler};
 use dynflare_net::http::{Client, HttpRequest, Method};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::secret::Secret;
@@ -92,7 +92,7 @@ impl Place {
     /// Starts a server on all its ports.
     pub(super) async fn open(&self, settings: AcmeSettings) -> Site {
         let mut site = self.keep(settings);
-        let echo = || Arc::new(EchoService::default());
+        let echo = || Arc::new(EchoHandler::default());
         for loopback in ["127.0.0.1", "::1"] {
             let loopback: IpAddr = loopback.parse().expect("an address");
             let listen = async |port| {
@@ -107,12 +107,12 @@ impl Place {
             site.servers.push(server);
             let open = listen(self.http_port).await;
             let proofs = site.acme.challenge_lookup();
-            let echo = EchoService::default();
-            let services = Arc::new(
-                Arc::new(HttpServices { echo, update: None, challenge_lookup: Some(proofs) })
+            let echo = EchoHandler::default();
+            let handlers = Arc::new(
+                Arc::new(HttpHandlers { echo, update: None, challenge_lookup: Some(proofs) })
                     .into(),
             );
-            let gate = ServiceRouter { services, access: ListenerAccess::RedirectToTls };
+            let gate = RoutingHandler { handlers, access: ListenerAccess::RedirectToTls };
             let server = HttpServer::start(open, None, HttpServerLimits::default(), Arc::new(gate))
                 .expect("the server starts");
             site.servers.push(server);

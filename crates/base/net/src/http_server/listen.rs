@@ -10,7 +10,7 @@ use crate::http_server::accept::{AcceptLimits, accept_until};
 use crate::http_server::connection_slots::{ConnectionSlot, ConnectionSlots};
 use crate::http_server::proxy_protocol::{self, ProxyHeader};
 use crate::http_server::tls::TlsIdentity;
-use crate::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
+use crate::http_server::{EventualResponse, HttpHandler, IncomingRequest, ServerResponse};
 use crate::system::worker::essential;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
@@ -109,17 +109,16 @@ impl HttpServer {
         listener: TcpListener,
         identity: Option<Arc<dyn TlsIdentity>>,
         limits: HttpServerLimits,
-        service: Arc<dyn HttpService>,
+        handler: Arc<dyn HttpHandler>,
     ) -> io::Result<Self> {
         let address = listener.local_addr()?;
         let (closing, closed) = watch::channel(false);
         let slots = ConnectionSlots::new(limits.connections, limits.per_address);
-        let handler =
-            ConnectionHandler { identity, limits, service, slots, closed: closed.clone() };
+        let shared = ConnectionServer { identity, limits, handler, slots, closed: closed.clone() };
         let serve_client = move |stream, peer| {
-            let handler = handler.clone();
+            let shared = shared.clone();
             // An error only concerns this client.
-            async move { drop(handler.serve(stream, peer).await) }
+            async move { drop(shared.serve(stream, peer).await) }
         };
         // The last connection waits for a free slot.
         let accept_limits = AcceptLimits {
@@ -158,10 +157,10 @@ async fn wait_until_closed(mut closing: watch::Receiver<bool>) {
 }
 
 #[derive(Clone)]
-struct ConnectionHandler {
+struct ConnectionServer {
     identity: Option<Arc<dyn TlsIdentity>>,
     limits: HttpServerLimits,
-    service: Arc<dyn HttpService>,
+    handler: Arc<dyn HttpHandler>,
     slots: ConnectionSlots,
     closed: watch::Receiver<bool>,
 }
@@ -173,9 +172,9 @@ struct Caller {
     proxy_header: Option<ProxyHeader>,
 }
 
-impl ConnectionHandler {
+impl ConnectionServer {
     async fn serve(&self, mut stream: TcpStream, peer: SocketAddr) -> io::Result<()> {
-        let proxy = self.service.is_proxy(peer);
+        let proxy = self.handler.is_proxy(peer);
         let address = (!proxy).then(|| peer.ip());
         self.slots.wait_for_free_slot().await;
         let Some(mut slot) = self.slots.acquire(address) else { return Ok(()) };
@@ -200,7 +199,7 @@ impl ConnectionHandler {
         stream: &mut TcpStream,
         peer: SocketAddr,
     ) -> io::Result<Option<ProxyHeader>> {
-        if !self.service.begins_with_proxy_header(peer) {
+        if !self.handler.begins_with_proxy_header(peer) {
             return Ok(None);
         }
         timeout(self.limits.step_timeout, proxy_protocol::read(stream)).await?.map(Some)
@@ -261,7 +260,7 @@ impl ConnectionHandler {
         slot: &ConnectionSlot,
     ) -> ServerResponse {
         let (parts, body) = request.into_parts();
-        let max_form_size = self.service.max_form_size(parts.uri.path());
+        let max_form_size = self.handler.max_form_size(parts.uri.path());
         let body = match (&parts.method, max_form_size) {
             (&Method::GET | &Method::HEAD, _) => Bytes::new(),
             (&Method::POST, Some(max_size)) => {
@@ -306,7 +305,7 @@ impl ConnectionHandler {
             headers: &parts.headers,
             body: &body,
         };
-        match self.service.answer(&incoming) {
+        match self.handler.answer(&incoming) {
             EventualResponse::Now(response) => response,
             EventualResponse::Later(response) => {
                 timeout(self.limits.response_timeout, response).await.unwrap_or_else(|_| {

@@ -17,7 +17,7 @@ use dynflare_net::http_server::host_header::{host_name, is_local_host};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::metrics::MetricsFormat;
 use dynflare_net::http_server::{
-    EventualResponse, HttpService, IncomingRequest, ServerResponse, header_values,
+    EventualResponse, HttpHandler, IncomingRequest, ServerResponse, header_values,
 };
 use dynflare_report::status::DaemonStatus;
 use maud::html;
@@ -81,7 +81,7 @@ pub trait PageTasks: std::fmt::Debug + Send + Sync {
     /// Whether a task is running.
     fn is_busy(&self) -> bool;
 
-    /// Like [`HttpService::max_form_size`].
+    /// Like [`HttpHandler::max_form_size`].
     fn max_form_size(&self, path: &str) -> Option<usize>;
 
     /// Decides which part answers a request whose host name is accepted.
@@ -115,9 +115,9 @@ impl AllowedHostHeaders {
     }
 }
 
-/// The service for the status pages.
+/// The handler for the status pages.
 #[derive(Debug)]
-pub struct StatusPageService {
+pub struct StatusPageHandler {
     data: StatusPageData,
     /// At most half of the connections may wait for events, so that other requests are always
     /// accepted.
@@ -139,13 +139,13 @@ pub fn serve_on_listener(
         listener,
         None,
         limits,
-        Arc::new(StatusPageService { data, watchers, thread: PageThread::default() }),
+        Arc::new(StatusPageHandler { data, watchers, thread: PageThread::default() }),
     )
 }
 
 const NOT_FOUND: &str = "not found; available paths: /, /healthz, /metrics and /status";
 
-impl StatusPageService {
+impl StatusPageHandler {
     /// A page for browsers. It is created in another thread, because that can read the history.
     fn page(
         &self,
@@ -186,7 +186,7 @@ impl StatusPageService {
     }
 }
 
-impl HttpService for StatusPageService {
+impl HttpHandler for StatusPageHandler {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         let is_unknown =
             |host: &&str| !is_local_host(host) && !self.data.allowed_hosts.contains(host);

@@ -11,7 +11,7 @@ use dynflare_net::error::os_error_text;
 use dynflare_net::http::BaseUrl;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
-use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
+use dynflare_net::http_server::{EventualResponse, HttpHandler, IncomingRequest, ServerResponse};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -61,12 +61,12 @@ impl Drop for OneTimePath {
     }
 }
 
-struct OneTimePathService {
+struct OneTimePathHandler {
     expected: ExpectedPaths,
     method: ForwardingMethod,
 }
 
-impl HttpService for OneTimePathService {
+impl HttpHandler for OneTimePathHandler {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         let mut expected = self.expected.lock();
         // Some edge servers keep a path prefix of the tunnel's URL, others remove it.
@@ -114,7 +114,7 @@ impl TunnelListener {
             TunnelUrlSource::CommandOutput(_) => (settings.port.unwrap_or(0), None),
         };
         let expected = ExpectedPaths::default();
-        let service = OneTimePathService { expected: expected.clone(), method: settings.method };
+        let handler = OneTimePathHandler { expected: expected.clone(), method: settings.method };
         let listening = async {
             let mut bound = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await;
             // A listener that was just dropped releases its port only after the runtime has run its
@@ -126,7 +126,7 @@ impl TunnelListener {
                 tokio::task::yield_now().await;
                 bound = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await;
             }
-            HttpServer::start(bound?, None, LIMITS, Arc::new(service))
+            HttpServer::start(bound?, None, LIMITS, Arc::new(handler))
         };
         let server = listening.await.map_err(|error| {
             let reason = os_error_text(&error);

@@ -21,7 +21,7 @@ use dynflare_login::password::{PasswordChecker, PasswordCheckerBusy};
 use dynflare_net::http_server::client_address::{TrustedProxies, UNKNOWN_CLIENT};
 use dynflare_net::http_server::connection_slots::client_prefix;
 use dynflare_net::http_server::{
-    EventualResponse, HttpService, IncomingRequest, ServerResponse, header_values,
+    EventualResponse, HttpHandler, IncomingRequest, ServerResponse, header_values,
 };
 use hyper::Method;
 use hyper::header::{ALLOW, HeaderValue};
@@ -163,7 +163,7 @@ impl UpdateEndpoint {
         Ok(())
     }
 
-    /// Whether a path belongs to this service.
+    /// Whether a path belongs to this handler.
     pub fn owns(path: &str) -> bool {
         Page::at(path).is_some()
     }
@@ -516,7 +516,7 @@ impl Page {
     }
 }
 
-impl HttpService for UpdateEndpoint {
+impl HttpHandler for UpdateEndpoint {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         EventualResponse::Later(Box::pin(self.reply(request)))
     }

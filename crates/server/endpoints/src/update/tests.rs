@@ -12,7 +12,7 @@ use dynflare_core::name::DomainName;
 use dynflare_login::password::{HashedPassword, HashedToken};
 use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies};
 use dynflare_net::http_server::metrics;
-use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
+use dynflare_net::http_server::{EventualResponse, HttpHandler, IncomingRequest, ServerResponse};
 use dynflare_net::secret::Secret;
 use dynflare_server_settings::NamePattern;
 use hyper::Method;

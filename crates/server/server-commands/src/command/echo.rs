@@ -8,8 +8,8 @@ use dynflare_command::failure::{print_notices, report_errors};
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_config::{self as config, Environment};
-use dynflare_endpoints::connect_back::ConnectBackService;
-use dynflare_endpoints::echo::{self, EchoService};
+use dynflare_endpoints::connect_back::ConnectBackHandler;
+use dynflare_endpoints::echo::{self, EchoHandler};
 use dynflare_messages::problem::Problem;
 use dynflare_net::echo_signature::{EchoSigner, SigningKeyKind, generate_key};
 use dynflare_net::http_server::client_address::TrustedProxies;
@@ -29,14 +29,14 @@ pub(super) async fn run(
     if let Some(scheme) = arguments.new_key {
         return new_key(scheme, output).map_err(fail);
     }
-    let (service, identity) = prepare(arguments, environment, output)?;
-    let signed = service.signer.is_some();
+    let (handler, identity) = prepare(arguments, environment, output)?;
+    let signed = handler.signer.is_some();
     // Installs the signal handlers before printing anything: a script may stop the server as soon
     // as it reads that the server listens.
     let stop = stop_signal()
         .map_err(|error| fail(Problem::error("cannot wait for signals").with_cause(error)))?;
     let addresses = (!arguments.listen.is_empty()).then_some(arguments.listen.as_slice());
-    let servers = echo::start(addresses, identity.as_ref(), service)
+    let servers = echo::start(addresses, identity.as_ref(), handler)
         .map_err(|error| report_start_error(error, output))?;
     let scheme = if arguments.tls_cert.is_some() { "https" } else { "http" };
     let urls: Vec<String> =
@@ -56,7 +56,7 @@ fn prepare(
     arguments: &Args,
     environment: &Environment,
     output: &Output,
-) -> Result<(EchoService, Option<Arc<dyn TlsIdentity>>), Exit> {
+) -> Result<(EchoHandler, Option<Arc<dyn TlsIdentity>>), Exit> {
     let usage = |message: String| output.fail(&Problem::error(message), Exit::Usage);
     let parse_proxy = |text: &String| {
         text.parse().map_err(|error| usage(format!("--trusted-proxy `{text}`: {error}")))
@@ -72,7 +72,7 @@ fn prepare(
         }
     };
     let connect_back =
-        arguments.connect_back.then(|| ConnectBackService::new(signer.as_ref())).transpose();
+        arguments.connect_back.then(|| ConnectBackHandler::new(signer.as_ref())).transpose();
     let connect_back = connect_back.map_err(|error| usage(format!("`--connect-back` {error}")))?;
     let identity = match (&arguments.tls_cert, &arguments.tls_key) {
         (Some(chain), Some(key)) => {
@@ -88,7 +88,7 @@ fn prepare(
     };
     let trusted_proxies =
         TrustedProxies { proxies, method: arguments.client_from.unwrap_or_default() };
-    Ok((EchoService { trusted_proxies, signer, connect_back }, identity))
+    Ok((EchoHandler { trusted_proxies, signer, connect_back }, identity))
 }
 
 /// Installs the handlers of the signals that stop a server gracefully. The future waits for one of

@@ -4,7 +4,7 @@
 //! and let some sources return a wrong one.
 
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
-use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
+use dynflare_net::http_server::{EventualResponse, HttpHandler, IncomingRequest, ServerResponse};
 use parking_lot::Mutex;
 use std::io;
 use std::net::Ipv4Addr;
@@ -24,7 +24,7 @@ impl DemoAddress {
     }
 }
 
-impl HttpService for DemoAddress {
+impl HttpHandler for DemoAddress {
     fn answer<'a>(&'a self, _: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         ServerResponse::text(200, self.0.lock()).into()
     }

@@ -3,7 +3,7 @@
 //! stays unknown.
 
 use crate::coverage::{AppCoverage, NameCoverage};
-use crate::reach::ServiceTarget;
+use crate::reach::ReachTarget;
 use crate::reach::facts::{PortFacts, VisitorFacts};
 use dynflare_command::detection::detect_nat;
 use dynflare_config::{RecordSettings, Settings};
@@ -36,7 +36,7 @@ const TOTAL_TIME: Duration = Duration::from_millis(4500);
 
 /// What the checks of both families share.
 struct Survey<'s> {
-    target: &'s ServiceTarget,
+    target: &'s ReachTarget,
     settings: &'s Settings,
     coverage: NameCoverage<'s>,
     network: Network,
@@ -45,7 +45,7 @@ struct Survey<'s> {
 }
 
 /// The facts for IPv4 and IPv6.
-pub(super) async fn gather(target: &ServiceTarget, settings: &Settings) -> [VisitorFacts; 2] {
+pub(super) async fn gather(target: &ReachTarget, settings: &Settings) -> [VisitorFacts; 2] {
     let network = round_setup::network(settings);
 
     let mut with_apps = settings.clone();

@@ -2,7 +2,7 @@
 //! Cloudflare's proxy.
 
 use crate::coverage::{AppCoverage, add_hint};
-use crate::reach::ServiceTarget;
+use crate::reach::ReachTarget;
 use crate::reach::facts::{VisitorFacts, is_proxy};
 use crate::reach::link::{LinkOutcome, LinkRelevance};
 use dynflare_core::record::RrSetKey;
@@ -21,7 +21,7 @@ fn network_hint() -> Hint {
     Hint::command("to check this machine's network, run `dynflare doctor`", HintAction::Diagnose)
 }
 
-pub(super) fn judge(target: &ServiceTarget, facts: &VisitorFacts) -> [LinkOutcome; 3] {
+pub(super) fn judge(target: &ReachTarget, facts: &VisitorFacts) -> [LinkOutcome; 3] {
     [judge_record(facts), judge_resolver(facts), judge_proxy(target, facts)]
 }
 
@@ -183,7 +183,7 @@ fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
     LinkOutcome::broken(format!("{returned}, cached for another {time}"), fix)
 }
 
-fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
+fn judge_proxy(target: &ReachTarget, facts: &VisitorFacts) -> LinkOutcome {
     let port = target.port_text();
     let is_web_port = HTTP_PORTS.contains(&target.port) || HTTPS_PORTS.contains(&target.port);
 
@@ -224,7 +224,7 @@ fn proxy_fix(facts: &VisitorFacts) -> Hint {
 
 /// The hint for a hostname such as `app.home.example.org`. It is no error, because a paid
 /// certificate can cover it.
-fn certificate_hint(target: &ServiceTarget, facts: &VisitorFacts) -> Option<String> {
+fn certificate_hint(target: &ReachTarget, facts: &VisitorFacts) -> Option<String> {
     let zone = facts.proxied_zone.as_ref()?;
     let subdomain = target.name.relative_to(zone)?;
     if !HTTPS_PORTS.contains(&target.port) || !subdomain.contains('.') {

@@ -4,7 +4,7 @@
 //! A connection from outside proves that the earlier links work, even if this machine cannot see
 //! how.
 
-use crate::reach::ServiceTarget;
+use crate::reach::ReachTarget;
 use crate::reach::facts::{PortFacts, VisitorFacts};
 use crate::reach::link::{LinkOutcome, LinkRelevance};
 use dynflare_core::address::Family;
@@ -15,7 +15,7 @@ use dynflare_net::port_probe::{PortProtocol, PortState};
 use dynflare_report::nat::Reachability;
 
 pub(super) fn judge(
-    target: &ServiceTarget,
+    target: &ReachTarget,
     facts: &VisitorFacts,
     port: &PortFacts,
 ) -> [LinkOutcome; 4] {
@@ -27,7 +27,7 @@ pub(super) fn judge(
     ]
 }
 
-fn judge_connection(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
+fn judge_connection(target: &ReachTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
     let address = port.address;
     if port.is_private {
         return LinkOutcome::not_tested(format!(
@@ -79,7 +79,7 @@ fn shared_address_test(port: &PortFacts) -> String {
     )
 }
 
-fn judge_listener(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
+fn judge_listener(target: &ReachTarget, port: &PortFacts) -> LinkOutcome {
     let device = port.device;
     let forwarding = if port.is_forwarded { ", where the router forwards the port" } else { "" };
     let place = format!("{device}{forwarding}");
@@ -100,7 +100,7 @@ fn judge_listener(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
 }
 
 /// Explains why the port is closed at `place`, where the service should listen.
-fn judge_missing_listener(target: &ServiceTarget, port: &PortFacts, place: &str) -> LinkOutcome {
+fn judge_missing_listener(target: &ReachTarget, port: &PortFacts, place: &str) -> LinkOutcome {
     let missing = format!("no app answers at {place}");
 
     let may_be_other_device =
@@ -153,7 +153,7 @@ fn judge_missing_listener(target: &ServiceTarget, port: &PortFacts, place: &str)
     }
 }
 
-fn judge_outside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
+fn judge_outside(target: &ReachTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
     let address = port.address;
     let port_text = target.port_text();
 
@@ -188,7 +188,7 @@ fn judge_outside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts)
 }
 
 /// How to open the port for visitors.
-fn opening_fix(target: &ServiceTarget, port: &PortFacts) -> String {
+fn opening_fix(target: &ReachTarget, port: &PortFacts) -> String {
     let device = port.device.ip();
     let port_text = target.port_text();
 
@@ -214,7 +214,7 @@ fn opening_fix(target: &ServiceTarget, port: &PortFacts) -> String {
     }
 }
 
-fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
+fn judge_inside(target: &ReachTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
     let address = port.inside;
     let subject = format!("{} of {address}", target.port_text());
     let has_own_entry = facts.home_address().is_some();
@@ -257,7 +257,7 @@ fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) 
 }
 
 /// Ends a sentence with the way in which devices at home can connect without NAT loopback.
-fn with_home_alternative(start: &str, target: &ServiceTarget, port: &PortFacts) -> Hint {
+fn with_home_alternative(start: &str, target: &ReachTarget, port: &PortFacts) -> Hint {
     let Some(interface) = &port.interface else {
         return format!("{start} connect to {} at home", port.device).into();
     };
@@ -279,7 +279,7 @@ fn may_lack_forwarding(port: &PortFacts) -> bool {
         && !port.is_private
 }
 
-fn missing_forwarding(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
+fn missing_forwarding(target: &ReachTarget, port: &PortFacts) -> LinkOutcome {
     let device = port.device;
     let message = format!(
         "your router does not forward {} to {}, or has no NAT loopback",

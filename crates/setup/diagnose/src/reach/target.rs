@@ -8,14 +8,14 @@ use std::net::IpAddr;
 
 /// A name with a port.
 #[derive(Debug, PartialEq, Eq)]
-pub struct ServiceTarget {
+pub struct ReachTarget {
     /// The name that visitors use.
     pub name: DomainName,
     pub(super) port: u16,
     pub(super) protocol: PortProtocol,
 }
 
-impl ServiceTarget {
+impl ReachTarget {
     /// Whether an argument stands for a service. In a record, a colon follows an account, and a
     /// full name comes later.
     pub fn is_meant(word: &str) -> bool {
@@ -87,9 +87,9 @@ mod tests {
             ("ssh://me:secret@home.example.org:2222", "home.example.org TCP port 2222"),
             ("udp://home.example.org:53", "home.example.org UDP port 53"),
         ] {
-            let target = ServiceTarget::parse(text).expect(text);
+            let target = ReachTarget::parse(text).expect(text);
             assert_eq!(format!("{} {}", target.name, target.port_text()), expected);
-            assert!(ServiceTarget::is_meant(text), "{text}");
+            assert!(ReachTarget::is_meant(text), "{text}");
         }
     }
 
@@ -105,8 +105,8 @@ mod tests {
             ("https://[2001:db8::1]/", "a hostname"),
             ("https://", "a hostname"),
         ] {
-            assert!(ServiceTarget::is_meant(text), "{text}");
-            assert!(ServiceTarget::parse(text).expect_err(text).contains(expected), "{text}");
+            assert!(ReachTarget::is_meant(text), "{text}");
+            assert!(ReachTarget::parse(text).expect_err(text).contains(expected), "{text}");
         }
     }
 
@@ -121,7 +121,7 @@ mod tests {
             "home.example.org?source=interface:eth0",
             "home.example.org?comment=https://example.org",
         ] {
-            assert!(!ServiceTarget::is_meant(record), "{record}");
+            assert!(!ReachTarget::is_meant(record), "{record}");
         }
     }
 }

@@ -21,7 +21,7 @@ use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::own_machine::link_address;
 pub(super) use last_page::LastPage;
 use last_page::SetupResponse;
-use link::{LinkService, MAX_WRONG_KEYS, PageRequest, SetupEvent};
+use link::{LinkHandler, MAX_WRONG_KEYS, PageRequest, SetupEvent};
 use name_pages::NamePages;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -65,11 +65,11 @@ pub(super) async fn run(
     let names = draft.settings_without_secrets()?.general.listen_names.value.clone();
     let limits = form_limits();
     let (sender, mut events) = mpsc::channel(limits.connections);
-    let service = Arc::new(LinkService::new(names.clone(), sender));
-    let link = service.link();
+    let handler = Arc::new(LinkHandler::new(names.clone(), sender));
+    let link = handler.link();
 
     let server =
-        HttpServer::start(TcpListener::bind(address).await.map_err(failed)?, None, limits, service)
+        HttpServer::start(TcpListener::bind(address).await.map_err(failed)?, None, limits, handler)
             .map_err(failed)?;
     terminal.say(&invitation(server.address(), names.first().map(String::as_str), &link));
 

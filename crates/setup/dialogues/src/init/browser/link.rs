@@ -13,7 +13,7 @@ use dynflare_forms::sessions::{BrowserSessions, hash, is_own_form, random_text};
 use dynflare_forms::{MAX_FORM_SIZE, foreign_form};
 use dynflare_net::http_server::host_header::{host_name, is_local_host};
 use dynflare_net::http_server::{
-    EventualResponse, HttpService, IncomingRequest, ServerResponse, header_values,
+    EventualResponse, HttpHandler, IncomingRequest, ServerResponse, header_values,
 };
 use dynflare_net::secret::Secret;
 use hyper::Method;
@@ -37,7 +37,7 @@ pub(super) enum SetupEvent {
 }
 
 /// Checks each request, and passes it to the setup.
-pub(super) struct LinkService {
+pub(super) struct LinkHandler {
     key: Secret,
     /// The accepted host names besides `localhost`.
     names: Vec<String>,
@@ -52,7 +52,7 @@ struct State {
     wrong_keys: usize,
 }
 
-impl LinkService {
+impl LinkHandler {
     pub(super) fn new(names: Vec<String>, events: mpsc::Sender<SetupEvent>) -> Self {
         Self { key: random_text(), names, state: Mutex::default(), events }
     }
@@ -127,7 +127,7 @@ impl LinkService {
     }
 }
 
-impl HttpService for LinkService {
+impl HttpHandler for LinkHandler {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         match self.check(request) {
             Ok(page) => EventualResponse::Later(Box::pin(self.ask_setup(page))),

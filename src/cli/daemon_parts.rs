@@ -21,8 +21,8 @@ use std::cell::RefCell;
 use std::future::poll_fn;
 use std::sync::Arc;
 
-/// The services around the daemon's loop.
-pub(super) struct RunServices {
+/// The parts around the daemon's loop.
+pub(super) struct DaemonParts {
     reporter: EventLogger,
     pub(super) watchers: TriggerWatchers,
     triggers: TriggerSender,
@@ -34,8 +34,8 @@ pub(super) struct RunServices {
     pub(super) pages: Option<StatusPageListeners>,
 }
 
-impl RunServices {
-    /// Starts all services except the status pages.
+impl DaemonParts {
+    /// Starts all parts except the status pages.
     pub(super) fn start(
         settings: &Settings,
         reporter: EventLogger,
@@ -71,7 +71,7 @@ impl RunServices {
         }
     }
 
-    /// Stops all services gracefully.
+    /// Stops all parts gracefully.
     pub(super) async fn stop(self) {
         // Unsubscribing from the router and delivering notifications run in parallel, to end the
         // process quickly.
@@ -79,7 +79,7 @@ impl RunServices {
     }
 }
 
-impl DaemonHost for RunServices {
+impl DaemonHost for DaemonParts {
     fn log_events(&self, events: &[LogEvent], cleaner: &Cleaner) {
         self.reporter.events(events, cleaner);
     }
@@ -138,19 +138,18 @@ impl DaemonHost for RunServices {
 }
 
 /// Logs and shows the notification targets that cannot be reached. Never completes.
-pub(super) async fn follow_deliveries(services: &RefCell<RunServices>) {
+pub(super) async fn follow_deliveries(parts: &RefCell<DaemonParts>) {
     loop {
-        let report =
-            poll_fn(|context| services.borrow_mut().notifications.poll_report(context)).await;
-        let mut services = services.borrow_mut();
+        let report = poll_fn(|context| parts.borrow_mut().notifications.poll_report(context)).await;
+        let mut parts = parts.borrow_mut();
 
-        if let Some(text) = services.notifications.log_line(&report) {
+        if let Some(text) = parts.notifications.log_line(&report) {
             // The text contains no secrets.
-            services.log_notice(text, &Cleaner::default());
+            parts.log_notice(text, &Cleaner::default());
         }
-        if services.notifications.note_result(&report) {
+        if parts.notifications.note_result(&report) {
             // If the queue is full, the loop publishes a status anyway.
-            services.triggers.try_send(Trigger::HostStatus).ok();
+            parts.triggers.try_send(Trigger::HostStatus).ok();
         }
     }
 }

@@ -1,24 +1,24 @@
-//! Routes the requests of `serve` to its services, and decides which clients may connect without
+//! Routes the requests of `serve` to its handlers, and decides which clients may connect without
 //! TLS.
 //!
-//! The services can be replaced while listeners and connections stay open. A listener without TLS
+//! The handlers can be replaced while listeners and connections stay open. A listener without TLS
 //! only accepts updates from this machine or a trusted proxy. If there is also a listener with TLS,
 //! the one without only redirects to it and serves the challenges of the certificate authority.
 
 use crate::acme::ChallengeLookup;
-use crate::echo::EchoService;
+use crate::echo::EchoHandler;
 use crate::update::endpoint::UpdateEndpoint;
 use arc_swap::ArcSwap;
-use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, ServerResponse};
+use dynflare_net::http_server::{EventualResponse, HttpHandler, IncomingRequest, ServerResponse};
 use hyper::header::{AUTHORIZATION, HOST, HeaderValue, LOCATION};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-/// The current services.
+/// The current handlers.
 #[derive(Default)]
-pub struct HttpServices {
+pub struct HttpHandlers {
     /// Returns clients their address.
-    pub echo: EchoService,
+    pub echo: EchoHandler,
     /// Accepts updates, at its own paths.
     pub update: Option<Arc<UpdateEndpoint>>,
     /// Finds the response to a challenge of the certificate authority.
@@ -36,21 +36,21 @@ pub enum ListenerAccess {
     RedirectToTls,
 }
 
-/// The services at one listener.
-pub struct ServiceRouter {
-    /// The services that all listeners share. New options replace them for all further requests.
-    pub services: Arc<ArcSwap<HttpServices>>,
+/// The handlers at one listener.
+pub struct RoutingHandler {
+    /// The handlers that all listeners share. New options replace them for all further requests.
+    pub handlers: Arc<ArcSwap<HttpHandlers>>,
     /// Which clients it accepts.
     pub access: ListenerAccess,
 }
 
-impl ServiceRouter {
+impl RoutingHandler {
     async fn reply(&self, request: &IncomingRequest<'_>) -> ServerResponse {
-        let services = self.services.load_full();
+        let handlers = self.handlers.load_full();
         let peer = request.peer.ip().to_canonical();
-        match (self.access, &services.update) {
+        match (self.access, &handlers.update) {
             (ListenerAccess::ProxiesOnly, _)
-                if !peer.is_loopback() && !services.echo.is_proxy(request.peer) =>
+                if !peer.is_loopback() && !handlers.echo.is_proxy(request.peer) =>
             {
                 ServerResponse::text(
                     403,
@@ -58,13 +58,13 @@ impl ServiceRouter {
                 )
             }
             (ListenerAccess::RedirectToTls, _) => {
-                match services.challenge_lookup.as_ref().and_then(|lookup| lookup(request.path)) {
+                match handlers.challenge_lookup.as_ref().and_then(|lookup| lookup(request.path)) {
                     Some(proof) => ServerResponse::new(200, "application/octet-stream", proof),
                     None => redirect(request),
                 }
             }
             (_, Some(update)) if UpdateEndpoint::owns(request.path) => update.reply(request).await,
-            _ => services.echo.reply(request).await,
+            _ => handlers.echo.reply(request).await,
         }
     }
 }
@@ -88,20 +88,20 @@ fn redirect(request: &IncomingRequest<'_>) -> ServerResponse {
     }
 }
 
-impl HttpService for ServiceRouter {
+impl HttpHandler for RoutingHandler {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
         EventualResponse::Later(Box::pin(self.reply(request)))
     }
 
     fn begins_with_proxy_header(&self, peer: SocketAddr) -> bool {
-        self.services.load().echo.begins_with_proxy_header(peer)
+        self.handlers.load().echo.begins_with_proxy_header(peer)
     }
 
     fn is_proxy(&self, peer: SocketAddr) -> bool {
-        self.services.load().echo.is_proxy(peer)
+        self.handlers.load().echo.is_proxy(peer)
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {
-        self.services.load().update.as_ref()?.max_form_size(path)
+        self.handlers.load().update.as_ref()?.max_form_size(path)
     }
 }
