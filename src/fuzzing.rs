@@ -5,8 +5,8 @@
 
 use dynflare_config::{ColourMode, ConfigArguments, Environment, SecretsToRead, load_text};
 pub use dynflare_daemon::discovery::nginx::fuzz as nginx;
+use dynflare_net::http_server::{forwarded, proxy_protocol};
 use dynflare_net::interfaces::{NetworkSnapshot, wire};
-use dynflare_net::{forwarded, proxy_protocol};
 pub use dynflare_source::fuzzing::{dns, nat_pmp, pcp, ssdp, stun, upnp};
 use std::path::Path;
 

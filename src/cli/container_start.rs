@@ -7,7 +7,7 @@ use dynflare_command::output_file::paths_in;
 use dynflare_config::{self as config, ConfigArguments, Environment, Installation};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;
-use dynflare_net::atomic_file;
+use dynflare_net::files::atomic_file;
 use std::fs::File;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

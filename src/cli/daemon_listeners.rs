@@ -9,7 +9,7 @@ use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
 use dynflare_net::error::os_error_text;
 use dynflare_net::http_server::listen::HttpServer;
-use dynflare_net::own_machine::link_address;
+use dynflare_net::interfaces::own_machine::link_address;
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
 use std::collections::BTreeMap;
 use std::io;
@@ -37,7 +37,7 @@ pub(super) fn open_control_socket(
 
     let status_changes = status.clone();
     let start = move || {
-        let made = dynflare_net::atomic_file::make_directory(&directory);
+        let made = dynflare_net::files::atomic_file::make_directory(&directory);
         let control = ControlSocket::start(&directory, status.clone(), triggers.clone());
         control.map_err(|error| match (error, made) {
             (ControlSocketError::System { .. }, Err(error)) => {
@@ -60,7 +60,7 @@ pub(super) fn open_control_socket(
     };
 
     let work = ControlSocket::keep_available(control, status_changes, start, move |text| log(text));
-    task.spawn(dynflare_net::worker::essential(work));
+    task.spawn(dynflare_net::system::worker::essential(work));
     Ok(task)
 }
 

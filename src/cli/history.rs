@@ -12,7 +12,7 @@ use dynflare_config::{RecordSelector, Settings};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::ADMINISTRATOR;
-use dynflare_net::suggest::nearest;
+use dynflare_net::text::suggest::nearest;
 use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::human::DetailLevel;

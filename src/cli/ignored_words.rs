@@ -3,7 +3,7 @@
 use crate::cli::args::CliCommand;
 use dynflare_config::{AccountSettings, ConfigArguments, Settings};
 use dynflare_messages::problem::Problem;
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
 use dynflare_provider::cloudflare::{self, CloudflareCredential};
 use itertools::Itertools;
 

@@ -13,7 +13,7 @@ use dynflare_config::{Environment, SERVICE_CONFIG};
 use dynflare_daemon::trigger::request_stop;
 use dynflare_messages::problem::Problem;
 use dynflare_net::error::os_error_text;
-use dynflare_net::windows::service::{ARGUMENT, NAME, to_io_error};
+use dynflare_net::system::windows::service::{ARGUMENT, NAME, to_io_error};
 use std::ffi::OsString;
 use std::sync::OnceLock;
 use std::thread;

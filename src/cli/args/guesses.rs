@@ -5,7 +5,7 @@ use crate::cli::args::file_names;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command, Error};
 use dynflare_config::{KEYS, OPTIONS};
-use dynflare_net::suggest::{nearest, quoted_alternatives};
+use dynflare_net::text::suggest::{nearest, quoted_alternatives};
 use itertools::Itertools;
 use std::ffi::OsString;
 

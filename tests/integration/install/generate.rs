@@ -168,7 +168,8 @@ fn a_crontab_runs_a_program_with_special_characters_in_its_path() {
     assert!(!directory.join("injected").exists(), "no part of the path is executed");
     let task = dynflare(["generate", "windows", "--program", program.to_str().expect("UTF-8")])
         .run_blocking();
-    let task = dynflare_net::xml::Element::read(task.stdout.as_bytes()).expect("one document");
+    let task =
+        dynflare_net::text::xml::Element::read(task.stdout.as_bytes()).expect("one document");
     assert_eq!(task.text_at("Actions/Exec/Command"), Ok(program.to_str().expect("UTF-8")));
 }
 

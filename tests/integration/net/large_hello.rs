@@ -3,7 +3,7 @@
 use crate::support::http_client::network;
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::program::dynflare;
-use dynflare_net::tls::{HTTP, KeyExchange};
+use dynflare_net::connection::tls::{HTTP, KeyExchange};
 use dynflare_testkit::http_server::{TestHttpServer, loopback};
 use dynflare_testkit::tls::CertificateAuthority;
 use rustls::NamedGroup;

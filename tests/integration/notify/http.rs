@@ -359,7 +359,8 @@ async fn the_receiver_of_a_form_reads_the_text_unchanged() {
         hook.with_value("webhook_url", secret(base)).with_value("body", text("text={cause}"))
     };
     let sent = seen(hook, crate::support::notifications::event(details)).await;
-    let fields: Vec<String> = sent.body.split('&').map(dynflare_net::encoding::from_form).collect();
+    let fields: Vec<String> =
+        sent.body.split('&').map(dynflare_net::text::encoding::from_form).collect();
     assert_eq!(fields, [format!("text={cause}")]);
 }
 

@@ -4,7 +4,7 @@ use crate::serve::ask;
 use crate::support::echo_server::serve;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::VotingRight;
-use dynflare_net::echo_signature::{
+use dynflare_net::echo::echo_signature::{
     EchoKeyPair, EchoSigner, EchoVerifier, SigningKeyKind, generate_key,
 };
 use dynflare_net::http_server::client_address::ForwardingMethod;

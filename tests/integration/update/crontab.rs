@@ -5,7 +5,7 @@ use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::program::dynflare;
 use crate::support::state::pass_time;
-use dynflare_net::atomic_file::LOCK_FILE;
+use dynflare_net::files::atomic_file::LOCK_FILE;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};

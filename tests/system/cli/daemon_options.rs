@@ -66,7 +66,7 @@ async fn a_command_does_not_ask_about_an_option_that_an_earlier_daemon_may_have(
     tokio::spawn(async move {
         while let Ok((mut stream, _)) = socket.accept().await {
             BufReader::new(&mut stream).read_line(&mut String::new()).await.ok();
-            let version = dynflare_net::file_versions::file_version(&file);
+            let version = dynflare_net::files::file_versions::file_version(&file);
             let config = json!({ "path": file, "version": version, "credential_overrides": {} });
             let report = json!({ "config": config, "is_outdated": false });
             stream.write_all(report.to_string().as_bytes()).await.ok();

@@ -55,7 +55,7 @@ fn the_launchd_plist_and_the_windows_task_are_valid() {
     assert_eq!(ran.stdout.trim(), "['/usr/bin/dynflare', 'run'] {'SuccessfulExit': False}");
     let task = fs::read(root().join("etc/windows/dynflare.xml"))
         .expect("the file is part of the repository");
-    let task = dynflare_net::xml::Element::read(&task).expect("one document");
+    let task = dynflare_net::text::xml::Element::read(&task).expect("one document");
     assert_eq!(task.text_at("Actions/Exec/Command"), Ok("/usr/bin/dynflare"));
     assert_eq!(
         task.text_at("Settings/ExecutionTimeLimit"),

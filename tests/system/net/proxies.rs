@@ -2,7 +2,7 @@
 
 use crate::support::http_client::{client, get, network};
 use dynflare_core::fault::FaultClass;
-use dynflare_net::proxy::Proxy;
+use dynflare_net::connection::proxy::Proxy;
 use dynflare_net::{NetError, Network, ProxyRules, RequestEffect};
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply, serve_http};
 use dynflare_testkit::proxy::PROXY;

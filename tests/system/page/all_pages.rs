@@ -21,7 +21,8 @@ async fn inspect(browser: &mut Browser, name: &str, width: u64) {
 
     let header = browser.text("header").await.concat();
     assert!(
-        header.contains(&dynflare_net::own_machine::machine_name()) && header.contains("Accounts"),
+        header.contains(&dynflare_net::interfaces::own_machine::machine_name())
+            && header.contains("Accounts"),
         "{name}: {header}"
     );
     let text = browser.text("main").await.concat();

@@ -8,8 +8,8 @@
 use argon2::password_hash::PasswordHasher;
 use argon2::password_hash::phc::{Output, PasswordHash};
 use argon2::{Algorithm, Argon2, Block, Params, Version};
-use dynflare_net::encoding::{from_hex, hex};
 use dynflare_net::secret::Secret;
+use dynflare_net::text::encoding::{from_hex, hex};
 use ring::digest;
 use std::sync::Arc;
 use tokio::sync::Semaphore;

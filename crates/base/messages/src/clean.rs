@@ -1,8 +1,8 @@
 //! Prepares text from external sources for output: at most 200 characters, without control
 //! characters and known secrets.
 
-use dynflare_net::html;
 use dynflare_net::secret::Secret;
+use dynflare_net::text::html;
 use itertools::Itertools;
 
 /// The maximum number of characters of an external text.

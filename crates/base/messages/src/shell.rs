@@ -64,7 +64,7 @@ fn is_owner(path: &Path) -> bool {
 /// first one turns inherited rights into the file's own, which the second one can remove.
 #[cfg(windows)]
 pub fn chmod_command(_: &str, path: &Path) -> String {
-    use dynflare_net::windows::access::{PUBLIC_GROUPS, current_account};
+    use dynflare_net::system::windows::access::{PUBLIC_GROUPS, current_account};
 
     let path = quote_path(path);
     let groups = PUBLIC_GROUPS.join(" *");

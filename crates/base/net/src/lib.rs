@@ -9,38 +9,21 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
-mod connection;
+pub mod connection;
 pub mod debug_log;
 pub mod dns;
-mod echo;
+pub mod echo;
 pub mod error;
-mod files;
+pub mod files;
 pub mod http;
 pub mod http_server;
 pub mod interfaces;
 pub mod program;
 pub mod resource;
 pub mod secret;
-mod system;
-mod text;
-mod time;
-
-// The folders only group the files. Other crates use the modules in them directly.
-pub use connection::{
-    base_url, dial, endpoint, local_address, port_probe, proxy, resolve, socket_binding, tls, udp,
-};
-pub use echo::{connect_back, echo_signature, stun};
-pub use files::{atomic_file, file_versions, rotating_file};
-pub use http::{header_spelling, streamed_response};
-pub use http_server::{accept, forwarded, proxy_protocol};
-pub use interfaces::own_machine;
-#[cfg(target_os = "linux")]
-pub use system::descriptor;
-#[cfg(any(windows, test))]
-pub use system::windows;
-pub use system::{process_limits, resolv_conf, worker};
-pub use text::{encoding, html, idn, suggest, url_parts, xml};
-pub use time::{clock, http_date, server_clocks};
+pub mod system;
+pub mod text;
+pub mod time;
 
 pub use connection::base_url::BaseUrl;
 pub use connection::connection_log::ConnectionLog;
@@ -52,6 +35,8 @@ pub use error::{
     NetError, OWN_NAME_SERVERS, RequestEffect, RequestPhase, is_unanswered_lookup, name_server_list,
 };
 
+use crate::connection::{local_address, tls};
+use crate::time::server_clocks;
 use dynflare_core::address::Family;
 use socket2::SockRef;
 use std::io;

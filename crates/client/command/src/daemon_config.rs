@@ -7,7 +7,7 @@ use dynflare_daemon::status_server::ConfigReport;
 use dynflare_daemon::status_server::control::{ControlRequest, ControlRequestError, ask};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
-use dynflare_net::file_versions::file_version;
+use dynflare_net::files::file_versions::file_version;
 use dynflare_report::status::ConfigStatus;
 use std::path::{Path, PathBuf};
 

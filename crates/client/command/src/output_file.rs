@@ -5,7 +5,7 @@ mod mode;
 mod staged;
 
 pub use dynflare_config::unused_name;
-pub use dynflare_net::atomic_file::check_writable;
+pub use dynflare_net::files::atomic_file::check_writable;
 pub use mode::FileMode;
 pub use staged::{FileError, StagedFiles};
 use std::borrow::Cow;

@@ -2,7 +2,7 @@
 //! in the state directory instead.
 
 use dynflare_config::SERVICE_STATE_DIR;
-use dynflare_net::rotating_file::{self, FileRotationPolicy, rotated_path};
+use dynflare_net::files::rotating_file::{self, FileRotationPolicy, rotated_path};
 use parking_lot::Mutex;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;

@@ -4,7 +4,7 @@ use crate::options::OutputFormat;
 use crate::output::Output;
 use dynflare_config::{self as config, Diagnostic, Environment};
 #[cfg(windows)]
-use dynflare_net::windows::service::is_installed;
+use dynflare_net::system::windows::service::is_installed;
 use std::fs;
 use std::path::{Path, PathBuf};
 

@@ -16,7 +16,7 @@ use dynflare_engine::state_file;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::{ADMINISTRATOR, quote};
-use dynflare_net::suggest::nearest;
+use dynflare_net::text::suggest::nearest;
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::human::DetailLevel;

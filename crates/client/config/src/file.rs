@@ -16,8 +16,8 @@ use dynflare_messages::container;
 use dynflare_messages::shell::ADMINISTRATOR;
 #[cfg(unix)]
 use dynflare_messages::shell::quote_path;
-use dynflare_net::atomic_file::read_at_most;
 use dynflare_net::error::os_error_text;
+use dynflare_net::files::atomic_file::read_at_most;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 

@@ -18,8 +18,8 @@ use crate::values::environment::{Environment, MissingFile};
 use crate::values::origin::{ConfigInput, Setting};
 use crate::values::pasted;
 use dynflare_messages::shell::quote_path;
+use dynflare_net::connection::tls::system_certificate_paths;
 use dynflare_net::secret::Secret;
-use dynflare_net::tls::system_certificate_paths;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 

@@ -10,7 +10,7 @@ use crate::values::diagnostic::{ConfigNotice, Diagnostic};
 use crate::values::table::ConfigTable;
 use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_net::secret::Secret;
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use dynflare_targets::kinds::{
     self, ChannelField, ChannelFieldCheck, ChannelFieldKind, ChannelFieldRequirement, ChannelKind,
     ChannelPurpose, ChannelTransport, KINDS,

@@ -27,7 +27,7 @@ use dynflare_core::saved_state::ReleaseScope;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
-use dynflare_net::file_versions::FileVersions;
+use dynflare_net::files::file_versions::FileVersions;
 use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
 use dynflare_provider::AccountSettings;

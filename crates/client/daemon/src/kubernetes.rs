@@ -5,8 +5,8 @@
 
 use dynflare_config::ClusterSettings;
 use dynflare_messages::clean::Cleaner;
+use dynflare_net::http::streamed_response::{self, ServerAddress, StreamedResponse};
 use dynflare_net::http::{Client, HttpRequest, Method, header};
-use dynflare_net::streamed_response::{self, ServerAddress, StreamedResponse};
 use dynflare_net::{BaseUrl, ConnectionRoute, NetError, Network, RequestPhase};
 use serde_json::Value;
 use std::path::PathBuf;

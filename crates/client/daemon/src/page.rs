@@ -42,7 +42,7 @@ pub use route::PageRoute;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::adapt_commands;
-use dynflare_net::idn::to_unicode;
+use dynflare_net::text::idn::to_unicode;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
 pub use dynflare_report::time_format::TimeFormatter;

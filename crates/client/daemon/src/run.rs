@@ -42,7 +42,7 @@ use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::round::{Interrupt, ManagedRecord, RoundOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::clean::Cleaner;
-use dynflare_net::file_versions::FileVersions;
+use dynflare_net::files::file_versions::FileVersions;
 use dynflare_provider::{CredentialPermissions, RequestBudgets};
 use dynflare_report::event::{LogEvent, RecordEvent};
 use dynflare_report::history_event::HistoryEvent;

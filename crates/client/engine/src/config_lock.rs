@@ -6,8 +6,8 @@
 //! configuration. So [`ConfigGuard`] also compares the files.
 
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::atomic_file;
-use dynflare_net::file_versions::FileVersions;
+use dynflare_net::files::atomic_file;
+use dynflare_net::files::file_versions::FileVersions;
 use parking_lot::Mutex;
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};

@@ -20,5 +20,5 @@ pub mod state_file;
 mod system;
 pub mod zone_listing;
 
-pub use dynflare_net::clock::unix_now as now;
+pub use dynflare_net::time::clock::unix_now as now;
 pub use system::seed;

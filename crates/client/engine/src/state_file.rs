@@ -8,8 +8,8 @@
 
 use dynflare_core::quantity::format_size;
 use dynflare_core::saved_state::SavedState;
-use dynflare_net::atomic_file;
 use dynflare_net::error::plain_os_error_text;
+use dynflare_net::files::atomic_file;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};

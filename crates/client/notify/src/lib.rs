@@ -44,7 +44,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::event_kind::HistoryEventKind;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::Network;
-use dynflare_net::worker::essential;
+use dynflare_net::system::worker::essential;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
 use dynflare_targets::kinds::{ChannelKind, ChannelPurpose, ChannelTransport};

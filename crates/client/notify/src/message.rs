@@ -9,7 +9,7 @@ use dynflare_messages::event_kind::HistoryEventKind;
 use dynflare_messages::problem::hint_text;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::adapt_commands;
-use dynflare_net::http_date;
+use dynflare_net::time::http_date;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::words::group;
 use serde_json::{Value, json};

@@ -44,7 +44,7 @@ use adapter::RestAdapter;
 use api_client::ApiClient;
 pub(crate) use data_format::unquoted;
 use dynflare_net::Network;
-use dynflare_net::base_url::{BaseUrl, BaseUrlError};
+use dynflare_net::connection::base_url::{BaseUrl, BaseUrlError};
 pub use request_estimate::RequestEstimate;
 pub use row::RestProvider;
 pub use shared_responses::SharedResponses;

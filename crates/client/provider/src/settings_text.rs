@@ -5,7 +5,7 @@
 //! debug output, with the type names of that version.
 
 use dynflare_net::BaseUrl;
-use dynflare_net::base_url::UrlScheme;
+use dynflare_net::connection::base_url::UrlScheme;
 
 /// The text of a list.
 pub(super) fn list(items: impl IntoIterator<Item = String>) -> String {

@@ -3,7 +3,7 @@
 
 use crate::words::{format_rounded_duration, join_some};
 use dynflare_core::name::DomainName;
-use dynflare_net::http_date;
+use dynflare_net::time::http_date;
 use dynflare_provider::permissions::{CredentialPermissions, CredentialValidity};
 use std::collections::BTreeSet;
 

@@ -9,7 +9,7 @@
 
 use crate::history_event::HistoryEvent;
 use dynflare_net::error::os_error_text;
-use dynflare_net::rotating_file::{self, FileRotationPolicy};
+use dynflare_net::files::rotating_file::{self, FileRotationPolicy};
 use serde::de::IgnoredAny;
 use std::borrow::Borrow;
 use std::collections::VecDeque;

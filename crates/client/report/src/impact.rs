@@ -10,7 +10,7 @@ use dynflare_core::address::Family;
 use dynflare_core::failure_impact::FailureImpact;
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_net::idn::to_unicode;
+use dynflare_net::text::idn::to_unicode;
 use itertools::Itertools as _;
 use std::mem::discriminant;
 

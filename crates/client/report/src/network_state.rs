@@ -7,9 +7,9 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_messages::container;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
-use dynflare_net::local_address::{for_both_families, is_in_local_network};
-use dynflare_net::resolv_conf::search_domain_hint;
+use dynflare_net::connection::local_address::{for_both_families, is_in_local_network};
 use dynflare_net::resource::Resource;
+use dynflare_net::system::resolv_conf::search_domain_hint;
 use dynflare_net::{OWN_NAME_SERVERS, is_unanswered_lookup, name_server_list};
 use std::net::IpAddr;
 

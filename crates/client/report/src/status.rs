@@ -20,7 +20,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_net::file_versions::FileVersions;
+use dynflare_net::files::file_versions::FileVersions;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -117,7 +117,7 @@ pub struct DaemonStatus {
 pub struct ConfigStatus {
     /// The absolute path of the file, if there is one.
     pub path: Option<PathBuf>,
-    /// The [version](dynflare_net::file_versions::file_version) of this file.
+    /// The [version](dynflare_net::files::file_versions::file_version) of this file.
     pub version: Option<String>,
     /// The variable or argument that sets the records instead of the file.
     pub records_override: Option<String>,

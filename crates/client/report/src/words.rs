@@ -7,7 +7,7 @@ use dynflare_engine::event::RecordEvent;
 use dynflare_messages::clean::Cleaner;
 pub use dynflare_messages::duration::{format_rounded_duration, format_wait};
 use dynflare_messages::shell::without_commands;
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use dynflare_provider::alias_hint;
 use itertools::Itertools;
 use std::collections::BTreeMap;

@@ -26,7 +26,7 @@ use dynflare_engine::round::{
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{self, LoadedState, StateFile};
 use dynflare_engine::{now, seed};
-use dynflare_net::tls::KeyExchange;
+use dynflare_net::connection::tls::KeyExchange;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::credential_source::CredentialSource;
 use dynflare_provider::push::PushFamilyScope;

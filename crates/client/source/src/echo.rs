@@ -15,12 +15,14 @@ use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::Opinion;
-use dynflare_net::base_url::UrlScheme;
-use dynflare_net::clock::unix_now;
-use dynflare_net::connect_back::{ConnectBackKey, ConnectBackRequest};
-use dynflare_net::echo_signature::{EchoStatement, EchoVerifier, Nonce, SigningKeyKind, WINDOW};
+use dynflare_net::connection::base_url::UrlScheme;
+use dynflare_net::echo::connect_back::{ConnectBackKey, ConnectBackRequest};
+use dynflare_net::echo::echo_signature::{
+    EchoStatement, EchoVerifier, Nonce, SigningKeyKind, WINDOW,
+};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::resource::Resource;
+use dynflare_net::time::clock::unix_now;
 use dynflare_net::{ConnectionRoute, Network, RequestEffect};
 use serde::Deserialize;
 use std::net::{IpAddr, SocketAddr};
@@ -178,7 +180,7 @@ mod tests {
     use super::*;
     use crate::random_input::below;
     use dynflare_core::random::Random;
-    use dynflare_net::echo_signature::{EchoKeyPair, EchoSigner, generate_key};
+    use dynflare_net::echo::echo_signature::{EchoKeyPair, EchoSigner, generate_key};
 
     const NOW: u64 = 1_700_000_000;
 

@@ -7,8 +7,8 @@
 
 use crate::{SourceError, SourceQuestion};
 use dynflare_core::fault::Fault;
+use dynflare_net::connection::udp::{self, RetransmitTiming, connect_udp, udp_error};
 use dynflare_net::debug_log::DebugEntry;
-use dynflare_net::udp::{self, RetransmitTiming, connect_udp, udp_error};
 use dynflare_net::{
     ByteStream, Endpoint, EndpointError, NetError, RequestPhase, TransportSecurity,
 };

@@ -5,10 +5,10 @@
 
 use crate::pattern::LinePattern;
 use dynflare_net::BaseUrl;
-use dynflare_net::echo_signature::EchoVerifier;
+use dynflare_net::connection::proxy::Proxy;
+use dynflare_net::echo::echo_signature::EchoVerifier;
 use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http_server::client_address::ForwardingMethod;
-use dynflare_net::proxy::Proxy;
 use std::num::NonZeroUsize;
 
 /// All settings that a spec can be combined with.

@@ -9,9 +9,9 @@ use crate::text::{spec_excerpt, split_spec};
 use crate::tunnel::{TunnelSpecError, parse_tunnel_source};
 use crate::{InterfaceSpecError, Source, router};
 use dynflare_core::address::Family;
-use dynflare_net::base_url::{BaseUrl, BaseUrlError};
-use dynflare_net::echo_signature::{EchoVerifier, SigningKeyError};
-use dynflare_net::suggest::nearest;
+use dynflare_net::connection::base_url::{BaseUrl, BaseUrlError};
+use dynflare_net::echo::echo_signature::{EchoVerifier, SigningKeyError};
+use dynflare_net::text::suggest::nearest;
 use percent_encoding::percent_decode_str;
 use std::net::IpAddr;
 

@@ -27,7 +27,7 @@ use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::Opinion;
-use dynflare_net::base_url::UrlScheme;
+use dynflare_net::connection::base_url::UrlScheme;
 use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::http_server::client_address::ForwardingMethod;

@@ -2,7 +2,7 @@
 //! and `_`. All other braces are literal, so JSON needs no escapes. Values are escaped according to
 //! their context.
 
-use dynflare_net::{encoding, xml};
+use dynflare_net::text::{encoding, xml};
 use percent_encoding::{AsciiSet, utf8_percent_encode};
 
 /// Reserved characters, except those that are plain in a segment and in a query.

@@ -5,12 +5,12 @@
 //! data, and reads none.
 
 use crate::update::rate::{ClientRateLimit, ClientRateLimiter, RateDecision};
-use dynflare_net::clock::unix_now;
-use dynflare_net::connect_back::{ConnectBackKey, ConnectBackRequest};
-use dynflare_net::echo_signature::{EchoSigner, WINDOW};
+use dynflare_net::connection::local_address::{for_both_families, is_in_local_network};
+use dynflare_net::connection::port_probe::{PortProtocol, PortState, probe};
+use dynflare_net::echo::connect_back::{ConnectBackKey, ConnectBackRequest};
+use dynflare_net::echo::echo_signature::{EchoSigner, WINDOW};
 use dynflare_net::http_server::ServerResponse;
-use dynflare_net::local_address::{for_both_families, is_in_local_network};
-use dynflare_net::port_probe::{PortProtocol, PortState, probe};
+use dynflare_net::time::clock::unix_now;
 use parking_lot::Mutex;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
@@ -107,7 +107,7 @@ fn is_in_own_network(address: IpAddr) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use dynflare_net::echo_signature::{Nonce, SigningKeyKind, generate_key};
+    use dynflare_net::echo::echo_signature::{Nonce, SigningKeyKind, generate_key};
 
     const NOW: u64 = 1_700_000_000;
     const CLIENT: &str = "203.0.113.7";

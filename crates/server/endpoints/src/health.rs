@@ -9,7 +9,6 @@ use crate::update::counters::UpdateCounters;
 use crate::update::handler::{ZoneQueueStatus, ZoneWriter};
 use arc_swap::ArcSwap;
 use dynflare_core::name::DomainName;
-use dynflare_net::clock::unix_time;
 use dynflare_net::http_server::host_header::is_local_host;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::metrics::{
@@ -18,6 +17,7 @@ use dynflare_net::http_server::metrics::{
 use dynflare_net::http_server::{
     EventualResponse, HttpHandler, IncomingRequest, ServerResponse, header_values,
 };
+use dynflare_net::time::clock::unix_time;
 use serde_json::{Value, json};
 use std::io;
 use std::sync::Arc;

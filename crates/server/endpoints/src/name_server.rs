@@ -148,7 +148,7 @@ fn name_server_settings(options: &ServerOptions) -> Result<NameServerSettings, S
 fn open(settings: &NameServerSettings) -> Result<NameServer, ServerStartError> {
     if let StorageLocation::File(file) = &settings.store {
         let folder = file.parent().unwrap_or(Path::new("."));
-        dynflare_net::atomic_file::make_directory(folder).map_err(|error| {
+        dynflare_net::files::atomic_file::make_directory(folder).map_err(|error| {
             ServerStartError::with_cause(
                 format!("cannot create the directory {}", folder.display()),
                 error,

@@ -20,7 +20,7 @@ use crate::update::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
 use crate::update::handler::ZoneWriter;
 use crate::update::permissions::UpdatePermissions;
 use arc_swap::ArcSwap;
-use dynflare_net::echo_signature::EchoSigner;
+use dynflare_net::echo::echo_signature::EchoSigner;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use std::collections::BTreeMap;
 use std::io;
@@ -348,7 +348,7 @@ fn open_audit_log(
     counters: &Arc<UpdateCounters>,
     event_sink: &ServerEventSink,
 ) -> Result<Arc<AuditLog>, ServerStartError> {
-    dynflare_net::atomic_file::make_directory(directory).map_err(|error| {
+    dynflare_net::files::atomic_file::make_directory(directory).map_err(|error| {
         ServerStartError::with_cause(
             format!("cannot create the directory {}", directory.display()),
             error,

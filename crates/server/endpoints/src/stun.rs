@@ -9,13 +9,13 @@
 use dynflare_datagram::{
     AllowedRate, DatagramServer, IncomingDatagram, KeyedRateLimiter, client_subnet,
 };
-use dynflare_net::accept::{AcceptLimits, accept_connections};
-use dynflare_net::http_server::connection_slots::{ConnectionSlot, ConnectionSlots};
-use dynflare_net::stun::{
+use dynflare_net::echo::stun::{
     ERROR, ERROR_CODE, FINGERPRINT, HEADER, MAPPED_ADDRESS, MESSAGE_INTEGRITY,
     MESSAGE_INTEGRITY_SHA256, REQUEST, SUCCESS, UNKNOWN_ATTRIBUTES, XOR_MAPPED_ADDRESS,
     append_fingerprint, attributes, body_length, body_length_any_version, encode_address, push,
 };
+use dynflare_net::http_server::accept::{AcceptLimits, accept_connections};
+use dynflare_net::http_server::connection_slots::{ConnectionSlot, ConnectionSlots};
 use std::io;
 use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::sync::Arc;

@@ -16,9 +16,9 @@ use dynflare_command::failure::report_errors;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_config::{self as config, Environment, SecretsToRead, Settings};
-use dynflare_net::echo_signature::SigningKeyKind;
+use dynflare_net::echo::echo_signature::SigningKeyKind;
 use dynflare_net::http_server::client_address::ForwardingMethod;
-use dynflare_net::suggest::did_you_mean;
+use dynflare_net::text::suggest::did_you_mean;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 

@@ -21,9 +21,9 @@ use dynflare_engine::round::{
 };
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::problem::Problem;
-use dynflare_net::encoding::to_base64;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::secret::Secret;
+use dynflare_net::text::encoding::to_base64;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::rfc2136::Rfc2136;
 use dynflare_provider::rfc2136::settings::{Rfc2136Settings, Rfc2136Transport, TsigKey};

@@ -12,7 +12,7 @@ use dynflare_core::service_names::ServiceNeed;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
-use dynflare_net::suggest::nearest;
+use dynflare_net::text::suggest::nearest;
 use dynflare_report::address_notes::advice::for_stranded_records;
 use dynflare_report::existing_names::left_reason;
 

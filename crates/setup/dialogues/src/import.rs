@@ -26,8 +26,8 @@ use dynflare_import::{
 use dynflare_install::argument_settings::arguments_for;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::{CommandReader, quote_path};
-use dynflare_net::atomic_file::read_at_most;
 use dynflare_net::error::os_error_text;
+use dynflare_net::files::atomic_file::read_at_most;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};

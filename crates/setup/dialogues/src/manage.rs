@@ -37,7 +37,7 @@ use dynflare_install::service;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::{Problem, ProblemLevel};
 use dynflare_messages::shell::{adapt_commands, quote};
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
 use dynflare_report::block::Block;
 use dynflare_report::words::join_some;
 use serde_json::json;

@@ -43,7 +43,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;
 use dynflare_net::debug_log;
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use gather::FactSources;
 use itertools::Itertools as _;

@@ -8,7 +8,7 @@ use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;
 use dynflare_messages::hint::Hint;
-use dynflare_net::local_address::is_in_local_network;
+use dynflare_net::connection::local_address::is_in_local_network;
 use dynflare_report::nat::{NatReport, Reachability};
 use dynflare_round_setup as round_setup;
 use std::net::IpAddr;

@@ -11,7 +11,7 @@ use dynflare_config::{SecretsToRead, Settings};
 use dynflare_core::fault::Fault;
 use dynflare_import::{NotificationTable, notification_tables};
 use dynflare_messages::shell;
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
 use dynflare_notify as notify;
 use dynflare_round_setup as round_setup;
 use itertools::Itertools as _;

@@ -1,7 +1,7 @@
 //! Finds the provider that a user means, and the credentials to ask for.
 
 use dynflare_config::{Environment, secret_from_variables};
-use dynflare_net::suggest::{nearest, quoted_alternatives};
+use dynflare_net::text::suggest::{nearest, quoted_alternatives};
 use dynflare_provider::registry::{
     self, AccountField, AdapterKind, FieldRequirement, FieldVisibility, ProviderInfo,
 };

@@ -14,7 +14,7 @@ use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_messages::record::RecordIdentity;
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
 use dynflare_provider::registry::AdapterKind;
 use dynflare_report::address_notes::may_have_other_job;
 use dynflare_round_setup as round_setup;

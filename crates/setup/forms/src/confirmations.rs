@@ -5,7 +5,7 @@ use crate::form::FormData;
 use crate::{layout, sessions};
 use dynflare_daemon::page::StatusIcon;
 use dynflare_net::http_server::ServerResponse;
-use dynflare_net::idn::to_unicode;
+use dynflare_net::text::idn::to_unicode;
 use maud::{Markup, html};
 use parking_lot::Mutex;
 use std::collections::VecDeque;

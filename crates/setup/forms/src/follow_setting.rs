@@ -9,7 +9,7 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::follow_setting::{self, PreviewRecord};
 use dynflare_edit::prepared::{PreparedEdit, TaskKind};
 use dynflare_net::http_server::ServerResponse;
-use dynflare_net::idn::to_unicode;
+use dynflare_net::text::idn::to_unicode;
 use dynflare_report::follow_status::FollowSwitch;
 use dynflare_report::hostname_search::{MAX_OFFERED, foreign_mark};
 use maud::{Markup, html};

@@ -1,8 +1,8 @@
 //! The fields of a submitted form, or of a query string.
 
 use dynflare_config::record::option_pairs;
-use dynflare_net::encoding::from_form;
 use dynflare_net::http_server::IncomingRequest;
+use dynflare_net::text::encoding::from_form;
 use hyper::Method;
 
 /// Names and values, in the order of the form.

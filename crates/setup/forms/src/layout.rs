@@ -11,7 +11,7 @@ use dynflare_edit::plan::DnsEffect;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::{Problem, ProblemLine};
 use dynflare_net::http_server::{IncomingRequest, ServerResponse};
-use dynflare_net::idn::to_unicode;
+use dynflare_net::text::idn::to_unicode;
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::block::Block;
 use dynflare_report::words::capitalize;

@@ -6,10 +6,10 @@
 
 use crate::layout::FormPage;
 use dynflare_daemon::page::TOKEN_FIELD;
-use dynflare_net::atomic_file;
-use dynflare_net::encoding::hex;
+use dynflare_net::files::atomic_file;
 use dynflare_net::http_server::{IncomingRequest, header_values};
 use dynflare_net::secret::Secret;
+use dynflare_net::text::encoding::hex;
 use hyper::header::HeaderValue;
 use ring::digest::{SHA256, digest};
 use std::collections::BTreeMap;

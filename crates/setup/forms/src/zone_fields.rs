@@ -6,7 +6,7 @@ use dynflare_core::name::DomainName;
 use dynflare_daemon::page::{GUIDED_FIELD, PageRoute, hidden, prose};
 use dynflare_edit::add::questions::{AddAnswers, AddQuestions, OfferedName, PROXY_EXPLANATION};
 use dynflare_edit::prepared::PreparedEdit;
-use dynflare_net::idn::to_unicode;
+use dynflare_net::text::idn::to_unicode;
 use maud::{Markup, html};
 
 /// The checkbox that adds an offered hostname. Its value is that hostname.

@@ -9,7 +9,7 @@ use crate::place::ImportPlace;
 use crate::text::text_before;
 use crate::tree::closing_quote;
 use crate::value::DraftEntry;
-use dynflare_net::url_parts::UrlParts;
+use dynflare_net::text::url_parts::UrlParts;
 use itertools::Itertools as _;
 
 /// Replaces secrets by placeholders, and collects them.

@@ -15,7 +15,7 @@ use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use crate::url::{host, server_and_path, split_login};
 use dynflare_core::address::check_publishable;
-use dynflare_net::encoding::to_base64;
+use dynflare_net::text::encoding::to_base64;
 use std::net::IpAddr;
 
 /// Stands for a source, or for the path of a URL, that the user must fill in. It is invalid as

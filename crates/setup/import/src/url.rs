@@ -1,7 +1,7 @@
 //! Reads parts of URLs.
 
 use crate::text::{split_pair, text_before};
-use dynflare_net::url_parts::UrlParts;
+use dynflare_net::text::url_parts::UrlParts;
 use percent_encoding::percent_decode_str;
 
 /// Removes percent-encoding. Invalid sequences are kept.

@@ -8,7 +8,7 @@ use dynflare_config::{ConfigArguments, SecretsToRead, connection_variables};
 use dynflare_config::{Environment, belongs_to_other_client, default_config_paths};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use dynflare_report::words::{group, join_and};
 use serde_json::json;
 use std::path::{Path, PathBuf};

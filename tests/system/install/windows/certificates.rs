@@ -5,7 +5,7 @@
 
 use super::assert_contains;
 use super::wine::{DOWNLOAD, WindowsPc};
-use dynflare_net::tls::BUNDLED_ROOTS;
+use dynflare_net::connection::tls::BUNDLED_ROOTS;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::tls::CertificateAuthority;
 use rustls::RootCertStore;

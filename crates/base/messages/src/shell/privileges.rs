@@ -57,7 +57,11 @@ impl CommandPrivileges {
     /// On Windows, an elevated process has the rights of root.
     #[cfg(windows)]
     pub fn detect<'e>(_: impl Fn(&str) -> Option<&'e str>) -> Self {
-        if dynflare_net::windows::service::is_administrator() { Self::Root } else { Self::User }
+        if dynflare_net::system::windows::service::is_administrator() {
+            Self::Root
+        } else {
+            Self::User
+        }
     }
 }
 

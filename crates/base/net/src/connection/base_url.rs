@@ -70,11 +70,11 @@ impl BaseUrl {
     /// Splits a complete URL into the base, without a path prefix, and the path with its query.
     ///
     /// ```
-    /// # use dynflare_net::base_url::BaseUrl;
+    /// # use dynflare_net::connection::base_url::BaseUrl;
     /// let (base, path) = BaseUrl::split("https://api.example.com/ip?format=json")?;
     /// assert_eq!(base.to_string(), "https://api.example.com");
     /// assert_eq!(path, "/ip?format=json");
-    /// # Ok::<(), dynflare_net::base_url::BaseUrlError>(())
+    /// # Ok::<(), dynflare_net::connection::base_url::BaseUrlError>(())
     /// ```
     pub fn split(url: &str) -> Result<(Self, String), BaseUrlError> {
         if !url.is_ascii() {

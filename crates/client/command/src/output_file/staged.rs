@@ -6,7 +6,7 @@
 //! owner.
 
 use crate::output_file::{FileMode, FileToWrite, WrittenFiles, metadata, paths_in, unused_name};
-use dynflare_net::atomic_file;
+use dynflare_net::files::atomic_file;
 use itertools::Itertools as _;
 use std::fs::{self, File, OpenOptions};
 use std::hash::{BuildHasher as _, RandomState};

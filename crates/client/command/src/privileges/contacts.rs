@@ -3,8 +3,8 @@
 
 use dynflare_config::{PlatformSettings, Settings};
 use dynflare_daemon::trigger::sentinel;
-use dynflare_net::resolv_conf;
 use dynflare_net::resource::Resource;
+use dynflare_net::system::resolv_conf;
 use dynflare_source::Source;
 use dynflare_source::router::{self, events::RouterEventMode};
 use itertools::Itertools;

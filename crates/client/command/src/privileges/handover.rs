@@ -3,8 +3,8 @@
 use crate::privileges::service_access::is_in_config_dir;
 use crate::privileges::service_secrets::repair;
 use dynflare_config::{MANAGED_DIR, SERVICE_CONFIG, ServiceControl, ServiceUser};
-use dynflare_net::atomic_file;
 use dynflare_net::error::os_error_text;
+use dynflare_net::files::atomic_file;
 use std::os::unix::fs::chown;
 use std::path::{Path, PathBuf};
 

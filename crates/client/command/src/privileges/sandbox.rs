@@ -21,9 +21,9 @@ use dynflare_config::{
     self as config, ConfigNotice, Environment, Origin, PlatformSettings, SERVICE_CONFIG,
     SERVICE_STATE_DIR, Settings,
 };
-use dynflare_net::atomic_file;
-use dynflare_net::resolv_conf::RESOLV_CONF;
+use dynflare_net::files::atomic_file;
 use dynflare_net::resource::Resource;
+use dynflare_net::system::resolv_conf::RESOLV_CONF;
 use std::path::{Path, PathBuf};
 
 /// What a confined process does.

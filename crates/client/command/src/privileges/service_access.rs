@@ -6,7 +6,7 @@
 //! saves new files in a directory of its own.
 
 use dynflare_config::{SERVICE_CONFIG_DIR, SERVICE_STATE_DIR, ServiceControl, ServiceUser};
-use dynflare_net::atomic_file;
+use dynflare_net::files::atomic_file;
 use std::fs::{self, Metadata, Permissions};
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, lchown};

@@ -31,7 +31,7 @@ pub fn with_rights_for<T: Send>(
         Installation, SERVICE_CONFIG, SERVICE_STATE_DIR, ServiceUser, is_forbidden_for_root,
         is_handed_over,
     };
-    use dynflare_net::process_limits::without_programs;
+    use dynflare_net::system::process_limits::without_programs;
     use rustix::thread::{
         Gid, Uid, set_no_new_privs, set_thread_groups, set_thread_res_gid, set_thread_res_uid,
     };
@@ -99,7 +99,7 @@ pub fn with_rights_for<T: Send>(
 ) -> Result<T, Problem> {
     use dynflare_config::is_root;
     use dynflare_config::windows_owner::may_be_written_by_service;
-    use dynflare_net::process_limits::without_programs;
+    use dynflare_net::system::process_limits::without_programs;
 
     let has_more_rights = is_root() && !crate::service_log::is_started();
     if has_more_rights && may_be_written_by_service(config) {

@@ -22,7 +22,7 @@ pub use trust::files_of_server;
 use crate::privileges::service_access::share;
 use access_list::Access;
 use dynflare_config::{self as config, Installation, SERVICE_CONFIG, ServiceUser};
-use dynflare_net::file_versions::file_version;
+use dynflare_net::files::file_versions::file_version;
 use restore::EarlierUser;
 use std::path::Path;
 

@@ -7,10 +7,11 @@ use crate::secrets::secret::SecretReference;
 use crate::values::diagnostic::Diagnostic;
 use crate::values::table::ConfigTable;
 use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
+use dynflare_net::BaseUrl;
 use dynflare_net::http::Method;
 use dynflare_net::http::header::HeaderName;
-use dynflare_net::url_parts::UrlParts;
-use dynflare_net::{BaseUrl, suggest};
+use dynflare_net::text::suggest;
+use dynflare_net::text::url_parts::UrlParts;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::custom_api::INFO;
 use dynflare_provider::custom_api::settings::{

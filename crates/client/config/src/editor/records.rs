@@ -2,7 +2,7 @@
 
 use crate::editor::{ConfigEditor, comments, replace_value, set_value, text_of};
 use crate::records::record::{option_pairs, removes_option, with_options};
-use dynflare_net::encoding::from_form;
+use dynflare_net::text::encoding::from_form;
 use itertools::Itertools;
 use toml_edit::{Array, ArrayOfTables, InlineTable, Item, Table, TableLike, Value};
 

@@ -22,7 +22,7 @@ use crate::values::table::ConfigTable;
 use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_core::encoding::UNREADABLE;
 use dynflare_net::secret::Secret;
-use dynflare_net::url_parts::UrlParts;
+use dynflare_net::text::url_parts::UrlParts;
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use std::collections::BTreeMap;
 use std::ops::Range;

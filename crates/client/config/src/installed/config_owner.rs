@@ -11,7 +11,7 @@ use crate::installed::installation::{Installation, is_root};
 use crate::installed::service_control::{ServiceControl, has_managed_dir, leads_through};
 use crate::installed::service_user::ServiceUser;
 use dynflare_core::encoding::decode_text;
-use dynflare_net::atomic_file::read_at_most;
+use dynflare_net::files::atomic_file::read_at_most;
 use std::fs::{self, File, Metadata};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;

@@ -126,7 +126,7 @@ fn is_supervised_process_alive() -> Option<bool> {
 }
 
 #[cfg(windows)]
-pub use dynflare_net::windows::service::is_running as is_service_running;
+pub use dynflare_net::system::windows::service::is_running as is_service_running;
 
 /// Whether this user can share the state of the service. Otherwise, the user has a separate state.
 #[cfg(unix)]

@@ -91,7 +91,7 @@ impl Installation {
         let is_service_user =
             self.service_user.is_some_and(|user| user.id == rustix::process::geteuid().as_raw());
         #[cfg(windows)]
-        let is_service_user = dynflare_net::windows::access::is_service_account();
+        let is_service_user = dynflare_net::system::windows::access::is_service_account();
 
         self.kind == InstallationKind::Service && (is_root() || is_service_user)
     }
@@ -109,5 +109,5 @@ pub fn is_root() -> bool {
     #[cfg(unix)]
     return rustix::process::geteuid().is_root();
     #[cfg(windows)]
-    dynflare_net::windows::service::is_administrator()
+    dynflare_net::system::windows::service::is_administrator()
 }

@@ -6,8 +6,8 @@
 //! configuration while the web UI is on, which leaves the [`HANDOVER_MARK`] behind.
 
 use crate::installed::default_paths::{SERVICE_CONFIG, SERVICE_CONFIG_DIR};
-use dynflare_net::windows::access::{LOCAL_SERVICE, current_account, has_trusted_owner};
-use dynflare_net::windows::service::HANDOVER_MARK;
+use dynflare_net::system::windows::access::{LOCAL_SERVICE, current_account, has_trusted_owner};
+use dynflare_net::system::windows::service::HANDOVER_MARK;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 

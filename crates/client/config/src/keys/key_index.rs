@@ -7,7 +7,7 @@
 use crate::values::diagnostic::Diagnostic;
 use crate::values::origin::ConfigLocation;
 use crate::values::table::ConfigTable;
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use dynflare_provider::registry::FieldVisibility;
 use itertools::Itertools;
 use std::collections::BTreeMap;

@@ -20,7 +20,7 @@ use dynflare_core::desired::{OwnerMark, TakeoverPolicy};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::split_options;
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
 use dynflare_provider::registry::{AdapterKind, ProviderInfo};
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};

@@ -15,7 +15,7 @@ use crate::values::environment::{Environment, NOTIFICATION_URLS};
 use crate::values::origin::{ConfigInput, ConfigLocation, ConfigText};
 use crate::values::value::LocatedValue;
 use crate::{accounts, discovery, load::leftover_variables};
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use std::collections::BTreeSet;
 

@@ -17,11 +17,11 @@ use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_core::encoding::{UNREADABLE, decode_text};
 use dynflare_messages::container;
 use dynflare_messages::shell::{ADMINISTRATOR, chmod_command, quote_path};
-use dynflare_net::atomic_file::read_at_most;
 use dynflare_net::debug_log::DebugEntry;
 use dynflare_net::error::os_error_text;
-use dynflare_net::process_limits::{UNIT_INPUT_VARIABLE, check_may_start_program};
+use dynflare_net::files::atomic_file::read_at_most;
 use dynflare_net::secret::Secret;
+use dynflare_net::system::process_limits::{UNIT_INPUT_VARIABLE, check_may_start_program};
 use dynflare_provider::registry::FieldLines;
 use itertools::Itertools;
 use std::borrow::Cow;
@@ -470,7 +470,7 @@ impl SecretReference {
     /// The hint if this process may not read the file with a secret.
     fn permission_hint(&self, path: &Path, environment: &Environment) -> String {
         #[cfg(windows)]
-        if dynflare_net::windows::access::is_service_account() {
+        if dynflare_net::system::windows::access::is_service_account() {
             return windows_service_hint(path);
         }
 
@@ -667,7 +667,9 @@ pub(crate) fn protect_hint(path: &Path) -> String {
         return format!("run {}", share_command(path));
     }
     #[cfg(windows)]
-    if path.starts_with(SERVICE_CONFIG_DIR) && dynflare_net::windows::service::is_installed() {
+    if path.starts_with(SERVICE_CONFIG_DIR)
+        && dynflare_net::system::windows::service::is_installed()
+    {
         return "run `sudo dynflare service install`".to_owned();
     }
     format!("run {}", chmod_command("600", path))
@@ -783,7 +785,7 @@ pub fn is_readable_by_all(file: &File) -> bool {
 /// Whether the access list of a file lets every user of this machine read it.
 #[cfg(windows)]
 pub fn is_readable_by_all(file: &File) -> bool {
-    use dynflare_net::windows::access::{FileAccess, FileAudience};
+    use dynflare_net::system::windows::access::{FileAccess, FileAudience};
     file.metadata().is_ok_and(|metadata| metadata.is_file())
         && FileAccess::of(file).is_ok_and(|access| access.readers == FileAudience::Everyone)
 }

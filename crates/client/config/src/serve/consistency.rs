@@ -154,5 +154,5 @@ fn zones_hint(serve: &ServeSettings) -> String {
         return "add the zone: `[serve.zones.\"dyn.example.org\"]`".to_owned();
     }
     let names = serve.zones.keys().map(DomainName::as_str);
-    format!("the zones are {}", dynflare_net::suggest::quoted_list(names))
+    format!("the zones are {}", dynflare_net::text::suggest::quoted_list(names))
 }

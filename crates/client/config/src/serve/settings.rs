@@ -12,7 +12,7 @@ use dynflare_core::address::Prefix;
 use dynflare_core::name::DomainName;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::secret::Secret;
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use dynflare_server_settings::database_url;
 use dynflare_server_settings::{
     DnsKeyOptions, ServeLimits, ServeSecondarySettings, ServeTlsSettings,

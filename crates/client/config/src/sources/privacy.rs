@@ -13,7 +13,7 @@ use crate::values::origin::ConfigLocation;
 use crate::values::value::LocatedValue;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{QuorumRules, VotingRight};
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use dynflare_provider::cloudflare;
 use dynflare_source::Source;
 use itertools::Itertools;

@@ -7,7 +7,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::service_names::{RequestedName, ServiceNameList};
 use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
-use dynflare_net::streamed_response::ServerAddress;
+use dynflare_net::http::streamed_response::ServerAddress;
 use std::collections::BTreeMap;
 
 const TOKEN: (&str, &str) = ("CLOUDFLARE_API_TOKEN", "0123456789012345678901234567890123456789");

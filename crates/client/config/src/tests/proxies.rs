@@ -1,8 +1,8 @@
 //! Tests of the priority of the settings and variables with proxies.
 
 use crate::{ConfigArguments, Environment, SecretsToRead, load_text};
-use dynflare_net::base_url::UrlScheme;
-use dynflare_net::proxy::Proxy;
+use dynflare_net::connection::base_url::UrlScheme;
+use dynflare_net::connection::proxy::Proxy;
 use std::path::Path;
 
 /// The proxy for a provider, the proxy for an MQTT broker, and the notes.

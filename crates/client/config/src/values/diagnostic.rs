@@ -13,7 +13,7 @@ mod render;
 use crate::values::origin::ConfigLocation;
 use crate::values::secret_detection::mask_message;
 use dynflare_messages::problem::{Problem, ProblemLevel, hint_line};
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use serde_json::{Value, json};
 use std::fmt;
 

@@ -3,7 +3,7 @@
 use crate::values::converters::Converters;
 use crate::values::diagnostic::Diagnostic;
 use crate::values::origin::ConfigLocation;
-use dynflare_net::file_versions::FileVersions;
+use dynflare_net::files::file_versions::FileVersions;
 use dynflare_net::secret::Secret;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,7 +73,7 @@ impl Environment {
             secrets.into_iter().map(|(reference, text)| (reference, to_secret(text))).collect(),
         );
         self.values.extend(variables);
-        self.without(dynflare_net::process_limits::UNIT_INPUT_VARIABLE)
+        self.without(dynflare_net::system::process_limits::UNIT_INPUT_VARIABLE)
     }
 }
 

@@ -5,7 +5,7 @@ use crate::values::diagnostic::Diagnostic;
 use crate::values::pasted;
 use crate::values::value::LocatedValue;
 use dynflare_core::name::{DomainName, DomainNameError};
-use dynflare_net::idn;
+use dynflare_net::text::idn;
 use std::borrow::Cow;
 
 /// Parses an absolute name, such as the name of a zone.

@@ -11,7 +11,7 @@ use crate::values::pasted;
 use crate::values::secret_detection::secret_ranges;
 use dynflare_core::quantity::{parse_duration, show_duration};
 use dynflare_net::secret::Secret;
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use std::fmt::Display;
 use std::ops::RangeInclusive;
 use std::str::FromStr;

@@ -4,7 +4,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 use dynflare_net::http::HttpResponse;
 use dynflare_net::http::header::{HOST, HeaderValue};
-use dynflare_net::streamed_response::{self, ServerAddress};
+use dynflare_net::http::streamed_response::{self, ServerAddress};
 use serde::de::DeserializeOwned;
 use std::time::Duration;
 

@@ -12,7 +12,7 @@ use crate::discovery::{
 };
 use async_trait::async_trait;
 use dynflare_core::service_names::PlatformProcess;
-use dynflare_net::streamed_response::ServerAddress;
+use dynflare_net::http::streamed_response::ServerAddress;
 use events::{ContainerEvents, EventNotice};
 use serde::Deserialize;
 use std::collections::BTreeMap;

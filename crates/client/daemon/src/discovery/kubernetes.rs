@@ -261,7 +261,7 @@ impl KindFollower {
             );
             match page["metadata"]["continue"].as_str().filter(|token| !token.is_empty()) {
                 Some(token) => {
-                    next = format!("&continue={}", dynflare_net::encoding::percent(token));
+                    next = format!("&continue={}", dynflare_net::text::encoding::percent(token));
                 }
                 None => return Ok((objects, version_of(&page)?)),
             }

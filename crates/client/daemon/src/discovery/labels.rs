@@ -4,7 +4,7 @@
 
 use crate::discovery::{App, AppObstacle};
 use dynflare_core::quantity::parse_duration;
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use std::collections::BTreeMap;
 
 /// The maximum length of a label or value in messages. Valid ones are shorter.

@@ -3,7 +3,7 @@
 
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state_file::{self, StateFileParseError};
-use dynflare_net::encoding::{from_base64, to_base64};
+use dynflare_net::text::encoding::{from_base64, to_base64};
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::decompress_to_vec_with_limit;
 

@@ -3,7 +3,7 @@
 use crate::page::frame::{GUIDED_FIELD, PageFrame, hidden};
 use crate::page::route::PageRoute;
 use dynflare_messages::hint::HintAction;
-use dynflare_net::encoding::percent;
+use dynflare_net::text::encoding::percent;
 use itertools::Itertools as _;
 use maud::{Markup, html};
 

@@ -3,9 +3,9 @@
 
 use crate::page::icon::{crossed_eye, favicon, logo};
 use crate::page::{PageRoute, text};
-use dynflare_net::encoding::to_base64;
 use dynflare_net::http_server::{IncomingRequest, ServerResponse, header_values};
-use dynflare_net::own_machine::machine_name;
+use dynflare_net::interfaces::own_machine::machine_name;
+use dynflare_net::text::encoding::to_base64;
 use hyper::header::{
     CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, REFERRER_POLICY, X_FRAME_OPTIONS,
 };

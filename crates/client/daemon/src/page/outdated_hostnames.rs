@@ -3,7 +3,7 @@
 
 use crate::page::follow_line::render_prevention;
 use crate::page::{PageContent, paragraph, section, text, value};
-use dynflare_net::idn::to_unicode;
+use dynflare_net::text::idn::to_unicode;
 use maud::{Markup, html};
 
 /// The section with these hostnames, or an empty element in its place.

@@ -4,7 +4,7 @@
 //! cannot be written, the events of the daemon are kept in memory.
 
 use crate::page::timeline::MONTH;
-use dynflare_net::file_versions::file_version;
+use dynflare_net::files::file_versions::file_version;
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};

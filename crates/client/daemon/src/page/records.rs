@@ -5,7 +5,7 @@ use crate::page::follow_line::render_follow_line;
 use crate::page::icon::{StatusIcon, cloud};
 use crate::page::impact::{render_failure, render_impact};
 use crate::page::{PageContent, PageRoute, ago, capitalize, section, table, text, value};
-use dynflare_net::idn::to_unicode;
+use dynflare_net::text::idn::to_unicode;
 use dynflare_provider::zone_guess::guess_zone;
 use dynflare_report::status::text::{listed_evidence, proxy_footnote};
 use dynflare_report::status::{

@@ -1,7 +1,7 @@
 //! The pages and their addresses. All links are relative, so that a reverse proxy can show the
 //! pages below any path.
 
-use dynflare_net::encoding::percent;
+use dynflare_net::text::encoding::percent;
 
 /// Everything that a browser or a program can request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr)]

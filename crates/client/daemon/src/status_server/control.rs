@@ -20,7 +20,7 @@ pub use transport::{ControlSocket, NAME};
 use crate::status_server::ConfigReport;
 use crate::trigger::{self, ReloadCause, Trigger};
 use dynflare_config::{SERVICE_STATE_DIR, is_service_running};
-use dynflare_net::accept::AcceptLimits;
+use dynflare_net::http_server::accept::AcceptLimits;
 use dynflare_report::status::DaemonStatus;
 use serde_json::{Value, json};
 use std::io::{self, ErrorKind};

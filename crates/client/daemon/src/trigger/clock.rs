@@ -117,7 +117,7 @@ pub(super) async fn watch(reporter: WatcherReporter) -> WatcherOutcome {
 #[cfg(target_os = "linux")]
 mod linux {
     use super::{ClockReadings, WatcherOutcome, WatcherReporter};
-    use dynflare_net::descriptor::Descriptor;
+    use dynflare_net::system::descriptor::Descriptor;
     use rustix::io::Errno;
     use rustix::time::{
         Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec, timerfd_create,

@@ -7,12 +7,12 @@ use dynflare_core::address::Family;
 use dynflare_core::dns_finding::DnsObstacle;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
+use dynflare_net::connection::local_address::for_internet;
 use dynflare_net::dns::exchange::{DnsTimeouts, ask};
 use dynflare_net::dns::{
     CaseMatching, DnsLookup, DnsQuery, EncodedName, PAYLOAD, Recursion, answer_values,
     delegated_zone, encode_name,
 };
-use dynflare_net::local_address::for_internet;
 use dynflare_net::{ConnectionRoute, NetError, SocketBinding};
 use dynflare_record_data::canonical_rdata;
 use std::collections::BTreeSet;

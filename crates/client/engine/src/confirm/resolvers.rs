@@ -1,8 +1,8 @@
 //! Reads the resolvers of the system from `/etc/resolv.conf` (resolv.conf(5)), or on Windows from
 //! the network adapters.
 
-use dynflare_net::resolv_conf::{self, MAX_NAME_SERVERS, RESOLV_CONF, parse_name_servers};
-use dynflare_net::resolve::resolve;
+use dynflare_net::connection::resolve::resolve;
+use dynflare_net::system::resolv_conf::{self, MAX_NAME_SERVERS, RESOLV_CONF, parse_name_servers};
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 

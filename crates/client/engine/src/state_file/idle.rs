@@ -8,7 +8,7 @@ use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreaker};
 use dynflare_core::incident::{IncidentEntry, SentNotification, cause_without_details};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkObservation;
-use dynflare_net::atomic_file::{LOCK_FILE, open_lock};
+use dynflare_net::files::atomic_file::{LOCK_FILE, open_lock};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 

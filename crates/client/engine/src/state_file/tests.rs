@@ -13,7 +13,7 @@ use dynflare_core::saved_state::{
     SettingsFingerprint,
 };
 use dynflare_core::suspension::{Suspension, SuspensionScope};
-use dynflare_net::atomic_file::{MAX_TEMPORARY_AGE, write_and_sync};
+use dynflare_net::files::atomic_file::{MAX_TEMPORARY_AGE, write_and_sync};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;

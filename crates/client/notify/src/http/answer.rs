@@ -3,7 +3,7 @@
 use crate::http::HttpChannelRow;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::http::HttpResponse;
-use dynflare_net::http_date;
+use dynflare_net::time::http_date;
 use serde_json::Value;
 use std::time::{Duration, SystemTime};
 

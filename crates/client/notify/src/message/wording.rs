@@ -1,7 +1,7 @@
 //! The titles and sentences of messages for programs, about one record or several ones.
 
 use dynflare_messages::record::RecordIdentity;
-use dynflare_net::http_date;
+use dynflare_net::time::http_date;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::status::IpVersions;

@@ -13,7 +13,7 @@ use crate::cloudflare::single_flight::SingleFlight;
 use crate::rest::parse_name;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_net::suggest;
+use dynflare_net::text::suggest;
 use itertools::Itertools;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};

@@ -5,7 +5,7 @@
 //! so that they cannot change the structure of a URL or body.
 
 use crate::settings_text;
-use dynflare_net::encoding;
+use dynflare_net::text::encoding;
 use std::collections::BTreeSet;
 
 /// All placeholders except secrets, sorted.

@@ -18,7 +18,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::RequestBudget;
 use dynflare_net::http::header::{CONTENT_TYPE, HeaderName, HeaderValue};
 use dynflare_net::http::{Client, HttpRequest};
-use dynflare_net::http_date;
+use dynflare_net::time::http_date;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network, RequestEffect};
 use parking_lot::Mutex;
 use std::sync::Arc;

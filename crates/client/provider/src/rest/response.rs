@@ -1,10 +1,10 @@
 //! A response of an API, and access to its documented fields.
 
 use crate::account::mask;
-use dynflare_net::html;
 use dynflare_net::http::HttpResponse;
 use dynflare_net::secret::Secret;
-use dynflare_net::xml::{Element, MissingXmlNode};
+use dynflare_net::text::html;
+use dynflare_net::text::xml::{Element, MissingXmlNode};
 use serde_json::Value;
 use std::any::Any;
 use std::sync::{Arc, OnceLock};

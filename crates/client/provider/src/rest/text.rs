@@ -2,8 +2,8 @@
 
 use crate::ProviderAccount;
 use dynflare_core::name::DomainName;
-pub(super) use dynflare_net::encoding::to_base64 as base64;
-pub(super) use dynflare_net::encoding::{hex, percent as percent_encode};
+pub(super) use dynflare_net::text::encoding::to_base64 as base64;
+pub(super) use dynflare_net::text::encoding::{hex, percent as percent_encode};
 
 /// A name as a segment of a path. `@` and `*` stay as they are (RFC 3986 §3.3), because some APIs
 /// do not decode them.

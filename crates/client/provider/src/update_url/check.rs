@@ -10,7 +10,7 @@ use crate::update_url::stored_definition::CredentialReach;
 use crate::update_url::stored_values::{duration, parse_evidence};
 use crate::update_url::template::{UpdateUrlPlaceholder, UpdateUrlTemplate};
 use dynflare_core::address::Family;
-use dynflare_net::base_url::UrlScheme;
+use dynflare_net::connection::base_url::UrlScheme;
 use std::collections::BTreeSet;
 
 /// The address in example replies.

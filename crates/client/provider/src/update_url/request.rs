@@ -12,12 +12,12 @@ use crate::update_url::template::{UpdateUrlTemplate, UpdateUrlValues};
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
-use dynflare_net::encoding::percent;
-use dynflare_net::encoding::to_base64;
 use dynflare_net::http::header::{
     AUTHORIZATION, CONTENT_TYPE, HeaderName, HeaderValue, USER_AGENT,
 };
 use dynflare_net::http::{HttpRequest, Method};
+use dynflare_net::text::encoding::percent;
+use dynflare_net::text::encoding::to_base64;
 use itertools::Itertools;
 use std::time::Duration;
 

@@ -11,9 +11,8 @@ use crate::{AnswerDetails, Source, SourceError, SourceQuestion, time_limits};
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{AddressRefusal, Opinion, QuorumEvent, Verdict, check_address};
-use dynflare_net::{
-    ConnectionLog, ConnectionRoute, NetError, RequestEffect, RequestPhase, local_address,
-};
+use dynflare_net::connection::local_address;
+use dynflare_net::{ConnectionLog, ConnectionRoute, NetError, RequestEffect, RequestPhase};
 use std::collections::VecDeque;
 use std::net::IpAddr;
 use std::sync::{Mutex, PoisonError};

@@ -3,7 +3,8 @@
 use crate::Source;
 use crate::interface::current_source_address;
 use dynflare_core::address::Family;
-use dynflare_net::{ConnectionRoute, SocketBinding, local_address};
+use dynflare_net::connection::local_address;
+use dynflare_net::{ConnectionRoute, SocketBinding};
 
 /// The route for all questions of a detection. The IPv6 source address is chosen once, because the
 /// kernel may switch to another temporary address between two questions.

@@ -13,7 +13,7 @@ use crate::text::spec_excerpt;
 use domain::base::iana::{Class, Rtype};
 use dynflare_core::address::Family;
 use dynflare_net::EndpointError;
-use dynflare_net::base_url::{BaseUrl, BaseUrlError, UrlScheme};
+use dynflare_net::connection::base_url::{BaseUrl, BaseUrlError, UrlScheme};
 use dynflare_net::dns::EncodedName;
 use std::str::FromStr;
 

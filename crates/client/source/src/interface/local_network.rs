@@ -4,8 +4,9 @@
 use crate::AddressFilters;
 use crate::interface::selection::{AddressCriteria, AddressSelection, UnselectedReason};
 use dynflare_core::address::{Family, Prefix};
+use dynflare_net::BoxFuture;
+use dynflare_net::connection::local_address;
 use dynflare_net::interfaces::{NetworkLink, NetworkSnapshot};
-use dynflare_net::{BoxFuture, local_address};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 

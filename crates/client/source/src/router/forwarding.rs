@@ -3,7 +3,7 @@
 
 use crate::router::{RouterClient, RouterEndpoint, RouterProtocol, best_answer, nat_pmp, upnp};
 use dynflare_core::address::Family;
-use dynflare_net::port_probe::PortProtocol;
+use dynflare_net::connection::port_probe::PortProtocol;
 use dynflare_net::{BoxFuture, ConnectionRoute, Network};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;

@@ -11,10 +11,10 @@ use crate::router::ssdp::{DescriptionUrl, search};
 use crate::router::xml::{XmlLeaf, leaves, single_text};
 use crate::router::{RouterClient, RouterEndpoint, RouterError, no_address};
 use dynflare_core::fault::Fault;
-use dynflare_net::header_spelling::HeaderSpelling;
+use dynflare_net::connection::port_probe::PortProtocol;
 use dynflare_net::http::header::{self, HeaderName, HeaderValue};
+use dynflare_net::http::header_spelling::HeaderSpelling;
 use dynflare_net::http::{BaseUrl, Client, HttpRequest, HttpResponse, Method};
-use dynflare_net::port_probe::PortProtocol;
 use std::net::{Ipv4Addr, SocketAddr};
 
 /// The largest description or response that is read, in bytes.

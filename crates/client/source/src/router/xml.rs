@@ -1,7 +1,7 @@
 //! Reads UPnP's XML as a flat list: the elements without child elements, in document order, with
 //! local name and parent.
 
-use dynflare_net::xml::Element;
+use dynflare_net::text::xml::Element;
 use itertools::Itertools;
 
 /// An element that only contains text.

@@ -9,7 +9,7 @@ use crate::server::{AddressRequest, AddressResult, ServerResponseMatch};
 use crate::text::require_family;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
-use dynflare_net::stun::{
+use dynflare_net::echo::stun::{
     self, COOKIE, ERROR, ERROR_CODE, FINGERPRINT, HEADER, MESSAGE_INTEGRITY,
     MESSAGE_INTEGRITY_SHA256, REQUEST, SUCCESS, XOR_MAPPED_ADDRESS, body_length,
 };

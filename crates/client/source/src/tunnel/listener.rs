@@ -6,7 +6,7 @@ use crate::failure::unavailable;
 use crate::tunnel::program::TunnelProcess;
 use crate::tunnel::{TunnelSettings, TunnelUrlSource, ngrok};
 use dynflare_core::fault::Fault;
-use dynflare_net::echo_signature::Nonce;
+use dynflare_net::echo::echo_signature::Nonce;
 use dynflare_net::error::os_error_text;
 use dynflare_net::http::BaseUrl;
 use dynflare_net::http_server::client_address::ForwardingMethod;

@@ -4,7 +4,7 @@ use crate::Source;
 use crate::settings::SourceSettings;
 use crate::table::operator_of;
 use crate::tunnel::{TunnelEngine, TunnelSettings, TunnelUrlSource};
-use dynflare_net::base_url::{BaseUrl, BaseUrlError};
+use dynflare_net::connection::base_url::{BaseUrl, BaseUrlError};
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use std::num::NonZeroUsize;
 

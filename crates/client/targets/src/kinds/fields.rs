@@ -2,7 +2,8 @@
 
 use crate::kinds::{PLACES, template};
 use dynflare_core::account_field::FieldVisibility;
-use dynflare_net::{BaseUrl, Endpoint, idn};
+use dynflare_net::text::idn;
+use dynflare_net::{BaseUrl, Endpoint};
 use itertools::Itertools;
 use lettre::Address;
 use lettre::message::Mailbox;

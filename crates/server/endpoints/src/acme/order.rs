@@ -8,7 +8,7 @@ use crate::acme::schedule::{self, AcmeFailures};
 use crate::acme::settings::{AcmeSettings, ChallengeKind};
 use crate::acme::store::{self, AcmeStore, StoredOrder};
 use crate::acme::transport::AcmeTransport;
-use dynflare_net::clock::unix_time;
+use dynflare_net::time::clock::unix_time;
 use instant_acme::{
     Account, AuthorizationStatus, CertificateIdentifier, ChallengeHandle, ChallengeStatus,
     ChallengeType, Error, ExternalAccountKey, Identifier, NewAccount, NewOrder, Order, OrderStatus,

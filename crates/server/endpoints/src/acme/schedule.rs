@@ -6,7 +6,7 @@
 //! after a restart and differs between servers.
 
 use crate::acme::error::AcmeErrorKind;
-use dynflare_net::clock::unix_time;
+use dynflare_net::time::clock::unix_time;
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, SystemTime};
 

@@ -3,7 +3,7 @@
 
 use dynflare_core::name::DomainName;
 use dynflare_net::BaseUrl;
-use dynflare_net::base_url::UrlScheme;
+use dynflare_net::connection::base_url::UrlScheme;
 use dynflare_server_settings::ExternalAccountBinding;
 use std::path::PathBuf;
 

@@ -9,7 +9,7 @@
 
 use crate::acme::certificate::AcmeCertificate;
 use crate::acme::schedule::AcmeFailures;
-use dynflare_net::atomic_file;
+use dynflare_net::files::atomic_file;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::{self, File};

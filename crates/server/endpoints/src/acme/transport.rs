@@ -1,8 +1,8 @@
 //! Sends the requests of the ACME library with Dynflare's HTTP client.
 
-use dynflare_net::base_url::UrlScheme;
+use dynflare_net::connection::base_url::UrlScheme;
 use dynflare_net::http::{Client, HttpRequest};
-use dynflare_net::http_date::retry_after;
+use dynflare_net::time::http_date::retry_after;
 use dynflare_net::{BaseUrl, BoxFuture, ConnectionRoute, NetError, Network};
 use http_body_util::{BodyExt, Collected, Full};
 use hyper::body::Bytes;

@@ -1,7 +1,7 @@
 //! Tests which messages are answered, and the exact responses.
 
 use super::*;
-use dynflare_net::stun::COOKIE;
+use dynflare_net::echo::stun::COOKIE;
 
 const ID: [u8; 12] = [0xb7, 0xe7, 0xa7, 0x01, 0xbc, 0x34, 0xd6, 0x86, 0xfa, 0x87, 0xdf, 0xae];
 

@@ -2,8 +2,8 @@
 //! clients that only support that.
 
 use crate::update::request::Dyndns2Request;
-use dynflare_net::encoding::from_base64;
 use dynflare_net::secret::Secret;
+use dynflare_net::text::encoding::from_base64;
 use hyper::HeaderMap;
 use hyper::header::AUTHORIZATION;
 use itertools::Itertools;

@@ -9,8 +9,8 @@
 use crate::update::lan_prefix::LanPrefix;
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
-use dynflare_net::idn;
 use dynflare_net::secret::Secret;
+use dynflare_net::text::idn;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 

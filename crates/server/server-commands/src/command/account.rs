@@ -12,7 +12,7 @@ use dynflare_login::password::{self, HashedPassword, HashedToken, SecretKind};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::{adapt_commands, quote};
 use dynflare_net::secret::Secret;
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
 use dynflare_round_setup as round_setup;
 use dynflare_server_settings::UpdateAccountOptions;
 use itertools::Itertools;

@@ -11,7 +11,7 @@ use dynflare_config::{self as config, Environment};
 use dynflare_endpoints::connect_back::ConnectBackHandler;
 use dynflare_endpoints::echo::{self, EchoHandler};
 use dynflare_messages::problem::Problem;
-use dynflare_net::echo_signature::{EchoSigner, SigningKeyKind, generate_key};
+use dynflare_net::echo::echo_signature::{EchoSigner, SigningKeyKind, generate_key};
 use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
 use itertools::Itertools;

@@ -19,7 +19,7 @@ use dynflare_endpoints::database::RequestedUpdate;
 use dynflare_endpoints::update::handler::{UpdateOutcome, UpdateRefusal, ZoneQueueStatus};
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{LoadedState, StateFile};
-use dynflare_net::worker::essential;
+use dynflare_net::system::worker::essential;
 use dynflare_report::event::LogEvent;
 use dynflare_server_settings::NamePattern;
 use parking_lot::Mutex;

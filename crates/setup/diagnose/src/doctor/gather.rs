@@ -22,7 +22,7 @@ use dynflare_engine::state_file::LoadedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_net::Network;
-use dynflare_net::server_clocks::ServerClocks;
+use dynflare_net::time::server_clocks::ServerClocks;
 use dynflare_report::event::RecordEvent;
 use dynflare_report::history::{self, HistoryContents};
 use dynflare_round_setup as round_setup;

@@ -4,8 +4,8 @@
 use crate::findings::Finding;
 use crate::findings::FindingSubject::Clock;
 use dynflare_messages::clean::Cleaner;
-use dynflare_net::http_date;
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
+use dynflare_net::time::http_date;
 use dynflare_report::words::{format_rounded_duration, pluralize};
 
 /// The earliest time that a correct clock can show: 2025-01-01, in seconds since 1970.

@@ -5,7 +5,7 @@ use dynflare_config::RecordSettings;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_net::proxy::Proxy;
+use dynflare_net::connection::proxy::Proxy;
 use dynflare_report::cause::hold_reason;
 use dynflare_report::detection::DetectionReport;
 use dynflare_report::nat::{NatReport, Reachability};

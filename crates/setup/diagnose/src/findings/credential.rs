@@ -7,7 +7,7 @@ use dynflare_core::name::DomainName;
 use dynflare_edit::entries::list_names;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_net::http_date;
+use dynflare_net::time::http_date;
 use dynflare_provider::permissions::{
     CredentialPermissions, CredentialValidity, PermissionScope, ZonePermissions,
 };

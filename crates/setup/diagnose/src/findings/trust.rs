@@ -4,7 +4,7 @@ use crate::findings::Finding;
 use crate::findings::FindingSubject::Trust;
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
-use dynflare_net::tls::SystemStore;
+use dynflare_net::connection::tls::SystemStore;
 use dynflare_report::words::pluralize;
 
 /// The finding about the certificate authorities: the number of those of the system and of the

@@ -7,8 +7,8 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_engine::confirm::ResolverAnswer;
 use dynflare_engine::round::ExpectedAddresses;
-use dynflare_net::local_address::is_in_local_network;
-use dynflare_net::port_probe::PortState;
+use dynflare_net::connection::local_address::is_in_local_network;
+use dynflare_net::connection::port_probe::PortState;
 use dynflare_report::nat::NatReport;
 use std::net::{IpAddr, SocketAddr};
 

@@ -8,7 +8,7 @@ use crate::reach::link::{LinkOutcome, LinkRelevance};
 use dynflare_core::record::RrSetKey;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
-use dynflare_net::port_probe::PortProtocol;
+use dynflare_net::connection::port_probe::PortProtocol;
 use dynflare_report::words::{format_rounded_duration, join_and};
 use std::net::IpAddr;
 

@@ -11,7 +11,7 @@ use dynflare_core::address::Family;
 use dynflare_messages::container;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
-use dynflare_net::port_probe::{PortProtocol, PortState};
+use dynflare_net::connection::port_probe::{PortProtocol, PortState};
 use dynflare_report::nat::Reachability;
 
 pub(super) fn judge(

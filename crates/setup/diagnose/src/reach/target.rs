@@ -1,9 +1,9 @@
 //! The service that the user wants to reach: `NAME:PORT`, `NAME:PORT/udp` or a URL.
 
 use dynflare_core::name::DomainName;
-use dynflare_net::idn;
-use dynflare_net::port_probe::PortProtocol;
-use dynflare_net::url_parts::UrlParts;
+use dynflare_net::connection::port_probe::PortProtocol;
+use dynflare_net::text::idn;
+use dynflare_net::text::url_parts::UrlParts;
 use std::net::IpAddr;
 
 /// A name with a port.

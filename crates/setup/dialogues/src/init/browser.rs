@@ -18,7 +18,7 @@ use dynflare_edit::add::AddOptions;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::http_server::listen::HttpServer;
-use dynflare_net::own_machine::link_address;
+use dynflare_net::interfaces::own_machine::link_address;
 pub(super) use last_page::LastPage;
 use last_page::SetupResponse;
 use link::{LinkHandler, MAX_WRONG_KEYS, PageRequest, SetupEvent};

@@ -3,7 +3,7 @@
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_install::generate::DeploymentKind;
 use dynflare_install::service;
-use dynflare_net::suggest::nearest;
+use dynflare_net::text::suggest::nearest;
 
 /// The last line of every error message.
 pub(super) const NOTHING_WRITTEN: &str = "nothing was written";

@@ -23,7 +23,7 @@ use dynflare_install::service::NewServiceConfig;
 use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::CommandReader;
-use dynflare_net::own_machine::link_address;
+use dynflare_net::interfaces::own_machine::link_address;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -292,7 +292,7 @@ fn describe_readers(_: &Path) -> &'static str {
 /// On Windows, a new file gets the rights of its folder.
 #[cfg(windows)]
 fn describe_readers(path: &Path) -> &'static str {
-    let is_private = dynflare_net::windows::access::FileAccess::is_private(path);
+    let is_private = dynflare_net::system::windows::access::FileAccess::is_private(path);
     if is_private { " (other users cannot read it, except administrators)" } else { "" }
 }
 

@@ -18,7 +18,7 @@ use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::state_file;
 use dynflare_install::generate::SelectedConfig;
 use dynflare_messages::container;
-use dynflare_net::atomic_file;
+use dynflare_net::files::atomic_file;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::path::PathBuf;

@@ -11,7 +11,7 @@ use dynflare_edit::draft::has_records_argument;
 use dynflare_edit::providers::{self, asked_fields};
 use dynflare_messages::problem::Problem;
 use dynflare_net::secret::Secret;
-use dynflare_net::suggest::nearest;
+use dynflare_net::text::suggest::nearest;
 use dynflare_provider::registry::{
     self, AccountField, FieldChoice, FieldRequirement, FieldVisibility, ProviderInfo,
 };

@@ -11,7 +11,7 @@ use dynflare_edit::entries::ConfigEntries;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, login};
 use dynflare_messages::shell::quote;
-use dynflare_net::suggest::{quoted_alternatives, quoted_list};
+use dynflare_net::text::suggest::{quoted_alternatives, quoted_list};
 use dynflare_provider::registry::ProviderInfo;
 use itertools::Itertools as _;
 

@@ -10,7 +10,7 @@ use dynflare_forms::password;
 use dynflare_install::service;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_net::error::os_error_text;
-use dynflare_net::own_machine::link_address;
+use dynflare_net::interfaces::own_machine::link_address;
 use dynflare_provider::registry::AccountField;
 use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;

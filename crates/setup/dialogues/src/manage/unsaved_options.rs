@@ -12,7 +12,7 @@ use dynflare_edit::later_checks::{self, OptionEffect};
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_messages::problem::Problem;
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
 use itertools::Itertools as _;
 
 /// The settings for which a name with its own `source` on this machine has no use.

@@ -15,7 +15,7 @@ use dynflare_edit::file_edit::copy_connection_settings;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, login, transaction};
 use dynflare_net::secret::Secret;
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
 use dynflare_report::block::Block;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -5,7 +5,7 @@ use crate::{EditError, lookup};
 use dynflare_core::name::DomainName;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_net::suggest::{nearest, quoted_alternatives};
+use dynflare_net::text::suggest::{nearest, quoted_alternatives};
 use dynflare_provider::name_servers::suitable_adapter;
 use dynflare_provider::registry::ProviderInfo;
 use std::collections::BTreeSet;

@@ -4,7 +4,7 @@
 use crate::entries::list_names;
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
-use dynflare_net::idn::to_unicode;
+use dynflare_net::text::idn::to_unicode;
 use dynflare_report::words::join_and;
 use std::collections::BTreeSet;
 

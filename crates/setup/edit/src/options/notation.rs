@@ -7,8 +7,8 @@ use crate::options::TYPE;
 use dynflare_config::OPTIONS;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::split_options;
-use dynflare_net::encoding::from_form;
-use dynflare_net::suggest::{nearest, quoted_list};
+use dynflare_net::text::encoding::from_form;
+use dynflare_net::text::suggest::{nearest, quoted_list};
 use itertools::Itertools as _;
 
 /// Reads words such as `ttl=60`, whose values are meant literally.

@@ -10,7 +10,7 @@ use dynflare_config::{full_api_with_option, supports_option};
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
 use dynflare_messages::shell::quote;
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::text::suggest::quoted_list;
 use itertools::Itertools as _;
 
 /// An entry with the options that it gets.

@@ -11,7 +11,7 @@ use crate::text::split_pair;
 use crate::tree::NamedScalar;
 use crate::{mapping, source, url};
 use dynflare_config::record::option_pairs;
-use dynflare_net::url_parts::UrlParts;
+use dynflare_net::text::url_parts::UrlParts;
 use std::net::{IpAddr, Ipv6Addr};
 
 /// The parameters that contain names, in order of priority.

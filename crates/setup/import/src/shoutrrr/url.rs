@@ -3,7 +3,7 @@
 
 use crate::text::{has_word, split_pair};
 use crate::url::decoded;
-use dynflare_net::url_parts::UrlParts;
+use dynflare_net::text::url_parts::UrlParts;
 
 /// Parameters that only affect the appearance of messages, or the timing of their delivery.
 const HARMLESS: &str = "album avatar avatar_url avatarurl batch blocks botname clienthost color \

@@ -2,8 +2,8 @@
 
 use dynflare_config::UNIX_SERVICE_CONFIG;
 use dynflare_messages::shell;
-use dynflare_net::suggest::did_you_mean;
-use dynflare_net::xml;
+use dynflare_net::text::suggest::did_you_mean;
+use dynflare_net::text::xml;
 use itertools::Itertools as _;
 use std::path::{Path, PathBuf, absolute};
 use strum::{Display, EnumString, VariantArray, VariantNames};

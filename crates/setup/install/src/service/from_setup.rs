@@ -237,7 +237,7 @@ pub fn is_missing(command_names: &[String]) -> bool {
     let has_no_service =
         InitSystem::find().is_some_and(|init_system| init_system.existing_definition().is_none());
     #[cfg(windows)]
-    let has_no_service = !dynflare_net::windows::service::is_installed()
+    let has_no_service = !dynflare_net::system::windows::service::is_installed()
         && !crate::service::windows::has_scheduled_task();
 
     has_no_service

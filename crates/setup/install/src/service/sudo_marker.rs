@@ -4,7 +4,7 @@ use crate::service::init_system::InitSystem;
 use dynflare_command::output_file::FileToWrite;
 use dynflare_config::Environment;
 use dynflare_messages::shell::{CommandReader, ProgramNames, SUDO_PATH_MARKER};
-use dynflare_net::atomic_file::check_writable;
+use dynflare_net::files::atomic_file::check_writable;
 use std::path::Path;
 
 const TEXT: &str = "While this file exists, Dynflare's hints have the program's path after sudo.\n";

@@ -20,7 +20,7 @@ use dynflare_command::reader_files;
 use dynflare_config::{Environment, SERVICE_STATE_DIR, is_root};
 use dynflare_messages::problem::Problem;
 use dynflare_net::error::os_error_text;
-use dynflare_net::windows::service;
+use dynflare_net::system::windows::service;
 use std::io;
 use std::path::Path;
 

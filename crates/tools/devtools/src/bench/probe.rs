@@ -33,7 +33,7 @@ pub(super) async fn measure(away: Duration) -> Result<Probe, String> {
     // Reads the trust store first, because this is not part of the measurement.
     network
         .trust_store()
-        .config(dynflare_net::tls::HTTP)
+        .config(dynflare_net::connection::tls::HTTP)
         .await
         .map_err(|error| error.to_string())?;
     let base = server.base().parse().map_err(|error| format!("{}: {error}", server.base()))?;

@@ -5,7 +5,7 @@
 //! while, so an unreachable host is only a warning.
 
 use crate::live::row::LiveRow;
-use dynflare_net::base_url::UrlScheme;
+use dynflare_net::connection::base_url::UrlScheme;
 use dynflare_net::{
     ConnectionRoute, Endpoint, NetError, Network, NetworkSettings, RequestEffect, RequestPhase,
     TransportSecurity, is_unanswered_lookup,

@@ -61,7 +61,7 @@ pub(super) fn enforce(policy: &SandboxPolicy, is_for_all_threads: bool) -> Resul
         ruleset.all_threads(is_for_all_threads)?.restrict_self()
     };
     restrict().map_err(|error| error.to_string())?;
-    dynflare_net::process_limits::note_confinement();
+    dynflare_net::system::process_limits::note_confinement();
 
     if is_root() { drop_capabilities(policy).map_err(|error| error.to_string()) } else { Ok(()) }
 }

@@ -6,8 +6,8 @@
 
 use crate::privileges::sandbox::{PathAccess, PathRule};
 use dynflare_config::Environment;
-use dynflare_net::resolv_conf::RESOLV_CONF;
-use dynflare_net::tls;
+use dynflare_net::connection::tls;
+use dynflare_net::system::resolv_conf::RESOLV_CONF;
 use std::path::{Path, PathBuf};
 
 /// What every run may read. The last four are those of NixOS, Guix and Entware.

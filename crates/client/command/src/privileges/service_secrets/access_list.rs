@@ -9,7 +9,7 @@ use crate::privileges::service_secrets::restore::EarlierUser;
 use crate::privileges::service_secrets::trust::{safe_file, secrets_of_replaced_config};
 use crate::state_dirs::SERVICE_FILE_LIST;
 use dynflare_config::{MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, ServiceUser};
-use dynflare_net::atomic_file;
+use dynflare_net::files::atomic_file;
 use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::MetadataExt;

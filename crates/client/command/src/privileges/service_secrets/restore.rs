@@ -7,7 +7,7 @@
 use crate::output_file::paths_in;
 use crate::privileges::service_secrets::trust::has_one_name;
 use dynflare_config::{MANAGED_DIR, ServiceUser};
-use dynflare_net::atomic_file;
+use dynflare_net::files::atomic_file;
 use std::fs::Metadata;
 use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::Path;

@@ -7,7 +7,7 @@
 use crate::settings::calendar::{CalendarSchedule, ScheduleError};
 use croner::Cron;
 use croner::parser::{CronParser, Seconds, Year};
-use dynflare_net::suggest::did_you_mean;
+use dynflare_net::text::suggest::did_you_mean;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 

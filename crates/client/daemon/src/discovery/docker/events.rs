@@ -1,8 +1,9 @@
 //! The events of containers, which arrive as one JSON object per line.
 
 use crate::discovery::PlatformApi;
-use dynflare_net::encoding::percent;
-use dynflare_net::{NetError, streamed_response};
+use dynflare_net::NetError;
+use dynflare_net::http::streamed_response;
+use dynflare_net::text::encoding::percent;
 use serde::Deserialize;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;

@@ -12,8 +12,8 @@ use crate::status_server::control::{
     ControlRequest, ControlSocketError, LIMITS, MAX_RESPONSE_SIZE, respond,
 };
 use crate::trigger;
-use dynflare_net::accept::{ConnectionListener, accept_connections};
-use dynflare_net::atomic_file::read_at_most;
+use dynflare_net::files::atomic_file::read_at_most;
+use dynflare_net::http_server::accept::{ConnectionListener, accept_connections};
 use dynflare_report::status::DaemonStatus;
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write as _};

@@ -5,8 +5,8 @@ use crate::status_server::control::{
     ControlRequest, ControlSocketError, LIMITS, MAX_RESPONSE_SIZE, is_missing, respond,
 };
 use crate::trigger;
-use dynflare_net::accept::accept_connections;
-use dynflare_net::atomic_file;
+use dynflare_net::files::atomic_file;
+use dynflare_net::http_server::accept::accept_connections;
 use dynflare_report::status::DaemonStatus;
 use socket2::{Domain, SockAddr, Socket, Type};
 use std::fs;

@@ -2,8 +2,8 @@
 
 use crate::trigger::files::FileChanges;
 use crate::trigger::files::folders::find_watch_folders;
-use dynflare_net::descriptor::Descriptor;
 use dynflare_net::error::os_error_text;
+use dynflare_net::system::descriptor::Descriptor;
 use rustix::fs::inotify::{CreateFlags, WatchFlags, add_watch, init, remove_watch};
 use rustix::io::Errno;
 use std::collections::BTreeSet;

@@ -3,8 +3,8 @@
 use crate::trigger::Trigger;
 use crate::trigger::interfaces::read_interfaces;
 use crate::trigger::watcher::{WatcherOutcome, WatcherReporter};
+use dynflare_net::connection::local_address;
 use dynflare_net::interfaces::{NetworkChangeReport, NetworkWatcher};
-use dynflare_net::local_address;
 
 /// Watches until an error occurs.
 pub(in super::super) async fn watch(reporter: WatcherReporter) -> WatcherOutcome {

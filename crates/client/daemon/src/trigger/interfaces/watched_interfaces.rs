@@ -1,10 +1,10 @@
 //! The relevant part of the network state, for comparisons.
 
 use dynflare_core::address::Family;
+use dynflare_net::connection::local_address::is_limited_to_link;
 #[cfg(any(target_os = "linux", test))]
 use dynflare_net::interfaces::NetworkChange;
 use dynflare_net::interfaces::{InterfaceAddress, NetworkLink, NetworkSnapshot};
-use dynflare_net::local_address::is_limited_to_link;
 use dynflare_source::interface::stale_prefix::stale_addresses;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;

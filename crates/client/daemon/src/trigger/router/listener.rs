@@ -4,7 +4,7 @@
 //! requests are limited, and each connection carries one request.
 
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::accept::{AcceptLimits, accept_connections};
+use dynflare_net::http_server::accept::{AcceptLimits, accept_connections};
 use dynflare_source::router::events::{LIMIT, LocalGateway};
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::body::{Body, Bytes, Incoming};

@@ -7,7 +7,7 @@ use crate::round::address::review::ReviewSetup;
 use dynflare_core::address::Family;
 use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch, RouteHistory};
 use dynflare_core::quorum::{AddressPart, Ballot};
-use dynflare_net::local_address::is_in_local_network;
+use dynflare_net::connection::local_address::is_in_local_network;
 use dynflare_source::AnswerDetails;
 use dynflare_source::interface::local_network::LocalNetwork;
 

@@ -5,7 +5,8 @@
 use crate::detection::{DetectionReport, LocalRoute, TemporaryAddress};
 use crate::round::address::detection_history::DetectionHistory;
 use dynflare_core::quorum::{AddressPart, Opinion};
-use dynflare_net::{BoxFuture, RequestEffect, local_address};
+use dynflare_net::connection::local_address;
+use dynflare_net::{BoxFuture, RequestEffect};
 use dynflare_source::AddressFilters;
 use dynflare_source::interface::local_network::LocalNetwork;
 use std::net::IpAddr;

@@ -9,7 +9,7 @@ use crate::round::write_only::waits::minimum_interval;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::waits::{FailureKind, RefusalKind, Wait, WaitReason};
-use dynflare_net::http_date;
+use dynflare_net::time::http_date;
 use std::time::Duration;
 
 /// The event of a record for which nothing is sent now. Without a `wait`, it is held back because

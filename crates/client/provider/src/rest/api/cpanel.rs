@@ -7,7 +7,7 @@
 //! reports it.
 
 use crate::rest::prelude::*;
-use dynflare_net::encoding::from_base64;
+use dynflare_net::text::encoding::from_base64;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "cpanel",

@@ -17,7 +17,7 @@
 
 use crate::ProviderEntry;
 use crate::rest::prelude::*;
-use dynflare_net::xml::Element;
+use dynflare_net::text::xml::Element;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "namecheap",

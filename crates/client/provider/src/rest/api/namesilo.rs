@@ -4,7 +4,7 @@
 //! its own code. A changed record gets a new ID.
 
 use crate::rest::prelude::*;
-use dynflare_net::xml::Element;
+use dynflare_net::text::xml::Element;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "namesilo",

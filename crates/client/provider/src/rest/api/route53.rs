@@ -14,7 +14,7 @@
 
 use crate::rest::prelude::*;
 use crate::rest::sign::{body_bytes, sha256_hex, sigv4};
-use dynflare_net::xml::{Element, escaped};
+use dynflare_net::text::xml::{Element, escaped};
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "route53",

@@ -150,14 +150,15 @@ fn settings_error(account: &ProviderAccount) -> Option<String> {
         || host.ends_with(".localhost")
         || host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback());
     let allows_http = matches!(account.value("plain_http"), "yes" | "true");
-    (base.scheme() == dynflare_net::base_url::UrlScheme::Http && !is_here && !allows_http).then(
-        || {
+    (base.scheme() == dynflare_net::connection::base_url::UrlScheme::Http
+        && !is_here
+        && !allows_http)
+        .then(|| {
             format!(
                 "`url` would send requests to {host} without encryption; use https://, or set \
              `plain_http = \"yes\"`"
             )
-        },
-    )
+        })
 }
 
 fn adjusted_request(

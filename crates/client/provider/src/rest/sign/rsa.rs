@@ -1,6 +1,6 @@
 //! RSA signatures, and JSON Web Tokens signed with them (RFC 7515, RFC 7518 §3.3 and §3.5).
 
-use dynflare_net::encoding::to_base64_url;
+use dynflare_net::text::encoding::to_base64_url;
 use ring::rand::SystemRandom;
 use ring::signature::{
     RSA_PKCS1_SHA256, RSA_PKCS1_SHA512, RSA_PSS_SHA256, RsaEncoding, RsaKeyPair,

@@ -3,7 +3,7 @@
 use super::*;
 use crate::random_input::{damage, noise};
 use dynflare_core::random::Random;
-use dynflare_net::stun::{FINGERPRINT_XOR, crc32};
+use dynflare_net::echo::stun::{FINGERPRINT_XOR, crc32};
 
 /// The transaction ID of the examples in RFC 5769.
 const ID: [u8; 12] = [0xb7, 0xe7, 0xa7, 0x01, 0xbc, 0x34, 0xd6, 0x86, 0xfa, 0x87, 0xdf, 0xae];

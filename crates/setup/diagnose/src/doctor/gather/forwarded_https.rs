@@ -8,7 +8,7 @@ use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, Resolvers};
 use dynflare_net::Network;
-use dynflare_net::resolve::resolve;
+use dynflare_net::connection::resolve::resolve;
 use dynflare_report::event::RecordEvent;
 use dynflare_report::forwarded_https::{self, ForwardedDomain};
 use dynflare_round_setup::time_limit;

@@ -5,7 +5,7 @@ use dynflare_config::{Diagnostic, Settings};
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::error::os_error_text;
 #[cfg(windows)]
-use dynflare_net::windows::access::{FileAccess, FileAudience};
+use dynflare_net::system::windows::access::{FileAccess, FileAudience};
 use std::io::ErrorKind;
 use std::path::Path;
 

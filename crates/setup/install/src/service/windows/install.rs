@@ -19,11 +19,11 @@ use dynflare_config::{
 };
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_net::atomic_file;
 use dynflare_net::error::os_error_text;
-use dynflare_net::process_limits::without_programs;
-use dynflare_net::windows::rights::ServiceRights;
-use dynflare_net::windows::service::{self, PROGRAM};
+use dynflare_net::files::atomic_file;
+use dynflare_net::system::process_limits::without_programs;
+use dynflare_net::system::windows::rights::ServiceRights;
+use dynflare_net::system::windows::service::{self, PROGRAM};
 use itertools::Itertools as _;
 use std::fs;
 use std::io;

@@ -2,7 +2,7 @@
 
 use crate::service::daemon::{daemon_status, wait_until};
 use dynflare_config::SERVICE_STATE_DIR;
-use dynflare_net::windows::service::{ARGUMENT, NAME, PROGRAM, open, state, to_io_error};
+use dynflare_net::system::windows::service::{ARGUMENT, NAME, PROGRAM, open, state, to_io_error};
 use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::Duration;

@@ -10,8 +10,8 @@ use dynflare_config::{ConfigEditor, Environment, Settings, is_root};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_net::error::os_error_text;
-use dynflare_net::windows::rights::ServiceRights;
-use dynflare_net::windows::service::{self, PROGRAM};
+use dynflare_net::system::windows::rights::ServiceRights;
+use dynflare_net::system::windows::service::{self, PROGRAM};
 use itertools::Itertools as _;
 use std::net::SocketAddr;
 

@@ -13,7 +13,7 @@ use dynflare_config::windows_owner::check_owner;
 use dynflare_config::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR};
 use dynflare_messages::problem::Problem;
 use dynflare_net::error::os_error_text;
-use dynflare_net::windows::service::{self, HANDOVER_MARK, PROGRAM};
+use dynflare_net::system::windows::service::{self, HANDOVER_MARK, PROGRAM};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 use std::fs;
