@@ -2,8 +2,8 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
+pub mod listable_zones;
 pub mod open_adapters;
-pub mod zone_listing;
 
 use crate::open_adapters::OpenAdapters;
 pub use crate::open_adapters::open;
@@ -255,7 +255,7 @@ impl RoundSetup {
 
     /// Whether any of the accounts can list its zones.
     pub fn can_list_zones(&self) -> bool {
-        self.accounts.values().any(|adapter| zone_listing::listing_adapter(adapter).is_some())
+        self.accounts.values().any(|adapter| listable_zones::listing_adapter(adapter).is_some())
     }
 
     /// The network of the rounds.

@@ -9,7 +9,7 @@ use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_provider::Adapter;
 use dynflare_provider::permissions::ZonePermissions;
-use dynflare_round_setup::zone_listing::{ListableZone, listing_adapter};
+use dynflare_round_setup::listable_zones::{ListableZone, listing_adapter};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 

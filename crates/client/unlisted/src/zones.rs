@@ -8,7 +8,7 @@ use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::{HostnameWatch, SavedState};
 use dynflare_engine::state::StateHandle;
-use dynflare_round_setup::zone_listing::{ListableZone, listing_adapter};
+use dynflare_round_setup::listable_zones::{ListableZone, listing_adapter};
 use dynflare_round_setup::{RoundSetup, managed_record};
 use itertools::Itertools as _;
 use std::time::Duration;

@@ -4,9 +4,9 @@
 use crate::draft::ConfigDraft;
 use crate::file_edit::FileEdit;
 use crate::own_addresses::OwnAddresses;
+use crate::planned_zones::{TIME_FOR_QUESTIONS, list_zones};
 use crate::prepared::PreparedEdit;
 use crate::unlisted_names::notes::describe_large_account;
-use crate::zone_listing::{TIME_FOR_QUESTIONS, ZoneListing, list_zones};
 use crate::{EditError, further_zones};
 use dynflare_command::output_file::check_writable;
 use dynflare_config::following::FollowEffect;
@@ -19,6 +19,7 @@ use dynflare_daemon::discovery::find_apps;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
+use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_messages::explanation::fault_cause;
 use dynflare_report::follow_status;
 use dynflare_round_setup::open_adapters::OpenAdapters;

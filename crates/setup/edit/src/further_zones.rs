@@ -1,13 +1,14 @@
 //! Lists the [further zones](dynflare_unlisted::zone_search) of accounts for the setup and for
 //! `doctor`. A person is waiting, so the search is short, and its failure only leads to a note.
 
-use crate::zone_listing::{ListingError, TIME_FOR_NOTES, ZoneListing, too_slow};
+use crate::planned_zones::{ListingError, TIME_FOR_NOTES, too_slow};
 use dynflare_config::Settings;
 use dynflare_core::fault::Fault;
 use dynflare_engine::event::RecordEvent;
+use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_round_setup as round_setup;
+use dynflare_round_setup::listable_zones::ListableZone;
 use dynflare_round_setup::open_adapters::OpenAdapters;
-use dynflare_round_setup::zone_listing::ListableZone;
 pub(crate) use dynflare_unlisted::zone_search::MAX_ZONES;
 use dynflare_unlisted::zone_search::{
     self, CheckedRecord, FurtherSearch, SearchOutcome, is_refusal,

@@ -39,6 +39,7 @@ pub mod notifications;
 pub mod options;
 mod own_addresses;
 pub mod plan;
+mod planned_zones;
 pub mod prepared;
 pub mod preview;
 pub mod providers;
@@ -50,7 +51,6 @@ pub mod transaction;
 pub mod unconfigured;
 pub mod unlisted_names;
 mod write_test;
-mod zone_listing;
 
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;

@@ -7,8 +7,8 @@ use dynflare_config::{ConfigNotice, Settings};
 use dynflare_core::saved_state::{HostnameWatch, SavedState};
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::now;
+use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_report::follow_status;
-use dynflare_round_setup::zone_listing::ZoneListing;
 
 /// What the next change of address will do.
 pub struct FollowForecast {

@@ -26,7 +26,7 @@ use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::{
     AddressDoubt, HostnameWatch, LeftBehindName, RecordListKind, SavedState, ZoneFindings,
 };
-use dynflare_round_setup::zone_listing::ZoneListing;
+use dynflare_engine::zone_listing::ZoneListing;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;

@@ -9,7 +9,7 @@ use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordAttributes, RrSetKey};
 use dynflare_core::saved_state::{AddressDoubt, HostnameWatch, SavedState};
-use dynflare_round_setup::zone_listing::ZoneListing;
+use dynflare_engine::zone_listing::ZoneListing;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::sync::LazyLock;

@@ -13,8 +13,8 @@ use crate::name_answer::read_from_dns;
 use crate::name_change::events_by_key;
 use crate::nat_warning::{self, NatCheck};
 use crate::own_addresses::{OwnAddresses, has_public_address};
+use crate::planned_zones::{self, ListingError};
 use crate::prepared::{NamedRecord, PreparedEdit};
-use crate::zone_listing::{self, ListingError, ZoneListing};
 use crate::{EditError, lookup, unlisted_names};
 use dynflare_command::detection::has_public_ipv6_interface;
 use dynflare_config::{Origin, RecordSelector, Settings};
@@ -23,6 +23,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
 use dynflare_engine::event::{ExistingValues, RecordEvent};
 use dynflare_engine::exposure::{PlannedAddresses, parse_addresses};
+use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_messages::explanation::fault_cause;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -193,7 +194,8 @@ impl FactSources<'_> {
         events.retain(|event| keys.contains(&event.account_rrset_key()));
 
         let adapters = &self.edit.draft.adapters;
-        let results = zone_listing::list_zones(&events, self.settings, adapters, self.time_limit());
+        let results =
+            planned_zones::list_zones(&events, self.settings, adapters, self.time_limit());
         results.await.into_iter().partition_result()
     }
 
@@ -214,8 +216,8 @@ impl FactSources<'_> {
 
     fn time_limit(&self) -> Duration {
         match self.options.audience {
-            AddAudience::Person => zone_listing::TIME_FOR_QUESTIONS,
-            AddAudience::Script => zone_listing::TIME_FOR_NOTES,
+            AddAudience::Person => planned_zones::TIME_FOR_QUESTIONS,
+            AddAudience::Script => planned_zones::TIME_FOR_NOTES,
         }
     }
 }

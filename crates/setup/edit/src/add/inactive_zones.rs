@@ -2,9 +2,9 @@
 //! yet. Each write then succeeds, and no visitor sees it, so a task that adds hostnames says so.
 
 use crate::lookup;
+use crate::planned_zones::TIME_FOR_NOTES;
 use crate::prepared::PreparedEdit;
 use crate::write_test::inactive_zone_notes;
-use crate::zone_listing::TIME_FOR_NOTES;
 use dynflare_core::name::DomainName;
 use dynflare_provider::Adapter;
 use dynflare_provider::permissions::ZonePermissions;

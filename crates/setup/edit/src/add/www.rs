@@ -9,7 +9,7 @@ use crate::add::facts::{AddFacts, NewHostname, RecordContent};
 use crate::draft::ConfigDraft;
 use crate::lookup::{self, FoundRecords, RecordPlace};
 use crate::name_answer::{ADDRESS_TYPES, MAX_ALIAS_CHAIN, read_from_dns};
-use crate::zone_listing::TIME_FOR_NOTES;
+use crate::planned_zones::TIME_FOR_NOTES;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};

@@ -7,12 +7,12 @@
 use crate::add::decision::{AddDecision, AddNote, DecidedEntry, ProxyDecision, TypeLimit, types};
 use crate::add::facts::{AddFacts, TypeRequest};
 use crate::add::questions::{AddAnswers, ProxyQuestion};
-use crate::zone_listing::ZoneListing;
 use dynflare_core::dns_finding::is_local_address;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RevealedAddress;
 use dynflare_engine::exposure::{Exposure, find_exposures};
+use dynflare_engine::zone_listing::ZoneListing;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 

@@ -4,7 +4,7 @@ use dynflare_config::RecordSettings;
 use dynflare_core::fault::Fault;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
-pub use dynflare_engine::zone_listing::ZoneListing;
+use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RecordFilter};
 use itertools::Itertools as _;
 
