@@ -128,9 +128,13 @@ fn describe_following(settings: Option<&Settings>, state: &SavedState) -> String
     let watch = state.watch();
     let claimed = LazyCell::new(|| ClaimedNames::decided(settings, state));
 
+    // While a change is only planned or under way, the lists of the replaced address still apply.
+    let mut addresses = watch.current_addresses();
+    addresses.extend(watch.following().stays.keys());
+
     let mut blocked = None;
     let mut held_back: BTreeSet<&DomainName> = BTreeSet::new();
-    for address in watch.current_addresses() {
+    for address in addresses {
         if let Some(doubt) = watch.doubt(address) {
             blocked = Some((RecordType::from(Family::of(address)), doubt));
             continue;

@@ -47,7 +47,7 @@ pub struct FurtherSearch {
 /// `None` to skip an account.
 ///
 /// A zone whose hostnames are all paused, or are at another provider, counts as a further one,
-/// because nobody else lists it.
+/// because no update lists it.
 pub fn searches(
     settings: &Settings,
     records: &[CheckedRecord<'_>],

@@ -373,7 +373,7 @@ impl HostnameWatch {
     ///
     /// A user with `update_unlisted` corrects a reported hostname by hand, and relies on it to
     /// follow. If it breaks again, it has another address than before, and is announced again. A
-    /// record that nobody has changed is not, however often this machine's address changes.
+    /// record that is unchanged is not, however often this machine's address changes.
     fn note_announced(&mut self, zone: &ZoneQuery, hostname: &LeftBehindName, now: u64) -> bool {
         let LeftBehindName { name, addresses, .. } = hostname;
         let is_first_time = self.announced.insert(name.clone(), now).is_none();

@@ -59,6 +59,10 @@ async fn a_first_start_through_a_vps_does_not_take_its_sites_and_the_reports_say
             assert!(shown.contains(exception), "{shown}");
         }
 
+        say(&home.lab, next);
+        let plan = home.report(&config, "plan").await;
+        assert!(plan.contains("too, except shop.example.org"), "the change is pending: {plan}");
+
         home.add(FakeRecord::new("A", "later.example.org", VPS));
         home.update(&config, next).await;
         assert_eq!(home.addresses(["shop.example.org", "later.example.org"]), [VPS, next]);
