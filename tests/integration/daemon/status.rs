@@ -181,25 +181,25 @@ async fn the_same_token_ends_the_failure_once_it_works_again() {
     let config = lab.config("records = ['cloudflare:example.org:A:home']");
     let config = lab.folder.file("dynflare.toml", &config);
     let state = Daemon::state(&lab);
-    let command = |arguments: &[&str]| {
+    let program = |arguments: &[&str]| {
         dynflare(arguments).env("DYNFLARE_CONFIG", &config).env("STATE_DIRECTORY", &state)
     };
     let token_file = lab.folder.file("pasted", TOKEN).display().to_string();
     let login = ["login", "cloudflare", "--token-file", &token_file, "--yes"];
-    command(&login).run().await.exits(0);
-    let daemon = command(&["run"]).spawn();
+    program(&login).run().await.exits(0);
+    let daemon = program(&["run"]).spawn();
     daemon.logs("first check").await;
 
     lab.cloudflare.remove_token(TOKEN);
-    command(&["kick"]).run().await.exits(0);
+    program(&["kick"]).run().await.exits(0);
     daemon.warns("2 times in a row").await;
 
     lab.cloudflare.add_token(TOKEN, FakePermissions::all());
-    command(&login).run().await.exits(0);
+    program(&login).run().await.exits(0);
     daemon.says("up to date again").await;
 
     // Its own next attempt would also have ended the failure, but minutes later.
-    let shown = command(&["status", "--json"]).run().await.stdout;
+    let shown = program(&["status", "--json"]).run().await.stdout;
     let status: serde_json::Value = serde_json::from_str(&shown).expect("one object");
     assert_ne!(status["status"]["round"]["cause"], "retry", "{shown}");
 }

@@ -5,7 +5,6 @@ use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::program::dynflare;
 use crate::support::state::pass_time;
-use dynflare_net::files::atomic_file::LOCK_FILE;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
@@ -117,16 +116,19 @@ async fn a_new_address_after_the_alarm_causes_one_more() {
 async fn an_alarm_does_not_rely_on_a_state_that_cannot_be_saved() {
     let world = CronJob::new().await;
     let tables = format!("[notify.webhook]\nwebhook_url = \"{}/{{text}}\"\n", world.server.base());
-    world.run("", TOKEN, &[]).await.exits(0);
+    let config = format!("{}\n{tables}", world.lab.config(RECORD));
+    world.lab.command(&config, &[]).run().await.exits(0);
 
-    // Unlike missing permissions, this also stops root.
-    let lock = world.lab.folder.path().join("state").join(LOCK_FILE);
-    fs::remove_file(&lock).expect("the run has created it");
-    fs::create_dir(&lock).expect("the name is free");
+    // Unlike the rights of a folder, this limit also applies to root.
+    let on_full_disk = || {
+        let update = world.lab.command(&config, &[]);
+        update.behind(["sh", "-c", "trap '' XFSZ; ulimit -f 0; exec \"$0\" \"$@\""])
+    };
     world.says("203.0.113.8");
-    world.run("", TOKEN, &[]).await.exits(0);
+    on_full_disk().run().await.exits(0);
 
-    world.run(&tables, REVOKED, &[]).await.exits(1);
+    world.lab.cloudflare.remove_token(TOKEN);
+    on_full_disk().run().await.exits(1);
     let told = world.told.lock().expect("the mutex is not poisoned").concat();
     assert!(told.contains("cannot%20tell"), "{told}");
 }

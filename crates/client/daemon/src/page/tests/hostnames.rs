@@ -118,7 +118,8 @@ fn the_headline_and_the_rows_tell_a_harmless_failure_from_an_outdated_address() 
 fn the_only_repair_is_the_first_button() {
     let needs_login = |name, account: &str| {
         let record = failing(name);
-        let hint = Hint::command("run `dynflare login`", HintAction::LogIn(account.into()));
+        let hint =
+            Hint::default().and_command("run `dynflare login`", HintAction::LogIn(account.into()));
         let explanation = Explanation::new(record.cause.clone().expect("a cause"), hint);
         RecordStatus { explanations: vec![explanation], ..record }
     };
