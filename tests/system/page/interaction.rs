@@ -40,7 +40,7 @@ async fn a_change_appears_without_reloading_the_page_and_keeps_the_focus() {
     assert!(records(&mut browser).await[0].contains("Up to date"));
     stage.status.send_replace(Arc::new(with_more_names(troubled(now()))));
     browser
-        .wait_until("document.querySelector('#records td.status').innerText.includes('Failing')")
+        .wait_until("/failing/i.test(document.querySelector('#records td.status').innerText)")
         .await;
     let kept = "[window.same, document.activeElement.tagName, \
                 document.querySelector('details').open, document.title, \
