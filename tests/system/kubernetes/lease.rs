@@ -213,10 +213,12 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
     assert!(!status.contains("standby"), "{status}");
     assert_eq!(pings.try_recv().ok(), None, "a success would hide that the writer is gone");
 
-    // No other replica can repeat an alarm of this one that has not arrived.
+    // No other replica can repeat an alarm of this one that has not arrived. This alarm already
+    // reports the outdated address, because it would otherwise be held back for a newer one.
     let record = json!({ "account": "cloudflare", "name": "home.example.org", "type": "A" });
     let event = json!({
         "at": 1, "record": record, "kind": "failing", "times": 3, "since": 1, "cause": "unknown",
+        "impact": { "result": "wrong-address", "since": 1 },
     });
     let alarms =
         json!({ "version": 1, "alarms": [{ "target": "webhook", "due": 1, "event": event }] });
@@ -224,6 +226,7 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
     second.signal(Signal::USR1);
     let alarm = wait_for_request(&mut pings, "/phone").await;
     assert!(alarm.contains("no valid Kubernetes lease"), "{alarm}");
+    assert!(alarm.contains(r#""at":1,"#), "not the repeated alarm: {alarm}");
 
     allow(r#"["get", "patch"]"#);
     published(&lab, "203.0.113.8").await;
