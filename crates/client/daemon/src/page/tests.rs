@@ -487,6 +487,17 @@ fn a_name_is_not_called_outdated_while_its_address_is_unknown() {
     assert_eq!(headline(&shown(&with_other_problem, &[])).1, "2 hostnames cannot be updated");
 }
 
+#[test]
+fn an_error_reply_of_a_lookup_service_shows_that_the_internet_is_reachable() {
+    let mut status = offline();
+    assert_eq!(headline(&shown(&status, &[])).1, "No Internet connection");
+
+    status.addresses[0].has_error_reply = true;
+    let page = shown(&status, &[]);
+    assert_eq!(headline(&page).1, "The hostname cannot be checked");
+    assert!(!visible_text(&page).contains("cannot reach the Internet"), "{page}");
+}
+
 /// The status of a machine with IPv4 and IPv6 whose Internet connection is down.
 fn offline() -> DaemonStatus {
     let mut status = checked(Vec::new());
