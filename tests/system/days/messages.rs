@@ -1,4 +1,4 @@
-//! Days that judge what the user is told. Tokens die and are ignored for days, zones are deleted,
+//! Days that judge the alarms and the status. Tokens die and are ignored for days, zones are deleted,
 //! one IP version breaks, and a provider serves a further address. The user corrects records in the
 //! dashboard, and others overwrite them. The program must keep these promises:
 //!

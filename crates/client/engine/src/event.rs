@@ -190,7 +190,7 @@ pub struct OtherAddresses {
     pub unlisted: BTreeSet<IpAddr>,
     /// The provider's forwardings, aliases and templates that give the hostname further addresses.
     pub entries: Vec<ProviderEntry>,
-    /// All addresses that the provider lists, whoever manages them.
+    /// All addresses that the provider lists, including those that Dynflare does not manage.
     pub(crate) listed: BTreeSet<IpAddr>,
     /// Whether the provider has comments, in which a mark can name their owner.
     pub can_be_marked: bool,
