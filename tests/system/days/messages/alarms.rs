@@ -23,10 +23,19 @@ struct OwedAlarm {
     runs: usize,
 }
 
+#[derive(PartialEq)]
+struct ReceivedAlarm {
+    /// The kind of its event.
+    kind: String,
+    verdict: Option<Verdict>,
+    /// The user can correct such a record in the dashboard, so a new address is still news.
+    is_only_about_dns: bool,
+}
+
 #[derive(Default)]
 pub(super) struct IncidentAlarms {
-    /// Those of the current incident, each with its kind of event.
-    received: Vec<(String, Option<Verdict>)>,
+    /// Those of the current incident.
+    received: Vec<ReceivedAlarm>,
     /// Whether the user knows that the address is not published.
     is_told: bool,
     owed: Option<OwedAlarm>,
@@ -88,7 +97,9 @@ impl IncidentAlarms {
             self.owed = None;
         }
 
-        let alarm = (kind.to_owned(), verdict);
+        let is_only_about_dns =
+            verdict == Some(Verdict::Unpublished) && knowledge.is_only_wrong_in_dns();
+        let alarm = ReceivedAlarm { kind: kind.to_owned(), verdict, is_only_about_dns };
         let is_repeat = self.received.contains(&alarm);
         self.received.push(alarm);
         is_repeat

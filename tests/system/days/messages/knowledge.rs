@@ -3,7 +3,7 @@
 
 use super::script::HomeRecord;
 use super::statements::Verdict;
-use crate::days::clock::{MINUTE, SECOND, Time};
+use crate::days::clock::{HOUR, MINUTE, SECOND, Time};
 use crate::days::program::Operation;
 use crate::days::providers::ProviderRequest;
 use crate::days::script::FaultKind;
@@ -16,6 +16,9 @@ const REACTION_TIME: Time = MINUTE;
 
 /// The same if its IP lookups start or stop working. It only concludes that in a full check.
 const CHECK_REACTION_TIME: Time = 6 * MINUTE;
+
+/// The longest time between two attempts for a failing record.
+const RETRY_TIME: Time = HOUR;
 
 /// The last period in which something was the case.
 #[derive(Clone, Default)]
@@ -63,6 +66,9 @@ pub(super) struct RecordKnowledge {
     dns_difference: Period,
     /// The last request that concerns the record has failed.
     failure: Period,
+    /// A listing has shown that the user has corrected the failing record, and the program has not
+    /// reported that yet. If it was for another record, this one still waits for its next attempt.
+    unreported_correction: Period,
 }
 
 impl RecordKnowledge {
@@ -79,6 +85,7 @@ impl RecordKnowledge {
             unclear_update: Period::default(),
             dns_difference: Period::default(),
             failure: Period::default(),
+            unreported_correction: Period::default(),
         }
     }
 
@@ -96,7 +103,8 @@ impl RecordKnowledge {
         let is_update = request.names.contains(&name) && has_address;
 
         match request.fault.map(|fault| fault.kind) {
-            None if is_update || request.names.is_empty() => self.note_confirmation(address, now),
+            None if is_update => self.note_confirmation(address, now),
+            None if request.names.is_empty() => self.note_listing(address, now),
             Some(kind) if has_failed_for(request, name) => {
                 self.failure.set(true, now);
                 self.missing_zone.set(kind == FaultKind::DeletedZone, now);
@@ -108,8 +116,23 @@ impl RecordKnowledge {
         }
     }
 
+    fn note_listing(&mut self, address: Option<IpAddr>, now: Time) {
+        let was_failing = self.unpublished.start().is_some() && self.failure.start().is_some();
+        if was_failing && address == self.detected {
+            self.unreported_correction.set(true, now);
+        }
+
+        self.note_confirmation(address, now);
+    }
+
+    /// Notes that the program has reported the record as up to date, which it is.
+    pub(super) fn note_reported_success(&mut self, address: Option<IpAddr>, now: Time) {
+        self.unreported_correction.set(false, now);
+        self.note_confirmation(address, now);
+    }
+
     /// Notes that the provider has shown its address.
-    pub(super) fn note_confirmation(&mut self, address: Option<IpAddr>, now: Time) {
+    fn note_confirmation(&mut self, address: Option<IpAddr>, now: Time) {
         self.confirmed = address;
         self.missing_zone.set(false, now);
         if address == self.detected {
@@ -148,6 +171,11 @@ impl RecordKnowledge {
             && self.missing_zone.start().is_none()
     }
 
+    /// Whether DNS has a wrong address, although the program's is that of its last update.
+    pub(super) fn is_only_wrong_in_dns(&self) -> bool {
+        self.dns_difference.start().is_some() && self.unpublished.start().is_none()
+    }
+
     pub(super) fn is_in_order(&self) -> bool {
         let problems = [&self.unpublished, &self.lookup_failure, &self.failure];
         problems.iter().all(|period| period.start().is_none())
@@ -180,7 +208,10 @@ impl RecordKnowledge {
 
         match verdict {
             Verdict::Unpublished => {
-                was_recent(&self.unpublished) || was_recent(&self.dns_difference)
+                let correction = self.unreported_correction.start();
+                was_recent(&self.unpublished)
+                    || was_recent(&self.dns_difference)
+                    || correction.is_some_and(|listed_at| now <= listed_at + RETRY_TIME)
             }
             Verdict::Unknown => {
                 self.confirmed.is_none()

@@ -186,7 +186,7 @@ impl MessageReferee {
     fn note_reported_success(&mut self, index: usize, now: Time, providers: &Providers) {
         let address = address_of(providers, self.record(index));
         if address == self.records[index].knowledge.detected() {
-            self.learn(index, now, |knowledge| knowledge.note_confirmation(address, now));
+            self.learn(index, now, |knowledge| knowledge.note_reported_success(address, now));
         }
     }
 
@@ -248,7 +248,8 @@ impl MessageReferee {
 
         if is_alarm(title) {
             let affected = text.split_once("Affected: ").map_or(title, |(_, names)| names);
-            let family = named_family(title);
+            // The title "Cannot publish" only names the urgent part of the message.
+            let family = named_family(title).filter(|_| title.starts_with("Cannot update"));
             let indexes = self.indexes_where(|record| {
                 affected.contains(&record.name.to_string())
                     && family.is_none_or(|own| own == record.family)
@@ -265,6 +266,8 @@ impl MessageReferee {
         let account = self.record(index).name.account;
 
         match kind {
+            // A warning has the kind `refused`, although no update has failed.
+            "refused" if event["what"] == "warning" => {}
             "failing" | "refused" => {
                 self.timeline.note(
                     now,

@@ -2,7 +2,7 @@
 
 use super::home::{HomeOptions, MessageHome};
 use super::script::HomeEvent::{
-    self, Break, Fault, Forwarding, NewAddress, Reconnect, Repair, Restart,
+    self, Break, Correction, Fault, Forwarding, NewAddress, Parking, Reconnect, Repair, Restart,
 };
 use super::script::{FURTHER_ADDRESS, HOME, LISTED_RECORDS};
 use super::statements::{Statement, Verdict, is_alarm};
@@ -98,6 +98,20 @@ fn a_deleted_zone_is_not_called_harmless() {
         home.live_through(&[Fault(Cloudflare, FaultKind::DeletedZone)], 3 * HOUR);
         home.live_through(&[], 10 * MINUTE);
         assert_messages(home, &["unknown"]);
+    });
+}
+
+#[test]
+fn a_new_address_causes_an_alarm_although_an_earlier_one_was_about_an_overwritten_record() {
+    run_judged_day(|home| {
+        home.live_through(&[DEAD_TOKEN, Parking(HOME)], 20 * MINUTE);
+        home.live_through(&[Correction(Cloudflare)], 20 * MINUTE);
+        home.take_messages();
+
+        home.live_through(&[NewAddress(V4)], 15 * MINUTE);
+        let messages = home.take_messages();
+        let [alarm] = &messages[..] else { panic!("{messages:#?}") };
+        assert!(alarm.starts_with("Cannot publish your IPv4 address for 2 hostnames"), "{alarm}");
     });
 }
 
