@@ -1,6 +1,6 @@
-//! Days that judge the alarms and the status. Tokens die and are ignored for days, zones are deleted,
-//! one IP version breaks, and a provider serves a further address. The user corrects records in the
-//! dashboard, and others overwrite them. The program must keep these promises:
+//! Days that judge the alarms and the status. Tokens die and are ignored for days, zones are
+//! deleted, one IP version breaks, and a provider serves a further address. The user corrects
+//! records in the dashboard, and others overwrite them. The program must keep these promises:
 //!
 //! 1. If it has detected an address and failed to publish it, an alarm says so within 15 minutes;
 //!    from cron, by the third run (`failing_after`). The daemon may wait longer while a provider's
