@@ -236,11 +236,11 @@ fn recognise_assignments(
     let valid_variables = variables.as_ref().ok().filter(is_mostly_valid);
     let tool = valid_variables.and_then(|file| Tool::of_variables(&file.variables));
     if is_script(text) {
-        // A script that sends its own requests starts no client, even if it has a line such as
-        // `zone=…` or `ZONE=…`, which looks like a client's setting.
-        let sends_requests = text.contains("curl ") || text.contains("wget ");
+        // A script that sends its own requests can have a line such as `ZONE=…`, which only looks
+        // like a client's setting. One that starts a client and then pings a monitor exports it.
+        let is_for_client = !sends_requests(text) || has_line_start(text, "export ");
         return match tool {
-            Some(tool) if !sends_requests => Ok(ImportFileKind::Variables(tool)),
+            Some(tool) if is_for_client => Ok(ImportFileKind::Variables(tool)),
             _ if valid_variables.is_some() => Ok(ImportFileKind::SharedVariables),
             _ => Err(unrecognized("this file")),
         };
@@ -299,7 +299,26 @@ fn is_script(text: &str) -> bool {
         let line = text_before(line, '#').trim_end();
         line.strip_suffix('{').is_some_and(|head| head.trim_end().ends_with("()"))
     };
-    text.starts_with("#!") || text.lines().any(defines_function)
+    if text.lines().any(defines_function) {
+        return true;
+    }
+
+    // ddclient takes `#!/bin/sh` for a comment, and the line makes an editor highlight its file.
+    let has_protocol = text.lines().any(|line| line.trim_start().starts_with("protocol="));
+    names_interpreter(text) && (sends_requests(text) || !has_protocol)
+}
+
+/// Whether the first line is a shebang. A comment can also start with `#!`, and a configuration
+/// file can name its client there, so that it can be executed.
+fn names_interpreter(text: &str) -> bool {
+    let Some(command) = text_before(text, '\n').strip_prefix("#!") else { return false };
+
+    let is_client = ["ddclient", "inadyn"].iter().any(|client| command.contains(client));
+    command.trim_start().starts_with('/') && !is_client
+}
+
+fn sends_requests(script: &str) -> bool {
+    script.contains("curl ") || script.contains("wget ")
 }
 
 fn unreadable_script() -> ImportError {

@@ -275,6 +275,7 @@ fn a_script_is_not_mistaken_for_the_settings_of_a_client() {
         format!("zone=example.org\n{function}api zones\n"),
         "#!/usr/bin/env python3\nimport requests\npassword = 'x'\n".to_owned(),
         "#!/bin/sh\nAPI_KEY=x\nZONE=example.org\nNAME=home\ncurl \"$URL\"\n".to_owned(),
+        "#!/bin/sh\nprotocol=https\ncurl \"$protocol://$host\"\n".to_owned(),
     ] {
         let file = ImportFile { path: "update.sh".into(), bytes: script.clone().into() };
         let (_, error) = import(&[file], &ImportOptions::default()).expect_err(&script);
@@ -285,9 +286,32 @@ fn a_script_is_not_mistaken_for_the_settings_of_a_client() {
 }
 
 #[test]
+fn a_first_line_like_a_shebang_does_not_turn_the_settings_of_a_client_into_a_script() {
+    let ddclient = "server=dyn.example.net\nlogin=user\npassword=secret\nhome.example.org\n";
+    let inadyn = "provider duckdns.org {\n  username = token\n  hostname = home.duckdns.org\n}\n";
+
+    for (start, settings, expected) in [
+        ("#!!! do not edit !!!", ddclient, Tool::Ddclient),
+        ("#!/usr/sbin/ddclient -file", ddclient, Tool::Ddclient),
+        ("#!/bin/sh\nprotocol=dyndns2", ddclient, Tool::Ddclient),
+        ("#!/usr/bin/env -S inadyn -f", inadyn, Tool::Inadyn),
+    ] {
+        let imported = read(format!("{start}\n{settings}"), None).expect(start);
+        assert_eq!(imported.tools, [[expected]], "{start}");
+    }
+}
+
+#[test]
 fn a_script_that_only_sets_the_variables_of_a_client_is_imported() {
     let script = "#!/bin/sh\nexport CF_API_TOKEN=t\nexport DOMAINS=a.example.org\nexec ddns\n";
-    assert_eq!(read(script, None).expect("variables").tools, [[Tool::Favonia]]);
+    let with_ping = script.replace(
+        "exec ddns",
+        "export UPDATE_CRON=@once\nddns\ncurl https://monitor.example.org/ping",
+    );
+
+    for script in [script, &with_ping] {
+        assert_eq!(read(script, None).expect(script).tools, [[Tool::Favonia]]);
+    }
 }
 
 #[test]
