@@ -29,7 +29,8 @@ pub(super) fn notices(environment: &Environment, layers: &Layers) -> Vec<ConfigN
             let message =
                 format!("${name} is ignored, because it lacks the prefix {}", key::PREFIX);
             let note = ConfigNotice::new_note(message, None);
-            notices.push(note.with_hint(format!("rename it to {variable}")).before_changes());
+            let hint = format!("if it is meant for Dynflare, rename it to {variable}");
+            notices.push(note.with_hint(hint).before_changes());
         }
     }
     notices

@@ -86,7 +86,10 @@ fn a_setting_without_the_prefix_is_reported_before_any_change() {
 
     assert!(!settings.general.update_unlisted.value);
     assert_eq!(named(&notes), ["UPDATE_UNLISTED"]);
-    assert_eq!(notes[0].hint(), Some("rename it to DYNFLARE_UPDATE_UNLISTED"));
+    assert_eq!(
+        notes[0].hint(),
+        Some("if it is meant for Dynflare, rename it to DYNFLARE_UPDATE_UNLISTED")
+    );
     assert!(notes[0].precedes_changes);
 }
 
