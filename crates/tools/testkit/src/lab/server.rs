@@ -10,7 +10,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// A generous time limit for the start of a server on a busy machine.
+/// A generous time limit for the start of a server, or for a client's request, on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running server. It ends when the value is dropped.
@@ -102,6 +102,14 @@ impl LabServer {
         let directory = Folder::new();
         let PemFiles { certificate, key, .. } = pem;
         let mut text = String::from("setACL({'0.0.0.0/0', '::/0'})\nsetSecurityPollSuffix('')\n");
+
+        // The counter of queued connections in dnsdist 1.7.3 can underflow, and it then resets a
+        // connection that arrives together with another one. Without a limit, it is not consulted.
+        // https://github.com/PowerDNS/pdns/issues/12357
+        text.push_str("setMaxTCPQueuedConnections(0)\n");
+        // By default, a client only has two seconds for its query.
+        text.extend([format!("setTCPRecvTimeout({})\n", TIMEOUT.as_secs())]);
+
         for (word, address) in [("setLocal", v4.to_owned()), ("addLocal", format!("[{v6}]"))] {
             text.extend([
                 format!("{word}('{address}:53')\n"),
@@ -133,7 +141,8 @@ impl LabServer {
         let directory = Folder::new();
         let path = |name: &str| directory.path().join(name).display().to_string();
         let (pid, users) = (path("pid"), path("users.db"));
-        let fixed = ["turnserver", "-n", "--stun-only", "--no-cli", "--no-dtls", "--no-rfc5780"];
+        // With `--stun-only`, a connection would be reset after three seconds instead of a minute.
+        let fixed = ["turnserver", "-n", "--no-cli", "--no-dtls", "--no-rfc5780"];
         let given =
             ["--log-file", "stdout", "-L", v4, "-L", v6, "--pidfile", &pid, "--userdb", &users];
         let tls = ["--cert", pem.certificate.as_str(), "--pkey", &pem.key];
