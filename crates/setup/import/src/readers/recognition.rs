@@ -236,9 +236,7 @@ fn recognise_assignments(
     let valid_variables = variables.as_ref().ok().filter(is_mostly_valid);
     let tool = valid_variables.and_then(|file| Tool::of_variables(&file.variables));
     if is_script(text) {
-        // A script that sends its own requests can have a line such as `ZONE=…`, which only looks
-        // like a client's setting. One that starts a client and then pings a monitor exports it.
-        let is_for_client = !sends_requests(text) || has_line_start(text, "export ");
+        let is_for_client = valid_variables.is_some_and(|file| !uses_own_settings(text, file));
         return match tool {
             Some(tool) if is_for_client => Ok(ImportFileKind::Variables(tool)),
             _ if valid_variables.is_some() => Ok(ImportFileKind::SharedVariables),
@@ -317,6 +315,19 @@ fn names_interpreter(text: &str) -> bool {
     command.trim_start().starts_with('/') && !is_client
 }
 
+/// Whether a script uses the variables that look like a client's, such as `ZONE`, for its own
+/// requests. A script that starts a client and then pings a monitor only passes them on.
+fn uses_own_settings(script: &str, file: &env::EnvFile) -> bool {
+    if !sends_requests(script) || has_line_start(script, "export ") {
+        return false;
+    }
+
+    let used: BTreeSet<&str> = used_variables(script).collect();
+    let mut passed_on = file.variables.clone();
+    passed_on.retain(|variable| !used.contains(&*variable.key));
+    Tool::of_variables(&passed_on).is_none()
+}
+
 fn sends_requests(script: &str) -> bool {
     script.contains("curl ") || script.contains("wget ")
 }
@@ -324,7 +335,7 @@ fn sends_requests(script: &str) -> bool {
 fn unreadable_script() -> ImportError {
     ImportError::about_file("it is a script without a known update request").with_hint(
         "enter the hostnames with `dynflare init`; if the script starts a client, import that \
-             client's configuration file",
+         client's configuration file, or name the client with --from",
     )
 }
 

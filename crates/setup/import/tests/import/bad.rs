@@ -274,14 +274,18 @@ fn a_script_is_not_mistaken_for_the_settings_of_a_client() {
         format!("#!/bin/sh\nzone=example.org\n{function}api zones\n"),
         format!("zone=example.org\n{function}api zones\n"),
         "#!/usr/bin/env python3\nimport requests\npassword = 'x'\n".to_owned(),
-        "#!/bin/sh\nAPI_KEY=x\nZONE=example.org\nNAME=home\ncurl \"$URL\"\n".to_owned(),
+        "#!/bin/sh\nAPI_KEY=x\nZONE=example.org\nNAME=home\ncurl -u $API_KEY $URL/${ZONE}\n"
+            .to_owned(),
+        "#!/bin/sh\nCF_API_TOKEN=t\nDOMAINS=a.example.org\ncurl -u $CF_API_TOKEN $URL/$DOMAINS\n"
+            .to_owned(),
         "#!/bin/sh\nprotocol=https\ncurl \"$protocol://$host\"\n".to_owned(),
     ] {
         let file = ImportFile { path: "update.sh".into(), bytes: script.clone().into() };
         let (_, error) = import(&[file], &ImportOptions::default()).expect_err(&script);
 
         assert_eq!(error.message, message, "{script}");
-        assert!(error.hint.is_some_and(|hint| hint.contains("`dynflare init`")), "{script}");
+        let hint = error.hint.expect(&script);
+        assert!(hint.contains("`dynflare init`") && hint.contains("--from"), "{hint}");
     }
 }
 
@@ -303,14 +307,19 @@ fn a_first_line_like_a_shebang_does_not_turn_the_settings_of_a_client_into_a_scr
 
 #[test]
 fn a_script_that_only_sets_the_variables_of_a_client_is_imported() {
-    let script = "#!/bin/sh\nexport CF_API_TOKEN=t\nexport DOMAINS=a.example.org\nexec ddns\n";
-    let with_ping = script.replace(
-        "exec ddns",
-        "export UPDATE_CRON=@once\nddns\ncurl https://monitor.example.org/ping",
-    );
+    let plain = "CF_API_TOKEN=t\nDOMAINS=a.example.org\nUPDATE_CRON=@once\nPROXIED=true\n";
+    let exported = "export CF_API_TOKEN=t\nexport DOMAINS=a.example.org\nexport TTL=1\n";
+    let ping = "curl https://monitor.example.org/ping";
 
-    for script in [script, &with_ping] {
-        assert_eq!(read(script, None).expect(script).tools, [[Tool::Favonia]]);
+    for script in [
+        format!("#!/bin/sh\n{exported}exec ddns\n"),
+        format!("#!/bin/sh\n{exported}ddns\n{ping}\n"),
+        format!("#!/bin/sh\n{exported}curl -u $CF_API_TOKEN $URL/$DOMAINS && ddns\n"),
+        format!("#!/bin/bash -a\n{plain}ddns && {ping}\n"),
+        format!("#!/bin/sh\nset -a\n{plain}ddns && {ping} -d \"$DOMAINS\"\n"),
+        format!("#!/bin/sh\n# Compare with curl ifconfig.me\n{plain}"),
+    ] {
+        assert_eq!(read(script.as_str(), None).expect(&script).tools, [[Tool::Favonia]]);
     }
 }
 
