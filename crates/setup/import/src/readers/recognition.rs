@@ -183,7 +183,12 @@ fn recognise(file: &InputFile, start: ImportPlace) -> Result<ImportFileKind, Imp
         return Ok(ImportFileKind::Settings(Tool::Dness));
     }
     if Syntax::of(text) == Syntax::Json {
-        let tool = tool_by_keys(&Syntax::Json.read(text, start)?);
+        let tool = match Syntax::Json.read(text, start) {
+            Ok(document) => tool_by_keys(&document),
+            // A script can start with a test such as `[[ … ]]`, or with a group in braces.
+            Err(_) if curl::is_script(text) => Some(Tool::Curl),
+            Err(error) => return Err(error),
+        };
         return tool.map(ImportFileKind::Settings).ok_or_else(|| unrecognized("this JSON"));
     }
     if !is_compose && dynflare::is_crontab(text) {
@@ -234,16 +239,10 @@ fn recognise_assignments(
     let is_mostly_valid =
         |file: &&env::EnvFile| is_env_file || file.variables.len() > file.invalid_lines.len();
     let valid_variables = variables.as_ref().ok().filter(is_mostly_valid);
-    let tool = valid_variables.and_then(|file| Tool::of_variables(&file.variables));
-    if is_script(text) {
-        let is_for_client = valid_variables.is_some_and(|file| !uses_own_settings(text, file));
-        return match tool {
-            Some(tool) if is_for_client => Ok(ImportFileKind::Variables(tool)),
-            _ if valid_variables.is_some() => Ok(ImportFileKind::SharedVariables),
-            _ => Err(unrecognized("this file")),
-        };
-    }
-    if let Some(tool) = tool {
+    if let Some(file) = valid_variables
+        && let Some(tool) = Tool::of_variables(&file.variables)
+        && !uses_own_settings(text, file)
+    {
         return Ok(ImportFileKind::Variables(tool));
     }
 
@@ -256,7 +255,7 @@ fn recognise_assignments(
     {
         return Ok(ImportFileKind::Settings(tool));
     }
-    if !is_env_file && is_ddclient(text) {
+    if !is_env_file && is_ddclient(text) && !is_script(text) {
         return Ok(ImportFileKind::Settings(Tool::Ddclient));
     }
     if valid_variables.is_some() {
@@ -266,6 +265,7 @@ fn recognise_assignments(
     // If the file looks like one of these formats but is malformed, its syntax error is more
     // helpful.
     match (yaml, variables) {
+        _ if is_script(text) => Err(unrecognized("this file")),
         (Err(error), _) if has_line_start(text, "dnsconf:") || has_line_start(text, "domains:") => {
             Err(error)
         }
@@ -317,12 +317,12 @@ fn names_interpreter(text: &str) -> bool {
 
 /// Whether a script uses the variables that look like a client's, such as `ZONE`, for its own
 /// requests. A script that starts a client and then pings a monitor only passes them on.
-fn uses_own_settings(script: &str, file: &env::EnvFile) -> bool {
-    if !sends_requests(script) || has_line_start(script, "export ") {
+fn uses_own_settings(text: &str, file: &env::EnvFile) -> bool {
+    if !is_script(text) || !sends_requests(text) || has_line_start(text, "export ") {
         return false;
     }
 
-    let used: BTreeSet<&str> = used_variables(script).collect();
+    let used: BTreeSet<&str> = used_variables(text).collect();
     let mut passed_on = file.variables.clone();
     passed_on.retain(|variable| !used.contains(&*variable.key));
     Tool::of_variables(&passed_on).is_none()
@@ -335,7 +335,7 @@ fn sends_requests(script: &str) -> bool {
 fn unreadable_script() -> ImportError {
     ImportError::about_file("it is a script without a known update request").with_hint(
         "enter the hostnames with `dynflare init`; if the script starts a client, import that \
-         client's configuration file, or name the client with --from",
+         client's configuration file, or import the script with --from",
     )
 }
 

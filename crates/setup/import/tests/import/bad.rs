@@ -293,15 +293,34 @@ fn a_script_is_not_mistaken_for_the_settings_of_a_client() {
 fn a_first_line_like_a_shebang_does_not_turn_the_settings_of_a_client_into_a_script() {
     let ddclient = "server=dyn.example.net\nlogin=user\npassword=secret\nhome.example.org\n";
     let inadyn = "provider duckdns.org {\n  username = token\n  hostname = home.duckdns.org\n}\n";
+    let ddns_go = "dnsconf:\n  - dns:\n      name: cloudflare\n      secret: token\n";
 
     for (start, settings, expected) in [
         ("#!!! do not edit !!!", ddclient, Tool::Ddclient),
         ("#!/usr/sbin/ddclient -file", ddclient, Tool::Ddclient),
         ("#!/bin/sh\nprotocol=dyndns2", ddclient, Tool::Ddclient),
         ("#!/usr/bin/env -S inadyn -f", inadyn, Tool::Inadyn),
+        ("#!/bin/sh", inadyn, Tool::Inadyn),
+        ("#!/bin/sh", ddns_go, Tool::DdnsGo),
     ] {
         let imported = read(format!("{start}\n{settings}"), None).expect(start);
         assert_eq!(imported.tools, [[expected]], "{start}");
+    }
+}
+
+#[test]
+fn a_script_whose_first_command_looks_like_json_is_imported() {
+    let request = "curl -s 'https://www.duckdns.org/update?domains=home&token=secret'";
+
+    for script in [
+        format!("#!/bin/bash\n# Duck DNS\n[[ $EUID -eq 0 ]] || exit 1\n{request}\n"),
+        format!("[ \"$IP\" = \"$OLD\" ] && exit 0\n{request}\n"),
+        format!("#!/bin/sh\n{{\n  {request}\n}} >> duck.log\n"),
+    ] {
+        let imported = read(script.as_str(), None).expect(&script);
+
+        assert_eq!(imported.tools, [[Tool::Curl]], "{script}");
+        assert!(imported.configuration(&SecretPlacement::Inline).contains("home.duckdns.org"));
     }
 }
 
