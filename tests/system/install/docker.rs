@@ -139,6 +139,13 @@ impl Host {
         }
     }
 
+    /// Waits until the daemon has created a record and saved that in its state. The provider has
+    /// the record earlier, and a container that is replaced in between does not remember it.
+    fn wait_for_creation(&self, name: &str, address: &str) {
+        self.wait_for_record(name, address);
+        self.wait_for_log(&format!("{name}.example.org A at cloudflare: created {address}"));
+    }
+
     /// Requests a page from another machine. `options` are those of curl.
     fn request(&self, url: &str, options: &[&str]) -> String {
         let cookies = self.docker.folder().join("cookies").display().to_string();
@@ -292,7 +299,7 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
     // With variables, commands refuse before their questions. A wrong token is unhealthy at once.
     docker.succeed("docker compose down --volumes");
     host.up(&with_variables().replace("home.example", "variables.example"));
-    host.wait_for_record("variables", "11.22.33.46");
+    host.wait_for_creation("variables", "11.22.33.46");
     for command in ["remove variables.example.org", "page", "notify add", "login", "init"] {
         let (_, shown) =
             docker.shell(&format!("timeout 20 docker exec --tty dynflare dynflare {command}"));
@@ -306,7 +313,7 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
 
     // A name that has left the variables is deleted without a restart.
     host.up(&with_variables().replace("home.example", "renamed.example"));
-    host.wait_for_record("renamed", "11.22.33.46");
+    host.wait_for_creation("renamed", "11.22.33.46");
     let (is_removed, shown) =
         docker.shell("docker exec dynflare dynflare remove variables.example.org --delete-records");
     assert!(is_removed && shown.contains("deleted") && !shown.contains("restart"), "{shown}");
@@ -545,7 +552,7 @@ async fn a_container_without_its_variables_waits_on_the_page_and_is_unhealthy() 
 async fn with_variables_the_advice_names_a_variable_and_the_page_has_no_forms() {
     let Some(host) = Host::new() else { return };
     host.up(&recommended().replace("    volumes:\n", &format!("{}    volumes:\n", variables())));
-    host.wait_for_record("home", "11.22.33.44");
+    host.wait_for_creation("home", "11.22.33.44");
 
     for (command, advice) in [
         ("notify add ntfy://my-secret-topic", "DYNFLARE_NOTIFY=ntfy://TOPIC"),

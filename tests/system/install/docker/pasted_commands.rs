@@ -129,7 +129,7 @@ async fn the_commands_for_a_container_with_variables_work_on_the_host() {
     let start = |name: &str| {
         let records = format!("{name}.example.org\n      DYNFLARE_LISTEN: 0.0.0.0:9153");
         host.up(&renamed(&with_variables()).replace("home.example.org", &records));
-        host.wait_for_record(name, ADDRESS);
+        host.wait_for_creation(name, ADDRESS);
     };
 
     // The log offers to delete a name that has left the variable.
@@ -142,7 +142,8 @@ async fn the_commands_for_a_container_with_variables_work_on_the_host() {
 
     // The page offers to keep one.
     start("third");
-    let page = host.request(&format!("http://{HOME}:9153/"), &[]);
+    let read_page = || host.request(&format!("http://{HOME}:9153/"), &[]);
+    let page = wait_for_blocking(read_page, |page| page.contains("--keep-records"));
     host.paste(&copy(&page, "--keep-records"), "");
     assert!(host.has_record("second"));
     assert!(!host.exec("status").contains("second.example.org"));
@@ -297,7 +298,7 @@ async fn a_port_test_says_that_a_container_with_its_own_network_cannot_see_the_a
         );
     }
     host.up(&in_own_network(&renamed(&with_variables())));
-    host.wait_for_record("home", "11.22.33.44");
+    host.wait_for_creation("home", "11.22.33.44");
 
     let report = host.exec("doctor -v home.example.org:8080");
     assert!(report.contains("seems to have its own network"), "{report}");
