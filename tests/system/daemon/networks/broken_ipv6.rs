@@ -75,5 +75,8 @@ async fn add_only_looks_for_a_missing_ipv6_address_once() {
     let config = world.config(names.each_ref().map(String::as_str), &v4(PROVIDER));
     world.command(&["add", "cloudflare:example.com:A+AAAA:nas", "--yes"], &config, 0);
     assert_eq!(world.fake.contents("example.com", "nas.example.com", "A"), ["203.0.113.5"]);
-    assert_eq!(requests.load(Ordering::Relaxed), SOURCES.len());
+
+    // A vote can end after two errors, before the third request arrives. Two votes need four.
+    let requests = requests.load(Ordering::Relaxed);
+    assert!(matches!(requests, 2 | 3), "{requests} requests");
 }
