@@ -64,10 +64,15 @@ impl WindowsPc {
         let pc = Self { folder: Folder::new() };
 
         // Wine lets programs read `/etc/resolv.conf`, which Windows lacks. Without that file, it
-        // reports 127.0.0.1 as the name server of each adapter.
+        // reports 127.0.0.1 as the name server of each adapter. `/etc/netns` belongs to the labs of
+        // other tests, which can remove it during the copy.
         let etc = pc.folder.path().join("etc");
-        TestCommand::new("cp").args(["-a", "/etc"]).arg(&etc).run_blocking().exits(0);
-        fs::remove_file(etc.join("resolv.conf")).expect("the file of this machine");
+        fs::create_dir(&etc).expect("a new folder");
+        let entries = fs::read_dir("/etc").expect("a readable folder");
+        let files = entries
+            .map(|entry| entry.expect("a readable entry").path())
+            .filter(|path| !path.ends_with("resolv.conf") && !path.ends_with("netns"));
+        TestCommand::new("cp").arg("-a").args(files).arg(&etc).run_blocking().exits(0);
 
         fs::create_dir(pc.folder.path().join("prefix")).expect("a new folder");
         pc.boot();
