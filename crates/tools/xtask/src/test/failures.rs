@@ -1,6 +1,6 @@
 //! Finds the reasons for a failure in the output of cargo.
 
-/// How many lines are shown of each failed test, and of other output.
+/// How many lines are shown of each end of a test's message, and of the end of other output.
 const MAX_LINES: usize = 20;
 
 /// How many characters are shown of each line.
@@ -19,7 +19,7 @@ pub(super) fn summary(output: &str) -> String {
             // What a test has printed before its panic is less important.
             let start = printed.iter().position(|line| line.contains(" panicked at ")).unwrap_or(0);
             shown.push(*line);
-            shown.extend(printed[start..].iter().filter(|line| !line.is_empty()).take(MAX_LINES));
+            shown.extend(both_ends(&printed[start..]));
             names.push(format!("failed test: {name}"));
         } else if line.contains("process didn't exit successfully") && line.contains("(signal: ") {
             // A test program that has crashed lists no failures. If the watchdog has ended it, the
@@ -37,6 +37,16 @@ pub(super) fn summary(output: &str) -> String {
     }
     let shown = shown.iter().map(|line| line.chars().take(MAX_WIDTH).collect());
     shown.chain(names).collect::<Vec<String>>().join("\n")
+}
+
+/// The first and the last lines that are not empty. A message starts with the failed assertion. If
+/// it quotes a program, that program's error is at its end.
+fn both_ends<'t>(message: &[&'t str]) -> Vec<&'t str> {
+    let mut lines: Vec<&str> = message.iter().copied().filter(|line| !line.is_empty()).collect();
+    if lines.len() > 2 * MAX_LINES {
+        lines.splice(MAX_LINES..lines.len() - MAX_LINES, ["[…]"]);
+    }
+    lines
 }
 
 /// The name of the failed test whose output starts after this line.
@@ -72,6 +82,16 @@ mod tests {
                         process didn't exit successfully: `c` (signal: 6, SIGABRT)\n\
                         failed test: a::one\nfailed test: a::two";
         assert_eq!(summary(output), expected);
+    }
+
+    #[test]
+    fn shows_both_ends_of_a_long_message() {
+        let start = "---- a stdout ----\nthread 'a' panicked at a.rs:1:1:\n";
+        let end = "error: cannot start\n  cause: no space\n";
+        let asked = |count| "question\n".repeat(count);
+
+        let expected = format!("{start}{}[…]\n{}{end}failed test: a", asked(19), asked(18));
+        assert_eq!(summary(&format!("{start}{}{end}", asked(100))), expected);
     }
 
     #[test]
