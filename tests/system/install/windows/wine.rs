@@ -36,7 +36,13 @@ os.execvp(sys.argv[1], sys.argv[1:])
 
 /// Builds the binary for Windows. `None` if the test is skipped.
 pub(super) fn build() -> Option<PathBuf> {
-    let programs = ["/usr/lib/wine/wine64", "python3", "wine", "x86_64-w64-mingw32-gcc"];
+    let programs = [
+        "/usr/lib/wine/wine64",
+        "/usr/lib/wine/wine64-preloader",
+        "python3",
+        "wine",
+        "x86_64-w64-mingw32-gcc",
+    ];
     if !installed(&programs) {
         return None;
     }

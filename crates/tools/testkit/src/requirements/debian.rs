@@ -144,6 +144,9 @@ pub const FILES: &[(&str, &str)] = &[
     ("/usr/share/doc/libnss-systemd/copyright", "libnss-systemd"),
     // The 64-bit part of Wine.
     ("/usr/lib/wine/wine64", "wine64"),
+    // Reserves the addresses that Wine needs. Without it, Linux sometimes puts the heap there, and
+    // the Windows program ends before it has started.
+    ("/usr/lib/wine/wine64-preloader", "wine64-preloader"),
     // For Docker.
     ("/usr/share/doc/libdevmapper1.02.1/copyright", "libdevmapper1.02.1"),
     // The names of protocols, for ddclient and nft.
