@@ -119,10 +119,7 @@ fn no_modules_of_a_crate_depend_on_each_other() {
     for folder in folders.chain(["src".to_owned()]) {
         let files = files(&folder, "rs");
         let files = files.iter().map(|(path, text)| (&path[folder.len() + 1..], text.as_str()));
-        // The deprecated names of core are aliases in the modules that they belong to.
-        let files: Vec<_> = files
-            .filter(|(path, _)| folder != "crates/core/src" || *path != "renamed.rs")
-            .collect();
+        let files: Vec<_> = files.collect();
         let mut found = dependencies(&files);
         count += found.len();
         keep_cycles(&mut found);

@@ -1,7 +1,6 @@
 //! Checks the conventions of the project: module dependencies, file structure, documentation and
 //! packaging.
 
-mod core_interface;
 mod examples;
 mod guides;
 mod imports;

@@ -33,7 +33,7 @@ fn visible_types(text: &str) -> impl Iterator<Item = &str> {
 fn every_visible_type_has_a_unique_name() {
     let files: Vec<_> = ["src", "crates"].iter().flat_map(|folder| files(folder, "rs")).collect();
     let mut places: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-    for (path, text) in files.iter().filter(|(path, _)| !path.ends_with("/renamed.rs")) {
+    for (path, text) in &files {
         for name in visible_types(text).filter(|name| !SHARED_NAMES.contains(name)) {
             places.entry(name).or_default().insert(path);
         }

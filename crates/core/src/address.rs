@@ -10,9 +10,6 @@ mod special;
 pub(crate) use special::is_proxy_address;
 pub use special::{SpecialPurposeBlock, check_publishable, proxy_blocks};
 
-#[doc(hidden)]
-pub use crate::renamed::address::*;
-
 /// One of the two address families. Each is detected, decided and reported separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Family {

@@ -13,9 +13,6 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-#[doc(hidden)]
-pub use crate::renamed::breaker::*;
-
 /// How many successive failures open a breaker.
 pub const PATIENCE: u32 = 3;
 

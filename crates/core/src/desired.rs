@@ -27,9 +27,6 @@ pub use hosts::{HostIdSet, HostIdSetError};
 pub use owner::{OwnerMark, OwnerNameError, Ownership};
 pub use template::{ContentTemplate, ContentTemplateError, FillOutcome};
 
-#[doc(hidden)]
-pub use crate::renamed::desired::*;
-
 #[cfg(test)]
 mod tests;
 

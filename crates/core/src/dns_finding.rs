@@ -6,8 +6,6 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::net::IpAddr;
 
-pub use crate::renamed::dns_finding::*;
-
 /// The answers of the public name servers for one record. An answer without values means that the
 /// record is missing.
 pub type DnsAnswers = Result<Vec<RrSet>, DnsObstacle>;

@@ -7,9 +7,6 @@ use alloc::string::String;
 use core::fmt;
 use core::time::Duration;
 
-#[doc(hidden)]
-pub use crate::renamed::fault::*;
-
 /// The kind of failure, as far as the reaction depends on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum FaultClass {

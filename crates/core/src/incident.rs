@@ -11,9 +11,6 @@ use crate::serialization::{is_default, null_as_default, rows};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 
-#[doc(hidden)]
-pub use crate::renamed::incident::*;
-
 /// After how long an incident is forgotten if the record is no longer checked, in seconds. It may
 /// have been removed from the configuration.
 pub const FORGOTTEN_AFTER: u64 = 30 * 24 * 60 * 60;

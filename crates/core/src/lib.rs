@@ -37,29 +37,24 @@
 //! dependencies. The caller passes the time and a random seed, so every decision can be reproduced.
 //! The feature `serde` makes [`saved_state`] serializable.
 //!
-//! Programs that use this crate keep compiling with later versions: names stay valid, and enums and
-//! structs get no new variants or public fields. Items that this documentation does not show are
-//! internal.
+//! # What is stable
 //!
-//! # Upgrading from 0.1
+//! These items, which `examples/minimal` uses, keep working in later versions. Everything else may
+//! change in any version, and the changelog then says what to do.
 //!
-//! A program that was written before the modules `machine` and `memory` were deprecated may need a
-//! change, because these types have more variants or fields. Add the variants to each `match`
-//! without `_`. Set the fields where you create a struct, and add `..` to its patterns.
+//! | module | stable items |
+//! |---|---|
+//! | [`address`] | `Family` with `of`, and `check_publishable` |
+//! | [`name`] | `DomainName` with `parse`, `parse_in` and `as_str` |
+//! | [`record`] | `Record`, `RecordAttributes`, `RecordType` and `RrSetKey` |
+//! | [`quorum`] | `Ballot`, `Opinion`, `QuorumRules::default`, `count_votes`, and `agreed` of its result |
+//! | [`desired`] | `DesiredRrSet::for_address`, and the field `key` |
+//! | [`plan`] | `KnownValues::default`, `PlanRefusal`, `RecordChange`, `plan_record_changes`, and `steps` of its result |
 //!
-//! | old name | name | additional variants or fields |
-//! |---|---|---|
-//! | `desired::Desired` | `desired::DesiredRrSet` | `takeover` |
-//! | `desired::WishError` | `desired::RecordTemplateError` | `OnlyOne` |
-//! | `machine::Cause` | `scheduler::RoundCause` | `WriterChanged` |
-//! | `machine::Ending` | `scheduler::AttemptOutcome` | `LeftToWriter` |
-//! | `machine::Notice` | `scheduler::RoundTrigger` | `WriterChanged` |
-//! | `memory::Entry` | `saved_state::SavedRrSetState` | `created`, `repeats`, `unreported` |
-//! | `plan::Note` | `plan::PlanNote` | `Delegated`, `NotCreated`, `Overwritten` |
-//! | `plan::Reason` | `plan::PushReason` | `Repeat` |
-//! | `plan::RecordsPlan` | the same | `current` |
-//! | `plan::Refusal` | `plan::PlanRefusal` | `NotManaged` |
-//! | `plan::RrSetPlan` | the same | `created`, `current`, `takes_over` |
+//! Their enums can gain variants, so end each `match` with `_`. `RecordAttributes` can gain fields,
+//! so create it with `..Default::default()`.
+//!
+//! A [`saved_state::SavedState`] that any version has serialized stays readable.
 #![no_std]
 
 extern crate alloc;
@@ -100,7 +95,6 @@ pub mod record;
 #[doc(hidden)]
 pub mod record_notation;
 pub mod record_policy;
-mod renamed;
 pub mod safety;
 pub mod saved_state;
 pub mod scheduler;
@@ -113,7 +107,3 @@ pub mod uplink;
 pub mod waits;
 #[doc(hidden)]
 pub mod wording;
-
-#[doc(hidden)]
-#[expect(deprecated, reason = "the modules are exported under their old names")]
-pub use renamed::{condition, guard, machine, memory, schedule, stop};

@@ -9,9 +9,6 @@ use alloc::format;
 use alloc::string::String;
 use core::fmt;
 
-#[doc(hidden)]
-pub use crate::renamed::name::*;
-
 /// An absolute domain name without the trailing dot, lower-case, in A-label form.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DomainName(String);

@@ -9,9 +9,6 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 
-#[doc(hidden)]
-pub use crate::renamed::notice::*;
-
 /// How long a hint is remembered that no longer applies, in seconds. If it applies again after
 /// that, it is shown again.
 pub const FORGOTTEN_AFTER: u64 = 8 * DAY;

@@ -34,9 +34,6 @@ pub use records::{RecordsPlan, plan_record_changes};
 pub use rrset::{DEFAULT_TTL, RrSetPlan, plan_replacement};
 pub use steps::Steps;
 
-#[doc(hidden)]
-pub use crate::renamed::plan::*;
-
 #[cfg(test)]
 pub(crate) mod tests;
 

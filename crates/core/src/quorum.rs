@@ -35,9 +35,6 @@ pub use vote::{QuorumAction, QuorumEvent, QuorumVote};
 #[doc(hidden)]
 pub use wide_vote::WideVote;
 
-#[doc(hidden)]
-pub use crate::renamed::quorum::*;
-
 /// The answer of an operator for one family.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Opinion {

@@ -12,9 +12,6 @@ pub use content::{are_contents_exclusive, comparison_form, presentation_form};
 #[doc(hidden)]
 pub use content::{contains_content, without};
 
-#[doc(hidden)]
-pub use crate::renamed::record::*;
-
 #[cfg(test)]
 mod tests;
 

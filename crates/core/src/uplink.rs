@@ -16,9 +16,6 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::IpAddr;
 
-#[doc(hidden)]
-pub use crate::renamed::uplink::*;
-
 /// The uplinks of a record, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum UplinkSelection {
