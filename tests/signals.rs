@@ -2,7 +2,7 @@
 //! process.
 #![cfg(unix)]
 
-use dynflare::daemon::trigger::{
+use dynflare_daemon::trigger::{
     ReloadCause, RouterEventMode, Trigger, TriggerKind, TriggerWatchers, WatchTargets,
 };
 use dynflare_net::{Network, NetworkSettings};

@@ -258,7 +258,7 @@ struct Global {
     #[arg(long, value_name = "FILE")]
     ca_file: Vec<String>,
     /// Show changes without applying them
-    #[arg(long, alias = "dry")]
+    #[arg(long)]
     dry_run: bool,
     /// List the DNS records, like the records command
     #[arg(short, long)]

@@ -1,7 +1,6 @@
 //! The name server of `dynflare demo`, tested with the RFC 2136 adapter.
 
 use crate::support::rrsets::{key, name, set};
-use dynflare::demo::nameserver::DemoNameServer;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RecordType, RrSetKey};
@@ -10,6 +9,7 @@ use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::rfc2136::Rfc2136;
 use dynflare_provider::rfc2136::settings::{Rfc2136Settings, Rfc2136Transport, TsigKey};
 use dynflare_provider::{ProviderZone, RrSetAdapter};
+use dynflare_server_commands::demo_servers::nameserver::DemoNameServer;
 use dynflare_testkit::nameserver::KEYS;
 use dynflare_testkit::port;
 

@@ -1,12 +1,12 @@
 //! Sends example events to a notification target.
 
-use dynflare::notify::{DeliveryOutcome, Notifier};
-use dynflare::report::history_event::{self, HistoryEvent};
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
+use dynflare_notify::{DeliveryOutcome, Notifier};
+use dynflare_report::history_event::{self, HistoryEvent};
 use dynflare_targets::kinds;
 use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
 use std::collections::BTreeMap;
@@ -84,7 +84,7 @@ pub(crate) async fn deliver(
 }
 
 pub(crate) async fn ended(
-    outcomes: &mut tokio::sync::mpsc::Receiver<dynflare::notify::TargetDeliveryReport>,
+    outcomes: &mut tokio::sync::mpsc::Receiver<dynflare_notify::TargetDeliveryReport>,
 ) -> Result<(), Fault> {
     match outcomes.recv().await.expect("the target's task is running").outcome {
         DeliveryOutcome::Delivered(_) => Ok(()),
@@ -95,6 +95,6 @@ pub(crate) async fn ended(
 
 /// Sends a test message to a target and returns the result.
 pub(crate) async fn tested(settings: NotificationSettings, network: &Network) -> Result<(), Fault> {
-    let mut results = dynflare::notify::test(&target(settings), network, THEN).await;
+    let mut results = dynflare_notify::test(&target(settings), network, THEN).await;
     results.pop().expect("one target").1
 }

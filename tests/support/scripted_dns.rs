@@ -1,8 +1,8 @@
 //! Name servers on loopback whose answers a test scripts.
 
-use dynflare::confirm::{ConfirmationRequest, ConfirmationSettings, Confirmer, Resolvers};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_engine::confirm::{ConfirmationRequest, ConfirmationSettings, Confirmer, Resolvers};
 use dynflare_net::{Network, NetworkSettings};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex};

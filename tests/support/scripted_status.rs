@@ -1,10 +1,10 @@
 //! A control socket that answers with a prepared status, in place of a daemon.
 
 use crate::support::program::dynflare;
-use dynflare::daemon::trigger::Trigger;
-use dynflare::report::status::{DaemonStatus, NextRound, RecordState, RecordStatus, RoundStatus};
-use dynflare::status_server::control::ControlSocket;
+use dynflare_daemon::status_server::control::ControlSocket;
+use dynflare_daemon::trigger::Trigger;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_report::status::{DaemonStatus, NextRound, RecordState, RecordStatus, RoundStatus};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use std::path::Path;

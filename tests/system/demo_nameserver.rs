@@ -1,8 +1,8 @@
 //! The name server of `dynflare demo`, tested with `dig` and `nsupdate`.
 
 use crate::support::rrsets::{key, name, set};
-use dynflare::demo::nameserver::DemoNameServer;
 use dynflare_core::record::RecordType;
+use dynflare_server_commands::demo_servers::nameserver::DemoNameServer;
 use dynflare_testkit::nameserver::{self, KEYS, dig, nsupdate, read};
 
 /// Starts a server with a few records. Returns `None` if the clients are not installed.

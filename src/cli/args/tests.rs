@@ -166,7 +166,6 @@ fn the_commands_of_the_default_build_are_there() {
 #[test]
 fn accepts_the_spellings_of_the_original_program() {
     assert_eq!(invoke("-dry").steps, StepMode::Show);
-    assert_eq!(invoke("--dry").steps, StepMode::Show);
     assert_eq!(invoke("--dry-run").steps, StepMode::Show);
     for line in [
         "-cloudflare-email someone@example.org -cloudflare-api-key 0123",

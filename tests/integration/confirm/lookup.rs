@@ -2,8 +2,8 @@
 
 use super::simulated::a;
 use crate::support::scripted_dns::{NEW, OLD, Place, answer, asked, question, wire_name};
-use dynflare::confirm::{DnsQuestion, NameServers};
 use dynflare_core::dns_finding::DnsObstacle;
+use dynflare_engine::confirm::{DnsQuestion, NameServers};
 use std::time::Duration;
 use tokio::time::Instant;
 

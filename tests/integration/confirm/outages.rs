@@ -4,10 +4,12 @@ use super::simulated::{a, delegation, right};
 use crate::support::scripted_dns::{
     HOME, NEW, OLD, Place, ZONE, answer, asked, name, question, server_failure,
 };
-use dynflare::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, NameServers, Resolvers};
-use dynflare::report::status::ConfirmationState;
 use dynflare_core::dns_finding::DnsObstacle;
+use dynflare_engine::confirm::{
+    ConfirmationSettings, Confirmer, DnsQuestion, NameServers, Resolvers,
+};
 use dynflare_net::{Network, NetworkSettings};
+use dynflare_report::status::ConfirmationState;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -5,10 +5,10 @@ use crate::support::scripted_dns::{
     HOME, NEW, OLD, Place, ZONE, answer, asked, confirming, name, question, question_end, serve,
     server_failure, wire_name,
 };
-use dynflare::confirm::{ConfirmationRequest, ConfirmationSettings, Confirmer, Resolvers};
-use dynflare::report::status::{Confirmation, ConfirmationState, confirmation_text};
 use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_engine::confirm::{ConfirmationRequest, ConfirmationSettings, Confirmer, Resolvers};
 use dynflare_net::{Network, NetworkSettings};
+use dynflare_report::status::{Confirmation, ConfirmationState, confirmation_text};
 use dynflare_testkit::harness::wait_for;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;

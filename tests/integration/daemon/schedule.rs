@@ -9,9 +9,9 @@ mod event_loop;
 mod round_results;
 mod script;
 
-use dynflare::daemon::{ConfigLoader, DaemonActions, DefaultDaemonActions};
-use dynflare::report::status::ConfirmationState;
-use dynflare::report::status::text::state_text;
+use dynflare_daemon::{ConfigLoader, DaemonActions, DefaultDaemonActions};
+use dynflare_report::status::ConfirmationState;
+use dynflare_report::status::text::state_text;
 use script::Scenario;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Mutex, mpsc};

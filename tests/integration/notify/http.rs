@@ -3,11 +3,11 @@
 use crate::support::notifications::{
     WithValue, changed, deliver, failing, network, of, secret, target, tested, text,
 };
-use dynflare::notify::{DeliveryOutcome, Notifier};
-use dynflare::report::history_event::HistoryEventDetails;
 use dynflare_core::fault::FaultClass;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::NetError;
+use dynflare_notify::{DeliveryOutcome, Notifier};
+use dynflare_report::history_event::HistoryEventDetails;
 use dynflare_targets::settings::{ChannelFieldValue as Field, NotificationSettings};
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
 use dynflare_testkit::port;
@@ -61,7 +61,7 @@ async fn recorder() -> (TestHttpServer, mpsc::UnboundedReceiver<Seen>) {
 /// The request that a target with these settings receives for an event.
 async fn seen(
     settings: impl FnOnce(&str) -> NotificationSettings,
-    event: dynflare::report::history_event::HistoryEvent,
+    event: dynflare_report::history_event::HistoryEvent,
 ) -> Seen {
     let (server, mut requests) = recorder().await;
     deliver(settings(server.base()), &network(), &event)

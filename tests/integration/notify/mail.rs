@@ -3,9 +3,9 @@
 use crate::support::notifications::{
     WithValue, changed, deliver, failing, network, of, target, tested, text,
 };
-use dynflare::notify::{Notifier, PATIENCE};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_messages::clean::Cleaner;
+use dynflare_notify::{Notifier, PATIENCE};
 use dynflare_targets::settings::ChannelFieldValue;
 use dynflare_testkit::http_server::{TestHttpServer, loopback};
 use std::sync::Arc;

@@ -1,9 +1,9 @@
 //! MQTT notifications with a scripted broker that is slow or fails.
 
 use crate::support::notifications::{WithValue, network, of, target, tested, text};
-use dynflare::notify::{Notifier, RecordHealth};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_notify::{Notifier, RecordHealth};
 use dynflare_testkit::http_server::{TestHttpServer, loopback};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

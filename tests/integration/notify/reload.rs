@@ -3,9 +3,9 @@
 use crate::support::notifications::{
     WithValue, changed, ended, failing, network, of, secret, target,
 };
-use dynflare::notify::{DeliveryCounts, Notifier};
 use dynflare_core::fault::FaultClass;
 use dynflare_messages::clean::Cleaner;
+use dynflare_notify::{DeliveryCounts, Notifier};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::mpsc;

@@ -1,10 +1,10 @@
 //! Rounds in which an address family is missing or its detection fails.
 
 use crate::round::fixture::{Account, Play, Says, key, outcomes};
-use dynflare::round::RoundMode;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::round::RoundMode;
 
 fn both() -> [RrSetKey; 2] {
     [key("home.example.org", RecordType::A), key("home.example.org", RecordType::Aaaa)]

@@ -2,15 +2,15 @@
 
 use super::fixture::FinishedRound;
 use crate::round::fixture::{Account, Play, Says, VOICES, key, outcomes};
-use dynflare::report::cause::address_warning;
-use dynflare::report::cause::explain;
-use dynflare::round::{ReviewSetup, RoundMode};
 use dynflare_core::address::Family;
 use dynflare_core::detour::RouteHistory;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::round::{ReviewSetup, RoundMode};
 use dynflare_messages::clean::Cleaner;
+use dynflare_report::cause::address_warning;
+use dynflare_report::cause::explain;
 use dynflare_source::interface::local_network::LocalNetwork;
 use std::future::ready;
 use std::sync::Arc;

@@ -1,11 +1,11 @@
 //! Rounds with adapters that panic, return no result, apply only some changes, or respond late.
 
 use crate::round::fixture::{Account, Play, Write, key, outcomes};
-use dynflare::report::event::{ApplyProgress, RecordOutcome};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::plan::KnownValues;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
+use dynflare_report::event::{ApplyProgress, RecordOutcome};
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};

@@ -1,13 +1,6 @@
 //! Scripted adapters and sources, and rounds that use them.
 
 use async_trait::async_trait;
-use dynflare::confirm::Confirmer;
-use dynflare::daemon::{LateResultSender, run_with_late_results};
-use dynflare::report::event::RecordOutcome;
-use dynflare::round::{
-    AddressInput, DetectionSetup, DnsAccess, Interrupt, ManagedRecord, ReviewSetup, Round,
-    RoundMode, UnsavedFailures, Uplink, VoteScope,
-};
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::desired::{DesiredRrSet, OwnerMark, RecordTemplate};
 use dynflare_core::fault::{Fault, FaultClass};
@@ -21,8 +14,14 @@ use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
+use dynflare_daemon::{LateResultSender, run_with_late_results};
+use dynflare_engine::confirm::Confirmer;
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
+use dynflare_engine::round::{
+    AddressInput, DetectionSetup, DnsAccess, Interrupt, ManagedRecord, ReviewSetup, Round,
+    RoundMode, UnsavedFailures, Uplink, VoteScope,
+};
 use dynflare_engine::state::{StateHandle, StateStore};
 use dynflare_net::{Network, NetworkSettings, SocketBinding};
 use dynflare_provider::cloudflare;
@@ -30,6 +29,7 @@ use dynflare_provider::registry::ProviderInfo;
 use dynflare_provider::{
     Adapter, ProviderZone, PushAdapter, RecordAdapter, RecordFilter, RrSetAdapter,
 };
+use dynflare_report::event::RecordOutcome;
 use dynflare_source::{AddressFilters, Engine, Source, SourceError, SourceQuestion};
 use std::collections::BTreeMap;
 use std::future::pending;

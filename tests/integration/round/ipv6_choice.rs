@@ -1,10 +1,10 @@
 //! The machine has several permanent IPv6 addresses or networks, and services only see one of them.
 
 use crate::round::fixture::{Account, Play, Says, key};
-use dynflare::round::ReviewSetup;
 use dynflare_core::plan::PlanEffect;
 use dynflare_core::record::{Record, RecordAttributes, RecordType};
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::round::ReviewSetup;
 use dynflare_net::interfaces::NetworkSnapshot;
 use dynflare_source::interface::local_network::LocalNetwork;
 use std::future::ready;

@@ -3,10 +3,10 @@
 use crate::confirm::simulated::{a, delegation};
 use crate::round::fixture::{Account, Play, key, name, outcomes};
 use crate::support::scripted_dns::{Place, answer};
-use dynflare::report::event::RecordOutcome;
-use dynflare::round::RoundMode;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal};
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
+use dynflare_engine::round::RoundMode;
+use dynflare_report::event::RecordOutcome;
 
 fn both() -> [RrSetKey; 2] {
     [RecordType::A, RecordType::Aaaa].map(|rtype| key("home.example.org", rtype))

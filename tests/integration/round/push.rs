@@ -5,10 +5,6 @@ use crate::confirm::simulated::a;
 use crate::round::fixture::{Account, Play, Says, key, outcomes};
 use crate::support::scripted_dns::{NEW, OLD, Place, answer, asked};
 use async_trait::async_trait;
-use dynflare::confirm::Confirmer;
-use dynflare::report::cause;
-use dynflare::report::event::KnowledgeOrigin;
-use dynflare::round::{AddressInput, RoundMode};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{PlanEffect, PlanNote};
@@ -16,11 +12,15 @@ use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::suspension::SuspensionPeriod;
+use dynflare_engine::confirm::Confirmer;
+use dynflare_engine::round::{AddressInput, RoundMode};
 use dynflare_messages::clean::Cleaner;
 use dynflare_provider::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, ReplyScope,
     ShortDigest,
 };
+use dynflare_report::cause;
+use dynflare_report::event::KnowledgeOrigin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;

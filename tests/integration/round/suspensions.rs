@@ -4,7 +4,6 @@ use super::fixture::{Account, FinishedRound, Play, Says, key, outcomes};
 use super::push::name_servers;
 use crate::support::scripted_dns::NEW;
 use async_trait::async_trait;
-use dynflare::report::cause;
 use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record::{RecordType, RrSetKey};
@@ -18,6 +17,7 @@ use dynflare_provider::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError,
     RefusalKind, ReplyScope, ShortDigest,
 };
+use dynflare_report::cause;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 

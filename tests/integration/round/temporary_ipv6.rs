@@ -1,10 +1,10 @@
 //! Services see a temporary IPv6 address of the machine.
 
 use crate::round::fixture::{Account, Play, Says, key};
-use dynflare::report::cause::address_warning;
-use dynflare::round::ReviewSetup;
 use dynflare_core::record::RecordType;
+use dynflare_engine::round::ReviewSetup;
 use dynflare_net::interfaces::NetworkSnapshot;
+use dynflare_report::cause::address_warning;
 use dynflare_source::interface::local_network::LocalNetwork;
 use std::future::ready;
 use std::sync::Arc;

@@ -3,10 +3,10 @@
 
 use super::fixture::FinishedRound;
 use crate::round::fixture::{Account, Play, Says, VOICES, key, outcomes};
-use dynflare::round::Interrupt;
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::round::Interrupt;
 use std::time::Duration;
 use tokio::time::sleep;
 

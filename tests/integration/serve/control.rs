@@ -1,11 +1,11 @@
 //! The control socket: its answers, its permissions, and leftover sockets.
 
 use crate::support::status_pages::snapshot;
-use dynflare::daemon::trigger::Trigger;
-use dynflare::report::status::DaemonStatus;
-use dynflare::status_server::control::{
+use dynflare_daemon::status_server::control::{
     ControlRequest, ControlRequestError, ControlSocket, ControlSocketError, NAME, ask,
 };
+use dynflare_daemon::trigger::Trigger;
+use dynflare_report::status::DaemonStatus;
 use dynflare_testkit::folder::Folder;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;

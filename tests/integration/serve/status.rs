@@ -2,8 +2,8 @@
 
 use crate::support::echo_server::{body, exchange, get};
 use crate::support::status_pages::{Stage, now, page_data, snapshot};
-use dynflare::report::status::{Confirmation, ConfirmationState, DaemonStatus};
-use dynflare::status_server::{metrics, status_pages};
+use dynflare_daemon::status_server::{metrics, status_pages};
+use dynflare_report::status::{Confirmation, ConfirmationState, DaemonStatus};
 use dynflare_testkit::requirements::ipv6_loopback;
 use std::sync::Arc;
 use std::time::Duration;

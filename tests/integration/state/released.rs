@@ -8,8 +8,8 @@
 
 use crate::support::program::dynflare;
 use crate::support::state::{move_times, pass_time};
-use dynflare::history;
-use dynflare::state_file::StateFile;
+use dynflare_engine::state_file::StateFile;
+use dynflare_report::history;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use serde_json::Value;

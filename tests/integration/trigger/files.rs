@@ -1,6 +1,6 @@
 //! The trigger for configuration files: all the ways in which a file can change.
 
-use dynflare::daemon::trigger::{
+use dynflare_daemon::trigger::{
     ReloadCause, RouterEventMode, Trigger, TriggerKind, TriggerWatchers, WatchTargets,
 };
 use dynflare_net::{Network, NetworkSettings};

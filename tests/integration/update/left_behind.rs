@@ -270,7 +270,7 @@ async fn an_upgrade_keeps_the_whole_state_and_announces_nothing() {
     std::fs::create_dir(state(&lab)).expect("a new folder");
     std::fs::write(state(&lab).join("memory.json"), SAVED).expect("a new file");
 
-    let loaded = dynflare::state_file::StateFile::open(&state(&lab));
+    let loaded = dynflare_engine::state_file::StateFile::open(&state(&lab));
     let mut read = json!(loaded.saved_state);
     read["version"] = json!(1);
     assert_eq!(read, serde_json::from_str::<Value>(SAVED).expect("JSON"));

@@ -397,7 +397,7 @@ async fn an_upgrade_with_the_setting_keeps_the_whole_state_and_writes_nothing() 
     std::fs::create_dir(home.state()).expect("a new folder");
     std::fs::write(home.state().join("memory.json"), SAVED).expect("a new file");
 
-    let mut read = json!(dynflare::state_file::StateFile::open(&home.state()).saved_state);
+    let mut read = json!(dynflare_engine::state_file::StateFile::open(&home.state()).saved_state);
     read["version"] = json!(1);
     let saved: Value = serde_json::from_str(SAVED).expect("JSON");
     assert_eq!(read, saved);

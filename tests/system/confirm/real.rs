@@ -2,7 +2,7 @@
 //! secondaries, which receive a change late.
 
 use crate::support::scripted_dns::{NEW, OLD, Place, question};
-use dynflare::report::status::{ConfirmationState, confirmation_text};
+use dynflare_report::status::{ConfirmationState, confirmation_text};
 use dynflare_testkit::nameserver::{NameServerKind, TestNameServer, ZONE, read};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;

@@ -2,8 +2,8 @@
 
 use crate::cli::terminal::{at_terminal, plain};
 use crate::support::scripted_status::{Played, now};
-use dynflare::report::status::{RecordState, RecordStatus};
 use dynflare_messages::record::RecordIdentity;
+use dynflare_report::status::{RecordState, RecordStatus};
 use std::sync::Arc;
 
 #[dynflare_testkit::test]

@@ -11,24 +11,24 @@ mod provider;
 mod referee;
 
 use dynflare::config::{self, ConfigArguments, Environment, SecretsToRead, Settings};
-use dynflare::confirm::{ConfirmationSettings, Resolvers};
-use dynflare::daemon::service::ServiceManager;
-use dynflare::daemon::trigger::Sentinel;
-use dynflare::daemon::{
+use dynflare_core::scheduler::{DetectionPath, RoundCause};
+use dynflare_daemon::service::ServiceManager;
+use dynflare_daemon::trigger::Sentinel;
+use dynflare_daemon::{
     self, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
     LateResultSender, RoundEvent,
 };
-use dynflare::report::event::LogEvent;
-use dynflare::report::history_event::HistoryEvent;
-use dynflare::report::status::DaemonStatus;
-use dynflare::report::status::last_run::LastRunRecords;
-use dynflare::round::{Round, RoundMode, RoundOutcome};
-use dynflare::state_file::{self, LoadedState, StateFile};
-use dynflare_core::scheduler::{DetectionPath, RoundCause};
+use dynflare_engine::confirm::{ConfirmationSettings, Resolvers};
+use dynflare_engine::round::{Round, RoundMode, RoundOutcome};
 use dynflare_engine::state::StateHandle;
+use dynflare_engine::state_file::{self, LoadedState, StateFile};
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::BoxFuture;
 use dynflare_provider::RequestBudgets;
+use dynflare_report::event::LogEvent;
+use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::status::DaemonStatus;
+use dynflare_report::status::last_run::LastRunRecords;
 use dynflare_round_setup::RoundSetup;
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;

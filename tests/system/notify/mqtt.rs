@@ -5,11 +5,11 @@ use crate::support::lab::Lab;
 use crate::support::notifications::{
     WithValue, changed, deliver, event, failing, network, of, secret, target, tested, text,
 };
-use dynflare::notify::{Notifier, RecordHealth};
-use dynflare::report::history_event::HistoryEventDetails;
 use dynflare_core::fault::FaultClass;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_notify::{Notifier, RecordHealth};
+use dynflare_report::history_event::HistoryEventDetails;
 use dynflare_targets::settings::NotificationSettings;
 use dynflare_testkit::broker::{Broker, BrokerAccess, BrokerMessage, LOGIN, MqttSubscriber};
 use dynflare_testkit::cloudflare::FakeZone;

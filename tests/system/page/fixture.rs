@@ -1,15 +1,15 @@
 //! Example data for the status page, and a server that shows it.
 
-use dynflare::page::RecentEvents;
-use dynflare::report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
-use dynflare::report::status::{
+use dynflare_daemon::page::RecentEvents;
+use dynflare_daemon::status_server::status_pages::{self, StatusPageData};
+use dynflare_messages::record::RecordIdentity;
+use dynflare_net::http_server::listen::HttpServer;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
+use dynflare_report::status::{
     AddressStatus, AddressVerdict, Confirmation, ConfirmationState, DaemonCounters, DaemonStatus,
     DetectionSummary, FailureImpact, NextRound, RecordState, RecordStatus, RoundStatus,
     TriggerStatus,
 };
-use dynflare::status_server::status_pages::{self, StatusPageData};
-use dynflare_messages::record::RecordIdentity;
-use dynflare_net::http_server::listen::HttpServer;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};

@@ -2,7 +2,7 @@
 
 use crate::page::fixture::{Stage, now, ordinary, past, troubled};
 use crate::page::visitor::{activate, wait_for_text};
-use dynflare::report::status::DaemonStatus;
+use dynflare_report::status::DaemonStatus;
 use dynflare_testkit::browser::Browser;
 use serde_json::{Value, json};
 use std::sync::Arc;

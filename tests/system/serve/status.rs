@@ -2,8 +2,8 @@
 
 use crate::support::echo_server::get;
 use crate::support::status_pages::{Stage, snapshot};
-use dynflare::report::status::DaemonStatus;
-use dynflare::status_server::metrics;
+use dynflare_daemon::status_server::metrics;
+use dynflare_report::status::DaemonStatus;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::proxy::ReverseProxy;
 use dynflare_testkit::requirements::installed;

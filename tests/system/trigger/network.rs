@@ -4,7 +4,7 @@
 mod interfaces;
 mod router;
 
-use dynflare::daemon::trigger::{
+use dynflare_daemon::trigger::{
     RouterEventMode, Trigger, TriggerKind, TriggerWatchers, WatchTargets,
 };
 use dynflare_net::{Network, NetworkSettings};

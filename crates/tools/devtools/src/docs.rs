@@ -8,8 +8,9 @@ mod providers;
 mod schema;
 mod sources;
 
-use dynflare::{cli, status_server};
+use dynflare::cli;
 use dynflare_core::fault::FaultClass;
+use dynflare_daemon::status_server;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;

@@ -5,25 +5,25 @@
 use crate::daemon::schedule::round_results::{ended, finished, words};
 use crate::daemon::schedule::script::{Scenario, ScenarioSettings, Step, letter};
 use dynflare::config::{self, Environment, SecretsToRead, Settings};
-use dynflare::confirm;
-use dynflare::daemon::service::ServiceManager;
-use dynflare::daemon::trigger::{ReloadCause as Reason, Sentinel, Trigger};
-use dynflare::daemon::{
-    self, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
-    LateResultSender, RoundEvent,
-};
-use dynflare::report::event::{LogEvent, OutcomeSeverity, RecordEvent, RecordOutcome};
-use dynflare::report::history_event::HistoryEvent;
-use dynflare::report::status::{DaemonStatus, RecordState};
-use dynflare::round::{ManagedRecord, Round, RoundOutcome};
 use dynflare_core::address::Family;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
+use dynflare_daemon::service::ServiceManager;
+use dynflare_daemon::trigger::{ReloadCause as Reason, Sentinel, Trigger};
+use dynflare_daemon::{
+    self, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
+    LateResultSender, RoundEvent,
+};
+use dynflare_engine::confirm;
+use dynflare_engine::round::{ManagedRecord, Round, RoundOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::BoxFuture;
+use dynflare_report::event::{LogEvent, OutcomeSeverity, RecordEvent, RecordOutcome};
+use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::status::{DaemonStatus, RecordState};
 use dynflare_testkit::folder::Folder;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;

@@ -1,16 +1,16 @@
 //! Creates the results of rounds from the words of a scenario, and describes incidents in the same
 //! words.
 
-use dynflare::report::detection::DetectionReport;
-use dynflare::report::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome, Steps};
-use dynflare::report::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare::round::{ManagedRecord, RoundOutcome};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{PlanEffect, PlanRefusal};
 use dynflare_core::quorum::{Opinion, QuorumOutcome as Agreed, Verdict};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety;
+use dynflare_engine::round::{ManagedRecord, RoundOutcome};
+use dynflare_report::detection::DetectionReport;
+use dynflare_report::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome, Steps};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_source::{Detection, Source};
 use std::net::IpAddr;
 use std::sync::Arc;

@@ -106,7 +106,7 @@ async fn the_state_of_the_previous_version_is_read_whole_and_its_lists_keep_thei
     fs::create_dir(home.state()).expect("a new folder");
     fs::write(home.state().join("memory.json"), SAVED).expect("a new file");
 
-    let mut read = json!(dynflare::state_file::StateFile::open(&home.state()).saved_state);
+    let mut read = json!(dynflare_engine::state_file::StateFile::open(&home.state()).saved_state);
     read["version"] = json!(1);
     let saved: Value = serde_json::from_str(SAVED).expect("JSON");
     assert_eq!(read, saved);

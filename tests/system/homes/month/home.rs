@@ -3,14 +3,14 @@
 use super::provider::{self, ACCOUNTS};
 use super::referee::{Referee, Situation};
 use async_trait::async_trait;
-use dynflare::daemon::trigger::{ReloadCause, Trigger};
-use dynflare::daemon::{LateResultSender, run_with_late_results};
-use dynflare::report::status::DaemonStatus;
-use dynflare::round::{Round, RoundOutcome};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
 use dynflare_core::random::Random;
+use dynflare_daemon::trigger::{ReloadCause, Trigger};
+use dynflare_daemon::{LateResultSender, run_with_late_results};
+use dynflare_engine::round::{Round, RoundOutcome};
+use dynflare_report::status::DaemonStatus;
 use dynflare_source::interface::local_network::LocalNetwork;
 use dynflare_source::{Engine, Source, SourceError, SourceQuestion};
 use std::cell::Cell;

@@ -3,12 +3,12 @@
 
 use super::home::{EVENTS, HomeEvent, VPN_ADDRESS, now};
 use super::provider::{ACCOUNTS, StoredRecord, has_proxy, option_of};
-use dynflare::report::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare::report::status::DaemonStatus;
-use dynflare::round::ManagedRecord;
 use dynflare_core::name::DomainName;
 use dynflare_core::random::Random;
 use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_engine::round::ManagedRecord;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::status::DaemonStatus;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 

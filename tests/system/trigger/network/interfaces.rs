@@ -1,7 +1,7 @@
 //! The trigger for network interfaces with events of a real kernel.
 
 use super::{Watched, at};
-use dynflare::daemon::trigger::{RouterEventMode, Trigger, TriggerKind};
+use dynflare_daemon::trigger::{RouterEventMode, Trigger, TriggerKind};
 use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 
 /// Arguments of `ip` that change an address or a default route. Each must cause one event.

@@ -1,7 +1,7 @@
 //! The trigger for router events with a real router, and with forged announcements of other hosts.
 
 use super::{PATIENCE, Watched, at};
-use dynflare::daemon::trigger::{RouterEventMode, Trigger, TriggerKind};
+use dynflare_daemon::trigger::{RouterEventMode, Trigger, TriggerKind};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::harness::wait_until_blocking;
 use dynflare_testkit::lab::{LabHost, LabTopology, Miniupnpd, NetworkLab, PacketAction};

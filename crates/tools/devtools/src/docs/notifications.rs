@@ -1,12 +1,12 @@
 //! Generates the reference page about notifications, with example messages.
 
 use crate::docs::{add_table, anchor, heading, start_page, write_to};
-use dynflare::notify::NotificationMessage;
-use dynflare::notify::program::VARIABLES;
-use dynflare::report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
-use dynflare::report::status::FailureImpact;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_notify::NotificationMessage;
+use dynflare_notify::program::VARIABLES;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
+use dynflare_report::status::FailureImpact;
 use dynflare_targets::kinds::{
     ChannelFieldKind, ChannelFieldRequirement, ChannelKind, ChannelPurpose, KINDS, PLACES,
     SINGLE_RECORD_PLACES,

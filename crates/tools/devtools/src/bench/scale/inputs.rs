@@ -1,13 +1,13 @@
 //! Configurations and saved data of any size.
 
-use dynflare::history::History;
-use dynflare::report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
-use dynflare::state_file::StateFile;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::PlanEffect;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::state_file::StateFile;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_report::history::History;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
 use std::fmt::Write as _;
 use std::path::Path;
 
