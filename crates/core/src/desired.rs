@@ -255,14 +255,7 @@ impl RecordTemplate {
         Self { takeover, ..self }
     }
 
-    /// Marks the record as one that a service requests.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn for_service(self) -> Self {
-        Self { app: Some(AppRules::default()), ..self }
-    }
-
-    /// The same with the settings of that app.
+    /// Marks the record as one that an app with these settings requests.
     #[doc(hidden)]
     #[must_use]
     pub fn for_app(self, rules: AppRules) -> Self {

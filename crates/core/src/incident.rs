@@ -262,12 +262,6 @@ impl Incidents {
 
     /// Notes what a check has found out about a record that still fails.
     #[doc(hidden)]
-    pub fn note_impact(&mut self, key: &AccountRrSetKey, impact: Option<FailureImpact>) {
-        self.note_saved_impact(key, SavedImpact { impact, probably_outdated_since: None });
-    }
-
-    /// The same with all that the next process needs to know.
-    #[doc(hidden)]
     pub fn note_saved_impact(&mut self, key: &AccountRrSetKey, effect: SavedImpact) {
         if let Some(saved) = self.0.get_mut(key) {
             saved.has_reported_outdated = saved.reported_outdated();

@@ -1,4 +1,4 @@
-//! Formats counts and durations for people, and parses durations.
+//! Formats counts and sizes, and converts the durations of the configuration from and to text.
 
 use alloc::format;
 use alloc::string::String;
@@ -16,41 +16,6 @@ pub fn format_size(bytes: u64) -> String {
         format!("{} MiB", bytes / MIB)
     } else {
         format!("{bytes} bytes")
-    }
-}
-
-/// Formats a waiting time: `37 s`, `15 min`, `2 h`.
-pub fn format_wait(seconds: u64) -> String {
-    match seconds {
-        0..=119 => format!("{seconds} s"),
-        120..=7199 => format!("{} min", seconds.div_ceil(60)),
-        _ => format!("{} h", seconds.div_ceil(3600)),
-    }
-}
-
-/// Formats a duration with its two largest units: `37 s`, `15 min`, `2 h 5 min`, `3 d 4 h`.
-pub fn format_duration(seconds: u64) -> String {
-    let join = |many: u64, unit: &str, few: u64, part: &str| match few {
-        0 => format!("{many} {unit}"),
-        few => format!("{many} {unit} {few} {part}"),
-    };
-    match seconds {
-        0..=59 => format!("{seconds} s"),
-        60..=3599 => join(seconds / 60, "min", seconds % 60, "s"),
-        3600..=86_399 => join(seconds / 3600, "h", seconds % 3600 / 60, "min"),
-        _ => join(seconds / 86_400, "d", seconds % 86_400 / 3600, "h"),
-    }
-}
-
-/// Formats a duration in its largest suitable unit: `42 s`, `3 minutes`, `2 hours`, `5 days`.
-pub fn format_rounded_duration(seconds: u64) -> String {
-    let count =
-        |number: u64, unit: &str| pluralize(usize::try_from(number).unwrap_or(usize::MAX), unit);
-    match seconds {
-        0..=119 => format!("{seconds} s"),
-        120..=7199 => count(seconds / 60, "minute"),
-        7200..=172_799 => count(seconds / 3600, "hour"),
-        _ => count(seconds / 86_400, "day"),
     }
 }
 
@@ -98,7 +63,7 @@ pub fn show_duration(duration: Duration) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{format_rounded_duration, format_size};
+    use super::format_size;
 
     #[test]
     fn a_size_has_a_prefix_if_it_is_exact() {
@@ -106,19 +71,5 @@ mod tests {
             [4096, 24 << 20, (24 << 20) + 1].map(format_size),
             ["4096 bytes", "24 MiB", "25165825 bytes"]
         );
-    }
-
-    #[test]
-    fn a_rounded_time_has_one_unit() {
-        for (seconds, expected) in [
-            (0, "0 s"),
-            (119, "119 s"),
-            (120, "2 minutes"),
-            (7199, "119 minutes"),
-            (172_799, "47 hours"),
-            (172_800, "2 days"),
-        ] {
-            assert_eq!(format_rounded_duration(seconds), expected);
-        }
     }
 }

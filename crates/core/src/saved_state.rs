@@ -52,7 +52,7 @@ use large_zones::LargeZone;
 #[doc(hidden)]
 pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use outdated::OutdatedWarning;
-pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
+pub use push::{LastPush, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
 #[doc(hidden)]
 pub use release::ReleaseScope;
@@ -490,12 +490,6 @@ impl SavedState {
     #[doc(hidden)]
     pub fn routes_mut(&mut self) -> &mut RouteHistory {
         &mut self.routes
-    }
-
-    /// Allows updates that wait for the user: those that a provider has refused, or has accepted
-    /// and never listed. The limits for repeating an accepted update stay.
-    pub fn lift_suspensions(&mut self) {
-        self.lift_suspensions_in(&ReleaseScope::ALL);
     }
 
     /// Forgets the services that have ended, if their names have no managed records. This is the

@@ -220,14 +220,7 @@ fn is_of_platform(group: &str, platform: &str) -> bool {
 impl ServiceNames {
     /// Notes the answer of a platform at `now`, in seconds since 1970-01-01 UTC. Its groups without
     /// a list are unknown; if it did not answer, these are all of them. `grace` is the grace period
-    /// in seconds.
-    pub fn note_lists(&mut self, platform: &str, lists: &[ServiceNameList], now: u64, grace: u64) {
-        let answer = PlatformAnswer { lists: lists.to_vec(), ..PlatformAnswer::default() };
-        self.note_answer(platform, &answer, now, grace);
-    }
-
-    /// Like [`Self::note_lists`], with everything that the answer shows. Noting it again with the
-    /// same time has no effect.
+    /// in seconds. Noting an answer again with the same time has no effect.
     #[doc(hidden)]
     pub fn note_answer(&mut self, platform: &str, answer: &PlatformAnswer, now: u64, grace: u64) {
         let mut requested: BTreeMap<String, BTreeMap<&DomainName, &RequestedName>> =

@@ -139,14 +139,6 @@ impl Suspensions {
         self.0.remove(subject);
     }
 
-    /// Removes all suspensions that do not end by themselves, because the user has fixed the cause.
-    /// Returns their number.
-    pub fn lift_lasting(&mut self) -> usize {
-        let before = self.0.len();
-        self.0.retain(|_, suspension| suspension.until.is_some());
-        before - self.0.len()
-    }
-
     /// Keeps only the suspensions that meet a condition.
     pub fn retain(&mut self, predicate: impl Fn(&SuspensionScope, &Suspension) -> bool) {
         self.0.retain(|subject, suspension| predicate(subject, suspension));

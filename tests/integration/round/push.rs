@@ -10,6 +10,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::plan::{PlanEffect, PlanNote};
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
+use dynflare_core::saved_state::ReleaseScope;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::suspension::SuspensionPeriod;
 use dynflare_engine::confirm::Confirmer;
@@ -583,7 +584,7 @@ async fn sends_the_address_again_if_the_name_servers_return_another_one() {
         let mut saved_state = start.clone();
         let mut sent = Vec::new();
         for hour in 1..=8 {
-            saved_state.lift_suspensions();
+            saved_state.lift_suspensions_in(&ReleaseScope::ALL);
             let (_, calls, finished) =
                 check(in_dns, RoundMode::Apply, saved_state, NOW + hour * HOUR).await;
             let event = &finished.records[0];
@@ -621,7 +622,7 @@ async fn a_forced_round_sends_the_address_again_at_most_hourly_unless_dns_has_it
 
         let mut sent = Vec::new();
         for seconds in [60, 120, 3660] {
-            saved_state.lift_suspensions();
+            saved_state.lift_suspensions_in(&ReleaseScope::ALL);
             let name_servers = Some(name_server(in_dns).await);
             let forced = Play { name_servers, is_forced: true, ..play(saved_state, NOW + seconds) };
             saved_state = forced.pushes(&home(), adapter.clone()).await.saved_state;

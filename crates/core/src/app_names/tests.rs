@@ -5,7 +5,7 @@ use crate::desired::OwnerMark;
 use crate::plan::KnownValues;
 use crate::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 use crate::saved_state::SavedState;
-use crate::service_names::{RequestedName, ServiceNameList};
+use crate::service_names::{PlatformAnswer, RequestedName, ServiceNameList};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec;
@@ -143,7 +143,8 @@ fn an_annotation_counts_as_a_label_and_the_host_of_an_ingress_as_a_site() {
     let request =
         RequestedName { name: name(APP), service: "web".into(), options: BTreeMap::new() };
     let list = ServiceNameList { part: "ingresses".into(), names: vec![request] };
-    case.state.services.note_lists("kubernetes", &[list], 0, 600);
+    let answer = PlatformAnswer { lists: [list].into(), ..PlatformAnswer::default() };
+    case.state.services.note_answer("kubernetes", &answer, 0, 600);
     assert_eq!(case.results(), ["leave"; 2]);
 
     case.state.services.note_labelled("kubernetes", "ingresses", name(APP));

@@ -15,10 +15,6 @@ pub const MIN_REPEAT_INTERVAL: u64 = 60 * 60;
 /// The longest time between two updates that have no effect, in seconds.
 const MAX_REPEAT_INTERVAL: u64 = 24 * MIN_REPEAT_INTERVAL;
 
-/// Has no effect, because an update is repeated as long as the name servers return other values. It
-/// exists so that programs which use it keep compiling.
-pub const MAX_REPEATS: u32 = 3;
-
 /// The last request for a record set at a provider whose records cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
@@ -160,14 +156,8 @@ impl SavedState {
         self.entry_mut(key).repeats.note_accepted(reason, now);
     }
 
-    /// Notes that this machine was offline. Another one may have updated the name meanwhile, so the
-    /// values must be sent again.
-    pub fn note_push_outdated(&mut self, key: &AccountRrSetKey) {
-        self.note_repeat_due(key);
-    }
-
-    /// Notes that the values must be sent again, even if they stay the same.
-    #[doc(hidden)]
+    /// Notes that the values must be sent again, even if they stay the same. For example, another
+    /// machine may have updated the name while this one was offline.
     pub fn note_repeat_due(&mut self, key: &AccountRrSetKey) {
         if let Some(entry) = self.places.get_mut(key).filter(|entry| entry.sent.is_some()) {
             entry.repeats.was_offline = true;

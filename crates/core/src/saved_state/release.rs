@@ -63,23 +63,19 @@ impl ReleaseScope {
 
 #[doc(hidden)]
 impl SavedState {
-    /// Like [`Self::lift_suspensions`], but for one account.
-    pub fn lift_suspensions_of(&mut self, account: &str) {
-        self.lift_suspensions_if(&ReleaseScope::ALL, |other| other == account);
-    }
-
-    /// Like [`Self::lift_suspensions`], but for the records in a scope.
+    /// Allows the updates in a scope that wait for the user: those that a provider has refused, or
+    /// has accepted and never listed. The limits for repeating an accepted update stay.
     pub fn lift_suspensions_in(&mut self, scope: &ReleaseScope) {
         self.lift_suspensions_if(scope, |_| true);
     }
 
-    /// Like [`Self::lift_suspensions`], but at most once an hour for each account, because
-    /// `--force` may be in a crontab.
-    pub fn force_suspended_updates(&mut self, now: u64) {
-        self.force_suspended_updates_in(&ReleaseScope::ALL, now);
+    /// Like [`Self::lift_suspensions_in`], for all records of one account.
+    pub fn lift_suspensions_of(&mut self, account: &str) {
+        self.lift_suspensions_if(&ReleaseScope::ALL, |other| other == account);
     }
 
-    /// The same for the records in a scope.
+    /// Like [`Self::lift_suspensions_in`], but at most once an hour for each account, because
+    /// `--force` may be in a crontab.
     pub fn force_suspended_updates_in(&mut self, scope: &ReleaseScope, now: u64) {
         let mut by_account: BTreeMap<String, Vec<AccountRrSetKey>> = BTreeMap::new();
         for (suspended, _) in self.stops.all() {

@@ -21,6 +21,11 @@ fn list(names: &[&str]) -> ServiceNameList {
     ServiceNameList { part: String::new(), names: names.iter().map(requested).collect() }
 }
 
+/// An answer that only consists of these lists.
+fn with_lists(lists: &[ServiceNameList]) -> PlatformAnswer {
+    PlatformAnswer { lists: lists.to_vec(), ..PlatformAnswer::default() }
+}
+
 fn need(names: &ServiceNames, text: &str) -> Option<ServiceNeed> {
     names.requests(GRACE).get(&name(text)).map(|request| request.need)
 }
@@ -32,7 +37,9 @@ fn repeat(
     requested: &[&str],
     minutes: RangeInclusive<u64>,
 ) {
-    minutes.for_each(|minute| names.note_lists(platform, &[list(requested)], minute * 60, GRACE));
+    minutes.for_each(|minute| {
+        names.note_answer(platform, &with_lists(&[list(requested)]), minute * 60, GRACE)
+    });
 }
 
 #[test]
@@ -70,20 +77,26 @@ fn an_unknown_group_keeps_its_names_and_gives_its_services_time_to_start() {
     let part =
         |part: &str, names: &[&str]| ServiceNameList { part: part.to_string(), ..list(names) };
     let both = [part("ingresses", &["web.example.org"]), part("services", &["db.example.org"])];
-    names.note_lists("kubernetes", &both, 0, GRACE);
+    names.note_answer("kubernetes", &with_lists(&both), 0, GRACE);
     let empty = [part("ingresses", &[]), part("services", &[])];
-    (1..=10).for_each(|minute| names.note_lists("kubernetes", &empty, minute * 60, GRACE));
+    (1..=10).for_each(|minute| {
+        names.note_answer("kubernetes", &with_lists(&empty), minute * 60, GRACE)
+    });
     // Only the other group has a list, for much longer than the grace period.
-    (11..=99).for_each(|minute| names.note_lists("kubernetes", &empty[1..], minute * 60, GRACE));
+    (11..=99).for_each(|minute| {
+        names.note_answer("kubernetes", &with_lists(&empty[1..]), minute * 60, GRACE)
+    });
     assert_eq!(need(&names, "db.example.org"), Some(ServiceNeed::Ended));
     assert_eq!(need(&names, "web.example.org"), Some(ServiceNeed::Stopped));
-    (100..=109).for_each(|minute| names.note_lists("kubernetes", &empty, minute * 60, GRACE));
+    (100..=109).for_each(|minute| {
+        names.note_answer("kubernetes", &with_lists(&empty), minute * 60, GRACE)
+    });
     assert_eq!(
         need(&names, "web.example.org"),
         Some(ServiceNeed::Stopped),
         "the grace period starts again"
     );
-    names.note_lists("kubernetes", &empty, 110 * 60, GRACE);
+    names.note_answer("kubernetes", &with_lists(&empty), 110 * 60, GRACE);
     assert_eq!(need(&names, "web.example.org"), Some(ServiceNeed::Ended));
 }
 
@@ -95,7 +108,7 @@ fn an_ended_service_is_not_deleted_while_its_platform_is_unknown() {
         let note =
             |names: &mut ServiceNames, lists: &[ServiceNameList], minutes: RangeInclusive<u64>| {
                 for minute in minutes {
-                    names.note_lists("docker", lists, minute * 60, grace);
+                    names.note_answer("docker", &with_lists(lists), minute * 60, grace);
                 }
             };
         note(&mut names, &[list(&["web.example.org"])], 0..=0);
@@ -130,14 +143,14 @@ fn of_several_services_with_the_same_name_the_first_one_with_options_counts() {
         RequestedName { name: name("web.example.org"), service: service.to_string(), options }
     };
     let requested = vec![with_ttl("a", None), with_ttl("b", Some("60")), with_ttl("c", Some("90"))];
-    names.note_lists(
+    names.note_answer(
         "docker",
-        &[ServiceNameList { part: String::new(), names: requested }],
+        &with_lists(&[ServiceNameList { part: String::new(), names: requested }]),
         0,
         GRACE,
     );
     // This platform comes first in the alphabet.
-    names.note_lists("caddy", &[list(&["web.example.org"])], 0, GRACE);
+    names.note_answer("caddy", &with_lists(&[list(&["web.example.org"])]), 0, GRACE);
     let service =
         |names: &ServiceNames| names.requests(GRACE)[&name("web.example.org")].service.clone();
     assert_eq!(service(&names), "b");
@@ -279,7 +292,7 @@ fn the_source_of_a_stopped_container_applies_while_a_proxy_lists_its_name() {
     let mut names = ServiceNames::default();
     let mut labelled = list(&["a.example.org"]);
     labelled.names[0].options = pairs(&[("source", "interface:vpn0"), ("ttl", "60")]);
-    names.note_lists(DOCKER, &[labelled], 0, GRACE);
+    names.note_answer(DOCKER, &with_lists(&[labelled]), 0, GRACE);
     repeat(&mut names, "caddy", &["a.example.org"], 0..=0);
     assert!(names.stopped_containers().is_empty());
 

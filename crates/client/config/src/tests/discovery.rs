@@ -5,7 +5,7 @@ use dynflare_core::saved_state::SavedState;
 
 use dynflare_core::name::DomainName;
 use dynflare_core::record_policy::CleanupPolicy;
-use dynflare_core::service_names::{RequestedName, ServiceNameList};
+use dynflare_core::service_names::{PlatformAnswer, RequestedName, ServiceNameList};
 use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
 use dynflare_net::http::streamed_response::ServerAddress;
 use std::collections::BTreeMap;
@@ -224,14 +224,16 @@ fn only_names_that_apps_can_request_are_remembered() {
             service: "container web".to_owned(),
             options: BTreeMap::new(),
         };
-        [ServiceNameList { part: String::new(), names: names.iter().map(requested).collect() }]
+        let names = names.iter().map(requested).collect();
+        let lists = vec![ServiceNameList { part: String::new(), names }];
+        PlatformAnswer { lists, ..PlatformAnswer::default() }
     };
     let mut names = ServiceNames::default();
     let all =
         ["web.example.org", "configured.example.org", "stopped.example.org", "web.example.net"];
-    names.note_lists(platform, &list(&all), 0, grace);
-    names.note_lists("docker http://127.0.0.1:23750", &list(&["other.example.org"]), 0, grace);
-    names.note_lists(platform, &list(&[all[0], all[1], all[3]]), 60, grace);
+    names.note_answer(platform, &list(&all), 0, grace);
+    names.note_answer("docker http://127.0.0.1:23750", &list(&["other.example.org"]), 0, grace);
+    names.note_answer(platform, &list(&[all[0], all[1], all[3]]), 60, grace);
     let configured = "records = [\"configured.example.org\", \"stopped.example.org\"]\n";
     let retained = |file: &str| -> Vec<String> {
         let mut names = names.clone();

@@ -7,6 +7,7 @@ use crate::plan::{ObservedRecords, PushReason, RepeatCause, Steps};
 use crate::record::{AccountRrSetKey, RecordType, RrSet};
 use crate::record_policy::RecordPolicy;
 use crate::safety::SafetyLimits;
+use crate::saved_state::ReleaseScope;
 use crate::saved_state::{SavedState, SettingsFingerprint};
 use alloc::borrow::ToOwned;
 use alloc::vec;
@@ -85,7 +86,7 @@ fn repeats_an_update_after_an_outage_at_most_once_an_hour() {
     for minute in 2..=130 {
         // The connection fails every other minute.
         if minute % 2 == 0 {
-            name.state.note_push_outdated(&Name::key());
+            name.state.note_repeat_due(&Name::key());
         } else {
             sent.extend(name.check(NOW + minute * MINUTE, None).map(|cause| (minute, cause)));
         }
@@ -96,7 +97,7 @@ fn repeats_an_update_after_an_outage_at_most_once_an_hour() {
 #[test]
 fn an_update_with_an_unclear_result_is_repeated_without_this_limit() {
     let mut name = Name::new();
-    name.state.note_push_outdated(&Name::key());
+    name.state.note_repeat_due(&Name::key());
     assert_eq!(name.check(NOW + MINUTE, None), Some(RepeatCause::Outage));
     name.state.note_push(&Name::key(), NOW + 2 * MINUTE);
     assert_eq!(name.check(NOW + 3 * MINUTE, None), Some(RepeatCause::Unclear));
@@ -105,7 +106,7 @@ fn an_update_with_an_unclear_result_is_repeated_without_this_limit() {
 #[test]
 fn a_changed_address_is_sent_without_this_limit() {
     let mut name = Name::new();
-    name.state.note_push_outdated(&Name::key());
+    name.state.note_repeat_due(&Name::key());
     assert_eq!(name.check(NOW + MINUTE, None), Some(RepeatCause::Outage));
     let allow = vec!["192.0.2.0/24".parse().expect("a prefix")];
     let limits = SafetyLimits { allow, ..SafetyLimits::default() };
@@ -162,7 +163,7 @@ fn repeats_an_update_without_effect_at_growing_intervals_up_to_a_day() {
         Some(RepeatCause::Overwritten),
         "the last update had an effect after all"
     );
-    name.state.lift_suspensions();
+    name.state.lift_suspensions_in(&ReleaseScope::ALL);
     assert_eq!(name.check(NOW + 81 * HOUR, Some(&other())), None, "no option resets the limit");
 }
 
@@ -170,7 +171,7 @@ fn repeats_an_update_without_effect_at_growing_intervals_up_to_a_day() {
 fn a_name_without_own_addresses_is_left_to_other_clients() {
     let mut name = Name::new();
     name.accept(&[], &PushReason::Changed(desired(&["192.0.2.7"]).values), NOW);
-    name.state.note_push_outdated(&Name::key());
+    name.state.note_repeat_due(&Name::key());
     let decision = name.decide(&[], NOW + 2 * HOUR, Some(&other()));
     assert!(matches!(decision, UpdateDecision::Keep(_)), "{decision:?}");
 }

@@ -14,7 +14,7 @@ use crate::record::{AccountRrSetKey, Record, RecordAttributes, RecordType, RrSet
 use crate::record_policy::RecordPolicy;
 use crate::safety::{SafetyLimits, SafetyRefusal};
 use crate::saved_state::SavedState;
-use crate::service_names::{RequestedName, ServiceNameList};
+use crate::service_names::{PlatformAnswer, RequestedName, ServiceNameList};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec;
@@ -85,7 +85,8 @@ impl Case {
         let request =
             RequestedName { name, service: "container www".into(), options: BTreeMap::new() };
         let list = ServiceNameList { part: String::new(), names: vec![request] };
-        self.state.services.note_lists("docker", &[list], NOW, 600);
+        let answer = PlatformAnswer { lists: [list].into(), ..PlatformAnswer::default() };
+        self.state.services.note_answer("docker", &answer, NOW, 600);
     }
 }
 

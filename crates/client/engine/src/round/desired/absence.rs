@@ -75,7 +75,7 @@ pub(crate) fn note_outages(context: &RoundContext, reports: &Reports) {
         let related = related(record, reports);
         let has_no_address = related.iter().all(|report| report.is_absent() || report.is_silent());
         if !related.is_empty() && has_no_address {
-            context.state().note_push_outdated(&record.account_rrset_key());
+            context.state().note_repeat_due(&record.account_rrset_key());
         }
     }
 }

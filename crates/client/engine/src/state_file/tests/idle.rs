@@ -3,6 +3,7 @@
 use super::*;
 use crate::state_file::{last_run, load_read_only};
 use dynflare_core::failure_impact::FailureImpact;
+use dynflare_core::incident::SavedImpact;
 use dynflare_core::incident::SentNotification;
 
 const START: u64 = 1_800_000_000;
@@ -75,7 +76,9 @@ fn a_failing_record_that_loses_its_address_is_saved_at_once() {
             _ => FailureImpact::WrongAddress { since: START + 30 * 60, or_earlier: true },
         };
         fail(state, "the token was rejected", now);
-        state.troubles.note_impact(&home(), Some(impact));
+        state
+            .troubles
+            .note_saved_impact(&home(), SavedImpact { impact: Some(impact), ..Default::default() });
     });
     assert_eq!(minutes, [0, 5, 10, 30, 90]);
 }
