@@ -32,7 +32,6 @@ impl Family {
     }
 
     /// The other family.
-    #[doc(hidden)]
     #[must_use]
     pub fn other(self) -> Self {
         if self == Self::V4 { Self::V6 } else { Self::V4 }

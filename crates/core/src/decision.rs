@@ -38,17 +38,13 @@ mod takeover;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
 pub use options::decide_with_changed_options;
-#[doc(hidden)]
 pub use rules::decide_app_record;
 pub use rules::{RecordDecision, RecordFacts, WildcardFacts, decide_record};
 pub use takeover::{ExistingAddress, refuse_shared_name};
-#[doc(hidden)]
 pub use takeover::{covering_keys, find_foreign_wildcard, may_change_for_service};
 
 /// How long name servers may need to publish an update, in seconds, in addition to the TTL.
-#[doc(hidden)]
 pub const PUBLICATION_TIME: u64 = 5 * 60;
 
 /// Whether name servers must return the values of an update that was accepted at `written`.

@@ -242,7 +242,6 @@ impl RecordTemplate {
     }
 
     /// Replaces the TTL, if there is one.
-    #[doc(hidden)]
     #[must_use]
     pub fn map_ttl(mut self, replace: impl FnOnce(u32) -> u32) -> Self {
         self.attributes.ttl = self.attributes.ttl.map(replace);
@@ -256,20 +255,17 @@ impl RecordTemplate {
     }
 
     /// Marks the record as one that an app with these settings requests.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_app(self, rules: AppRules) -> Self {
         Self { takeover: rules.policy.into(), app: Some(rules), ..self }
     }
 
     /// The settings of the app that requests the record.
-    #[doc(hidden)]
     pub fn app_rules(&self) -> Option<&AppRules> {
         self.app.as_ref()
     }
 
     /// Whether a service requests the record.
-    #[doc(hidden)]
     pub fn is_for_service(&self) -> bool {
         self.app.is_some()
     }
@@ -466,7 +462,6 @@ impl DesiredRrSet {
 
     /// Whether `content` is the kind of record that the user has configured: it matches a template,
     /// or it is an alias, of which a name has only one.
-    #[doc(hidden)]
     pub fn could_replace(&self, content: &str) -> bool {
         self.key.rtype == RecordType::Cname || self.matches_template(content)
     }

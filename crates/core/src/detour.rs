@@ -174,13 +174,11 @@ impl RouteHistory {
 
     /// Whether services have recently seen two addresses at the same time, as behind a router that
     /// balances two lines.
-    #[doc(hidden)]
     pub fn has_two_lines(&self, path: &DetectionPath) -> bool {
         self.0.get(&PathKey::of(path)).is_some_and(|usual| usual.second_address_hour.is_some())
     }
 
     /// Notes whether that is still assumed after a direct vote, and whether this vote has shown it.
-    #[doc(hidden)]
     pub fn note_two_lines(
         &mut self,
         path: &DetectionPath,

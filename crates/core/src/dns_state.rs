@@ -110,7 +110,6 @@ impl DnsState {
     }
 
     /// Whether a public name server has ever returned the record.
-    #[doc(hidden)]
     pub fn is_proven(&self) -> bool {
         self.is_proven
     }

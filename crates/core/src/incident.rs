@@ -81,7 +81,6 @@ impl serde::Serialize for IncidentEntry {
 }
 
 /// An incident with what the scheduler knows about it in addition.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TrackedIncident {
     /// The incident.
@@ -99,7 +98,6 @@ impl From<Incident> for TrackedIncident {
 }
 
 /// What the last check has found out about the values of a failing record.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct SavedImpact {
@@ -169,7 +167,6 @@ impl SavedIncident {
 
 /// The part of a cause that stays the same while a problem lasts. Numbers and the details in
 /// parentheses differ between attempts: times, request IDs, the sources that were drawn.
-#[doc(hidden)]
 pub fn cause_without_details(cause: &str) -> String {
     cause.chars().take_while(|c| *c != '(').filter(|c| !c.is_ascii_digit()).collect()
 }
@@ -203,7 +200,6 @@ impl Incidents {
     /// The cause that describes a whole incident. If the connection returns during a check, that
     /// check fails in its own way. So a temporary problem only counts once it has occurred twice in
     /// a row, whereas a permanent one counts at once.
-    #[doc(hidden)]
     pub fn main_cause(&self, key: &AccountRrSetKey) -> Option<&str> {
         let saved = self.0.get(key)?;
         Some(saved.main_cause.as_ref().unwrap_or(&saved.entry.cause))
@@ -219,7 +215,6 @@ impl Incidents {
 
     /// Like [`Self::note`], but also keeps the [main cause](Self::main_cause), and what the user
     /// was told.
-    #[doc(hidden)]
     pub fn note_tracked(
         &mut self,
         key: &AccountRrSetKey,
@@ -249,19 +244,16 @@ impl Incidents {
     }
 
     /// Whether a failing record had the right address at its last check.
-    #[doc(hidden)]
     pub fn impact(&self, key: &AccountRrSetKey) -> Option<FailureImpact> {
         self.saved_impact(key).impact
     }
 
     /// The same with all that the next process needs to know.
-    #[doc(hidden)]
     pub fn saved_impact(&self, key: &AccountRrSetKey) -> SavedImpact {
         self.0.get(key).map(|saved| saved.effect).unwrap_or_default()
     }
 
     /// Notes what a check has found out about a record that still fails.
-    #[doc(hidden)]
     pub fn note_saved_impact(&mut self, key: &AccountRrSetKey, effect: SavedImpact) {
         if let Some(saved) = self.0.get_mut(key) {
             saved.has_reported_outdated = saved.reported_outdated();
@@ -271,7 +263,6 @@ impl Incidents {
     }
 
     /// Whether the user has received an alarm while the record was outdated. In doubt, they have.
-    #[doc(hidden)]
     pub fn has_reported_outdated(&self, key: &AccountRrSetKey) -> bool {
         self.0.get(key).is_some_and(|saved| {
             saved.entry.incident.known != SentNotification::Nothing
@@ -280,7 +271,6 @@ impl Incidents {
     }
 
     /// Notes an alarm, with whether the record was outdated at this one or at an earlier one.
-    #[doc(hidden)]
     pub fn note_alarm(&mut self, key: &AccountRrSetKey, was_outdated: bool) {
         if let Some(saved) = self.0.get_mut(key) {
             saved.has_reported_outdated = Some(was_outdated);
@@ -288,13 +278,11 @@ impl Incidents {
     }
 
     /// Whether a task has updated a record since its last failure.
-    #[doc(hidden)]
     pub fn is_repaired(&self, key: &AccountRrSetKey) -> bool {
         self.0.get(key).is_some_and(|saved| saved.is_repaired)
     }
 
     /// Notes that a task has updated a record, which may have an incident.
-    #[doc(hidden)]
     pub fn note_repaired(&mut self, key: &AccountRrSetKey) {
         if let Some(saved) = self.0.get_mut(key) {
             saved.effect = SavedImpact::default();

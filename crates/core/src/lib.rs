@@ -61,22 +61,16 @@ extern crate alloc;
 
 pub mod account_field;
 pub mod address;
-#[doc(hidden)]
 pub mod app_names;
 mod app_rules;
 pub mod breaker;
 pub mod decision;
 pub mod desired;
-#[doc(hidden)]
 pub mod detour;
-#[doc(hidden)]
 pub mod dns_finding;
-#[doc(hidden)]
 pub mod dns_rule;
-#[doc(hidden)]
 pub mod dns_state;
 pub mod encoding;
-#[doc(hidden)]
 pub mod failure_impact;
 pub mod fault;
 pub mod incident;
@@ -92,7 +86,6 @@ pub mod quantity;
 pub mod quorum;
 pub mod random;
 pub mod record;
-#[doc(hidden)]
 pub mod record_notation;
 pub mod record_policy;
 pub mod safety;
@@ -103,7 +96,5 @@ mod serialization;
 pub mod service_names;
 pub mod suspension;
 pub mod uplink;
-#[doc(hidden)]
 pub mod waits;
-#[doc(hidden)]
 pub mod wording;

@@ -73,7 +73,6 @@ impl ShownNotices {
     }
 }
 
-#[doc(hidden)]
 impl ShownNotices {
     /// Notes all hints about a configuration, and returns those that must be shown.
     pub fn note_config_hints<'t>(&mut self, texts: &'t [String], now: u64) -> BTreeSet<&'t str> {

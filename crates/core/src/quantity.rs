@@ -20,7 +20,6 @@ pub fn format_size(bytes: u64) -> String {
 }
 
 /// Parses numbers with units, such as `90s`, `1h30m`, `1.5h` or `2 weeks`.
-#[doc(hidden)]
 pub fn parse_duration(text: &str) -> Option<Duration> {
     let (mut rest, mut duration) = (text.trim(), Duration::ZERO);
     loop {
@@ -46,7 +45,6 @@ pub fn parse_duration(text: &str) -> Option<Duration> {
 }
 
 /// Formats a duration as in the configuration.
-#[doc(hidden)]
 pub fn show_duration(duration: Duration) -> String {
     let milliseconds = duration.as_millis();
     if milliseconds == 0 {

@@ -32,7 +32,6 @@ pub use draw::{OperatorGroups, Pool, PoolError, SourceCandidate, VotingRight};
 pub use part::AddressPart;
 pub use rules::{QuorumRules, QuorumRulesError, QuorumTimeouts, VotingRule};
 pub use vote::{QuorumAction, QuorumEvent, QuorumVote};
-#[doc(hidden)]
 pub use wide_vote::WideVote;
 
 /// The answer of an operator for one family.

@@ -9,7 +9,6 @@ use core::str::FromStr;
 
 mod content;
 pub use content::{are_contents_exclusive, comparison_form, presentation_form};
-#[doc(hidden)]
 pub use content::{contains_content, without};
 
 #[cfg(test)]
@@ -72,7 +71,6 @@ impl RecordType {
     }
 
     /// Whether it is A or AAAA.
-    #[doc(hidden)]
     pub fn is_address(self) -> bool {
         self.family().is_some()
     }

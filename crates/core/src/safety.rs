@@ -129,7 +129,6 @@ pub fn check(
 /// Whether the last replacement of a value was a return: it restored a value that had been replaced
 /// less than `window` seconds before. A single return is normal, for example after a failover. Only
 /// another one is an alternation.
-#[doc(hidden)]
 pub fn has_returned(rtype: RecordType, recent: &[PastChange], window: u64) -> bool {
     let is_replacement = |change: &&PastChange| !change.from.is_empty() && !change.to.is_empty();
     let mut replacements = recent.iter().rev().filter(is_replacement);
@@ -142,7 +141,6 @@ pub fn has_returned(rtype: RecordType, recent: &[PastChange], window: u64) -> bo
 }
 
 /// The changes in the last hour that have written the same values as the one before them.
-#[doc(hidden)]
 pub fn corrections(recent: &[PastChange], now: u64) -> impl Iterator<Item = &PastChange> {
     let repeats =
         recent.windows(2).filter(|pair| !pair[1].to.is_empty() && pair[0].to == pair[1].to);

@@ -46,23 +46,17 @@ mod wide_votes;
 use apps::Adoption;
 use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
-#[doc(hidden)]
 pub use following::{AddressStay, FollowState, FoundZones, ZoneProgress};
 use large_zones::LargeZone;
-#[doc(hidden)]
 pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use outdated::OutdatedWarning;
 pub use push::{LastPush, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
-#[doc(hidden)]
 pub use release::ReleaseScope;
-#[doc(hidden)]
 pub use watch::{AddressDoubt, HostnameWatch, LeftBehindName, RecordListKind, ZoneFindings};
-#[doc(hidden)]
 pub use wide_votes::WideVoteResults;
 
 /// The name of the file in which the program keeps it.
-#[doc(hidden)]
 pub const STATE_FILE_NAME: &str = "memory.json";
 
 /// How long a change is stored, in seconds.
@@ -481,13 +475,11 @@ impl SavedState {
     }
 
     /// The ways on which addresses are usually detected.
-    #[doc(hidden)]
     pub fn routes(&self) -> &RouteHistory {
         &self.routes
     }
 
     /// The same, for changes.
-    #[doc(hidden)]
     pub fn routes_mut(&mut self) -> &mut RouteHistory {
         &mut self.routes
     }

@@ -38,7 +38,6 @@ pub use events::{
     RoundCause, RoundReport, RoundTrigger, ScheduledRecord, SchedulerAction, SchedulerSettings,
 };
 pub use timing::{CalendarSchedule, JITTER, LATE, RegularSchedule, SchedulerTiming};
-#[doc(hidden)]
 pub use tracked_record::WaitOutcome;
 
 use crate::pacing::{Debounce, MonotonicTime};
@@ -207,21 +206,18 @@ impl Scheduler {
 
     /// Whether a round with this cause will probably find a new address. If the sentinel repeats an
     /// address that the quorum has rejected, its packets probably take another route instead.
-    #[doc(hidden)]
     pub fn expects_new_address(&self, cause: RoundCause) -> bool {
         cause == RoundCause::Sentinel && self.is_sighting_new
     }
 
     /// Gives the wait for the failure of a record that the next event reports. The scheduler then
     /// wakes up at its end, and neither adds a delay nor pauses the account.
-    #[doc(hidden)]
     pub fn note_wait(&mut self, record: usize, wait: WaitOutcome) {
         self.jobs[record].wait = Some(wait);
     }
 
     /// Whether that wait still applies. It also ends with a new configuration, and with a success
     /// of another process, or of another record of the account that had the same failure.
-    #[doc(hidden)]
     pub fn is_waiting(&self, record: usize, now: CurrentTime) -> bool {
         matches!(
             self.jobs[record].schedule,

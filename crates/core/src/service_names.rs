@@ -64,7 +64,6 @@ pub struct ServiceNameList {
 }
 
 /// What an answer shows about the process of a platform.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PlatformProcess {
     /// A text that changes when the platform restarts, such as the time of its start. `None` if
@@ -76,7 +75,6 @@ pub struct PlatformProcess {
 }
 
 /// The answer of a platform. The default is that of a platform that does not answer.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct PlatformAnswer {
     /// The names of the running services.
@@ -221,7 +219,6 @@ impl ServiceNames {
     /// Notes the answer of a platform at `now`, in seconds since 1970-01-01 UTC. Its groups without
     /// a list are unknown; if it did not answer, these are all of them. `grace` is the grace period
     /// in seconds. Noting an answer again with the same time has no effect.
-    #[doc(hidden)]
     pub fn note_answer(&mut self, platform: &str, answer: &PlatformAnswer, now: u64, grace: u64) {
         let mut requested: BTreeMap<String, BTreeMap<&DomainName, &RequestedName>> =
             BTreeMap::new();
@@ -279,13 +276,11 @@ impl ServiceNames {
     }
 
     /// Whether the last answer of a platform has a running service with this name.
-    #[doc(hidden)]
     pub fn is_confirmed(&self, name: &DomainName) -> bool {
         self.entries(name).any(|saved| saved.absence.is_none() && !saved.unconfirmed)
     }
 
     /// Notes, after the answer of a platform, that a label or an annotation has this name.
-    #[doc(hidden)]
     pub fn note_labelled(&mut self, platform: &str, part: &str, name: DomainName) {
         let key = ServiceNameKey { name, group: group_id(platform, part) };
         if let Some(saved) = self.0.get_mut(&key) {
@@ -295,7 +290,6 @@ impl ServiceNames {
     }
 
     /// Whether a label or an annotation asks for a name. Otherwise, it is the site of a proxy.
-    #[doc(hidden)]
     pub fn is_labelled(&self, name: &DomainName) -> bool {
         let first = ServiceNameKey { name: name.clone(), group: String::new() };
         let mut entries = self.0.range(first..).take_while(|(key, _)| key.name == *name);
@@ -305,7 +299,6 @@ impl ServiceNames {
 
     /// The grace period of a name in seconds. It is longer than `grace` after a restart of its
     /// platform.
-    #[doc(hidden)]
     pub fn grace_period(&self, name: &DomainName, grace: u64) -> u64 {
         self.entries(name).map(|saved| saved.period(grace)).max().unwrap_or(grace)
     }
@@ -343,7 +336,6 @@ impl ServiceNames {
     }
 
     /// The stopped containers whose `source` or `proxied` still applies to a name.
-    #[doc(hidden)]
     pub fn stopped_containers(&self) -> BTreeMap<&DomainName, &str> {
         let stopped = self.stopped_with_options().into_iter();
         stopped.map(|(name, saved)| (name, saved.service.as_str())).collect()

@@ -60,7 +60,6 @@ impl Suspension {
     }
 
     /// Its start and its length. `None` if it does not end by itself.
-    #[doc(hidden)]
     pub fn period(&self) -> Option<WaitPeriod> {
         Some(WaitPeriod { start: self.since, seconds: self.until?.saturating_sub(self.since) })
     }
@@ -100,7 +99,6 @@ impl Suspensions {
     }
 
     /// The one of them that does not end by itself.
-    #[doc(hidden)]
     pub fn lasting(
         &self,
         account: &str,
@@ -110,7 +108,6 @@ impl Suspensions {
     }
 
     /// The wait that the provider has named for a name or its account, and that ends last.
-    #[doc(hidden)]
     pub fn requested(&self, account: &str, name: &DomainName, now: u64) -> Option<&Suspension> {
         let suspensions = self.of_name(account, name).map(|(_, suspension)| suspension);
         suspensions

@@ -44,7 +44,6 @@ pub(crate) fn is_proxy_address(address: IpAddr) -> bool {
 }
 
 /// The blocks of Cloudflare's proxy, for a comparison with the published ones.
-#[doc(hidden)]
 pub fn proxy_blocks() -> impl Iterator<Item = Prefix> {
     let all = blocks(BLOCKS4).chain(blocks(BLOCKS6));
     all.filter(|special| special.purpose == PROXY).map(|special| special.block)

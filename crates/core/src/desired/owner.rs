@@ -78,7 +78,6 @@ impl OwnerMark {
 
     /// Whether a comment has a mark with the name of another owner. Unlike the plain mark, that
     /// cannot come from an earlier installation of this instance.
-    #[doc(hidden)]
     pub fn is_other_owner_named(&self, comment: &str) -> bool {
         let own = self.0.as_deref();
         let is_called_other = own.is_some_and(|own| own.eq_ignore_ascii_case(OTHER));

@@ -47,7 +47,6 @@ impl PlannedChange {
     }
 
     /// The planned update at a write-only provider.
-    #[doc(hidden)]
     pub fn of_push(step: PushStep, before: KnownValues, notes: Vec<PlanNote>) -> Self {
         Self {
             effect: PlanEffect::of_push(&step),

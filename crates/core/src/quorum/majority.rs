@@ -5,7 +5,6 @@ use crate::quorum::{
     AddressPart, Ballot, Opinion, Pool, QuorumOutcome, QuorumRules, Verdict, VoteTally,
 };
 
-#[doc(hidden)]
 impl Pool {
     /// The answer that overrules a panel: it has a quorum and more than half of all votes, and its
     /// operators do not all share one group. The order of the ballots does not matter.
@@ -26,7 +25,6 @@ impl Pool {
     }
 }
 
-#[doc(hidden)]
 impl Verdict {
     /// The accepted answer for a part of the address. A whole address is a prefix of full length.
     pub fn agreed_prefix(&self, part: AddressPart) -> Option<Prefix> {

@@ -114,7 +114,6 @@ impl QuorumVote {
 
     /// Gives a candidate this much time in addition to the limit for sources, because it had to
     /// wait for something else. Replaces an earlier value. The deadline stays the same.
-    #[doc(hidden)]
     pub fn set_extra_time(&mut self, candidate: usize, time: Duration) {
         if let Some(extra_time) = self.extra_times.get_mut(candidate) {
             *extra_time = time;
@@ -123,7 +122,6 @@ impl QuorumVote {
 
     /// Lets a vote that is lost continue until one source has answered or all have failed. That
     /// shows whether any of them can be reached.
-    #[doc(hidden)]
     pub fn wait_for_an_answer(&mut self) {
         self.needs_an_answer = true;
     }

@@ -59,7 +59,6 @@ impl Question {
 }
 
 /// The state of a wide vote. It has the same events and actions as a [`QuorumVote`].
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct WideVote {
     panel: QuorumVote,

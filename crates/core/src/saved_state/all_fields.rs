@@ -137,7 +137,6 @@ impl SavedState {
 
     /// Applies all changes between `before` and `after`. Two processes that have read the same
     /// state combine their changes in this way.
-    #[doc(hidden)]
     pub fn merge(&mut self, before: &Self, after: &Self) {
         let Self {
             uplinks,
@@ -198,7 +197,6 @@ impl SavedState {
     }
 
     /// Applies the changes of the record sets and of their failures between `before` and `after`.
-    #[doc(hidden)]
     pub fn merge_records(&mut self, before: &Self, after: &Self) {
         apply_changes(&mut self.places, &before.places, &after.places);
         apply_changes(&mut self.stops.0, &before.stops.0, &after.stops.0);
@@ -210,7 +208,6 @@ impl SavedState {
     }
 
     /// Applies the changes of details between `before` and `after`.
-    #[doc(hidden)]
     pub fn merge_details(&mut self, before: &Self, after: &Self) {
         apply_changes(&mut self.details, &before.details, &after.details);
         apply_changes(&mut self.wordings, &before.wordings, &after.wordings);
@@ -296,7 +293,6 @@ impl SavedState {
 
     /// Gives a record set the values and details that it has in `other`. If it has none there, it
     /// is forgotten.
-    #[doc(hidden)]
     pub fn reset_record(&mut self, key: &AccountRrSetKey, other: &Self) {
         let Self {
             places,

@@ -18,7 +18,6 @@ pub(super) struct Adoption {
     source_label: Option<String>,
 }
 
-#[doc(hidden)]
 impl SavedState {
     /// Whether an app has adopted a record.
     pub fn is_adopted(&self, key: &AccountRrSetKey) -> bool {

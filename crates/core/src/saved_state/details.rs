@@ -58,7 +58,6 @@ pub(super) struct UnmanagedValues {
     values: Vec<String>,
 }
 
-#[doc(hidden)]
 impl SavedState {
     /// The values of others that a record set had next to the managed ones.
     pub fn unmanaged_values(&self, key: &AccountRrSetKey) -> &[String] {

@@ -5,7 +5,6 @@ use crate::dns_state::DnsState;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
 
-#[doc(hidden)]
 impl SavedState {
     /// What DNS has last shown about a record set.
     pub fn dns_finding(&self, key: &AccountRrSetKey) -> Option<&DnsFinding> {

@@ -13,7 +13,6 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use core::net::IpAddr;
 
 /// The state of the setting `update_unlisted`.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct FollowState {
@@ -32,7 +31,6 @@ pub struct FollowState {
 }
 
 /// One period in which this machine has an address. If the address returns, a new one begins.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct AddressStay {
@@ -54,7 +52,6 @@ pub struct AddressStay {
 }
 
 /// What is known about one zone and one address.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct ZoneProgress {
@@ -67,7 +64,6 @@ pub struct ZoneProgress {
 }
 
 /// The result of a search for further zones.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct FoundZones {

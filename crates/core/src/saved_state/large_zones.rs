@@ -25,7 +25,6 @@ impl LargeZone {
     }
 }
 
-#[doc(hidden)]
 impl SavedState {
     /// The number of pages that the listing of a zone has recently exceeded, or 0.
     pub fn exceeded_pages(&self, zone: &ZoneQuery, now: u64) -> usize {

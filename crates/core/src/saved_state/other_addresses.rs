@@ -9,7 +9,6 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 /// The addresses in a configured record that Dynflare does not manage, as last seen.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct SeenAddresses {
@@ -32,7 +31,6 @@ pub struct SeenAddresses {
 }
 
 /// The user's choice to keep a record that the configuration does not have.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct KeptRecord {
@@ -46,7 +44,6 @@ pub struct KeptRecord {
 }
 
 /// Where the job that has last run with a record lists it. Several jobs can share one state.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct RecordJob {
@@ -58,7 +55,6 @@ pub struct RecordJob {
     pub is_argument: bool,
 }
 
-#[doc(hidden)]
 impl SavedState {
     /// The record sets with such addresses, in order.
     pub fn seen_addresses(&self) -> impl Iterator<Item = (&AccountRrSetKey, &SeenAddresses)> {

@@ -14,7 +14,6 @@ pub(super) struct OutdatedWarning {
     at: u64,
 }
 
-#[doc(hidden)]
 impl SavedState {
     /// Notes that the user is warned about an outdated record. Returns whether this is the first
     /// warning since the record has lost its address.

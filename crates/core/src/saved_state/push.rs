@@ -176,7 +176,6 @@ impl SavedState {
 
     /// Notes that a record no longer has the values that were sent. The time of that write stays,
     /// so the record is known to be empty, and not new.
-    #[doc(hidden)]
     pub fn note_record_gone(&mut self, key: &AccountRrSetKey) {
         if let Some(entry) = self.places.get_mut(key) {
             entry.published.clear();
@@ -191,7 +190,6 @@ impl SavedState {
     }
 
     /// Whether the provider may or may not have accepted the last request.
-    #[doc(hidden)]
     pub fn has_unclear_push(&self, key: &AccountRrSetKey) -> bool {
         self.last_push(key).is_some_and(|push| push.outcome == PushCertainty::No)
     }

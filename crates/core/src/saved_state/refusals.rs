@@ -11,7 +11,6 @@ use crate::waits::{FailedAttempt, FailureKind, Wait};
 use alloc::string::String;
 
 /// A provider's reply to the update of one record.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct RecordRefusal {
@@ -29,7 +28,6 @@ pub struct RecordRefusal {
 }
 
 /// The last update of a record, if it has failed.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct FailedUpdate {
@@ -51,7 +49,6 @@ pub struct FailedUpdate {
 }
 
 /// What the reply to a failed update is about.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(
     feature = "serde",
@@ -92,7 +89,6 @@ impl FailedUpdate {
 }
 
 /// The wait of a record as the last check has reported it. It is only saved for `dynflare status`.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ReportedWait {
@@ -101,7 +97,6 @@ pub struct ReportedWait {
     pub until: Option<u64>,
 }
 
-#[doc(hidden)]
 impl SavedState {
     /// The last update of a record, if it has failed.
     pub fn failed_update(&self, key: &AccountRrSetKey) -> Option<&FailedUpdate> {

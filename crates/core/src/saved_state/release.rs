@@ -11,7 +11,6 @@ use alloc::vec::Vec;
 
 /// The records that the user releases. A wait of a whole account or name ends if it holds one of
 /// them.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct ReleaseScope(Option<Selection>);
 
@@ -61,7 +60,6 @@ impl ReleaseScope {
     }
 }
 
-#[doc(hidden)]
 impl SavedState {
     /// Allows the updates in a scope that wait for the user: those that a provider has refused, or
     /// has accepted and never listed. The limits for repeating an accepted update stay.

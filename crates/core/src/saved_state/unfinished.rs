@@ -89,7 +89,6 @@ impl SavedState {
 
     /// The managed values before a write that was not finished. `None` if `existing`, the managed
     /// values that were read, are the noted result of the last write.
-    #[doc(hidden)]
     pub fn values_before_unfinished_write(
         &self,
         key: &AccountRrSetKey,
@@ -102,26 +101,22 @@ impl SavedState {
     }
 
     /// Whether a write was started, and has neither succeeded nor certainly failed.
-    #[doc(hidden)]
     pub fn has_unfinished_write(&self, key: &AccountRrSetKey) -> bool {
         self.places.get(key).is_some_and(|entry| !entry.intended.is_empty())
     }
 
     /// Whether the provider has accepted the creation of a set, but has never listed it.
-    #[doc(hidden)]
     pub fn is_unlisted(&self, key: &AccountRrSetKey) -> bool {
         self.places.get(key).is_some_and(SavedRrSetState::is_unlisted)
     }
 
     /// Notes whether that is the case.
-    #[doc(hidden)]
     pub fn note_unlisted(&mut self, key: &AccountRrSetKey, is_unlisted: bool) {
         self.entry_mut(key).repeats.without_effect = if is_unlisted { UNLISTED } else { 0 };
     }
 
     /// Notes which values Dynflare has created with a write that is confirmed, but not published.
     /// It stays unfinished.
-    #[doc(hidden)]
     pub fn note_unpublished(&mut self, key: &AccountRrSetKey, written: &KnownValues) {
         let entry = self.entry_mut(key);
         entry.created.clone_from(&written.created);

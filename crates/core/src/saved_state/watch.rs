@@ -44,7 +44,6 @@ const QUIET_TIME: u64 = 30 * DAY;
 const MAX_WAITING: usize = 100;
 
 /// The state of the search for hostnames that were left behind.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct HostnameWatch {
@@ -105,7 +104,6 @@ struct WatchedZone {
 }
 
 /// The hostnames of one zone that were left behind.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct ZoneFindings {
@@ -127,7 +125,6 @@ pub struct ZoneFindings {
 }
 
 /// A hostname that still has a previous address of this machine.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct LeftBehindName {
@@ -140,7 +137,6 @@ pub struct LeftBehindName {
 }
 
 /// Where a job lists its hostnames.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(
     feature = "serde",
@@ -458,7 +454,6 @@ fn is_uncovered(replaced: u64, last_success: Option<u64>, now: u64) -> bool {
     due <= now && !is_covered && replaced.abs_diff(now) < MAX_AGE
 }
 
-#[doc(hidden)]
 impl SavedState {
     /// The state of the search for hostnames that were left behind.
     pub fn watch(&self) -> &HostnameWatch {

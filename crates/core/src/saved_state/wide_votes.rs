@@ -13,7 +13,6 @@ use crate::uplink::DetectionPath;
 use alloc::collections::BTreeMap;
 
 /// The result of the last wide vote for each family and uplink.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct WideVoteResults(
@@ -51,7 +50,6 @@ impl WideVoteResults {
     }
 }
 
-#[doc(hidden)]
 impl SavedState {
     /// The results of the last wide votes.
     pub fn wide_votes(&self) -> &WideVoteResults {

@@ -63,7 +63,6 @@ impl Scheduler {
     }
 
     /// The same for [`Incidents::note_tracked`].
-    #[doc(hidden)]
     pub fn tracked_incident(&self, record: usize) -> Option<TrackedIncident> {
         self.jobs.get(record)?.tracked_incident()
     }

@@ -9,7 +9,6 @@ use alloc::collections::BTreeSet;
 use core::net::IpAddr;
 
 /// Why a current address may not be that of this machine's only Internet connection.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(
     feature = "serde",
