@@ -6,7 +6,9 @@ use core::fmt;
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use core::str::FromStr;
 
+mod local;
 mod special;
+pub use local::{has_only_local_addresses, is_local_address};
 pub(crate) use special::is_proxy_address;
 pub use special::{SpecialPurposeBlock, check_publishable, proxy_blocks};
 

@@ -31,6 +31,8 @@ use crate::saved_state::{PushCertainty, SavedState};
 use alloc::string::String;
 use alloc::vec::Vec;
 
+pub mod app_names;
+pub mod dns_rule;
 mod options;
 mod restoration;
 mod rules;

@@ -6,7 +6,7 @@
 //! round decides what to do if a family certainly has no address.
 
 use crate::address::{DetectedAddress, Family};
-use crate::app_rules::{AppRules, ExistingNamePolicy};
+use crate::desired::app_rules::{AppRules, ExistingNamePolicy};
 use crate::name::DomainName;
 use crate::quorum::AddressPart;
 use crate::record::{
@@ -20,6 +20,7 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::net::IpAddr;
 
+pub mod app_rules;
 mod hosts;
 mod owner;
 mod template;

@@ -4,12 +4,14 @@
 //! such as successive cron runs or a daemon. The user is therefore notified once per incident,
 //! regardless of which process detects its start or end.
 
-use crate::failure_impact::FailureImpact;
+use crate::incident::impact::FailureImpact;
 use crate::record::AccountRrSetKey;
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, null_as_default, rows};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
+
+pub mod impact;
 
 /// After how long an incident is forgotten if the record is no longer checked, in seconds. It may
 /// have been removed from the configuration.

@@ -1,13 +1,15 @@
 //! Hints about the configuration that have already been shown. Without this, cron would send an
 //! email with the same hint after every run.
 
+use crate::notice::wording::Wording;
 #[cfg(feature = "serde")]
 use crate::serialization::rows;
-use crate::wording::Wording;
 use alloc::borrow::ToOwned;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
+
+pub mod wording;
 
 /// How long a hint is remembered that no longer applies, in seconds. If it applies again after
 /// that, it is shown again.

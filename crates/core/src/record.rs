@@ -8,6 +8,7 @@ use core::fmt;
 use core::str::FromStr;
 
 mod content;
+pub mod notation;
 pub use content::{are_contents_exclusive, comparison_form, presentation_form};
 pub use content::{contains_content, without};
 

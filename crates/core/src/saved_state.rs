@@ -6,22 +6,22 @@
 //! more. The caller decides where and in which format it is saved.
 
 use crate::breaker::SourceBreakers;
-use crate::detour::RouteHistory;
-use crate::dns_finding::DnsFinding;
-use crate::dns_state::DnsState;
 use crate::incident::Incidents;
 use crate::known_zones::{KnownZones, ZoneQuery};
-use crate::left_name::LeftName;
 use crate::notice::ShownNotices;
+use crate::notice::wording::Wording;
 use crate::plan::{KnownValues, ObservedRecords, PlanEffect, PlannedChange, Steps};
 use crate::record::{AccountRrSetKey, contains_content, without};
 use crate::record_policy::{Absence, GraceState};
+use crate::saved_state::dns_finding::DnsFinding;
+use crate::saved_state::dns_state::DnsState;
+use crate::saved_state::left_name::LeftName;
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, rows};
 use crate::service_names::{ServiceNames, ServiceNeed};
 use crate::suspension::Suspensions;
 use crate::uplink::UplinkHistory;
-use crate::wording::Wording;
+use crate::uplink::detour::RouteHistory;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -30,8 +30,11 @@ mod all_fields;
 mod apps;
 mod details;
 mod dns;
+pub mod dns_finding;
+pub mod dns_state;
 mod following;
 mod large_zones;
+pub mod left_name;
 mod other_addresses;
 mod outdated;
 mod push;

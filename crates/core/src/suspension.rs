@@ -9,10 +9,12 @@ use crate::fault::{Fault, FaultClass};
 use crate::name::DomainName;
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, rows};
-use crate::waits::WaitPeriod;
+use crate::suspension::waits::WaitPeriod;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use core::time::Duration;
+
+pub mod waits;
 
 /// What a suspension applies to: an account, or one name in it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

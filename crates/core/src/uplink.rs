@@ -16,6 +16,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::IpAddr;
 
+pub mod detour;
+
 /// The uplinks of a record, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum UplinkSelection {

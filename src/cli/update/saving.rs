@@ -3,8 +3,8 @@
 use crate::cli::update::{CommandOutcome, SingleRun, app_notes, note, replicas};
 use dynflare_command::output::Output;
 use dynflare_config::Settings;
-use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::dns_finding::DnsFinding;
 use dynflare_daemon::discovery;
 use dynflare_daemon::{self as daemon, SingleRunOutcome};
 use dynflare_engine::state::StateHandle;

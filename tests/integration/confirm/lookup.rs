@@ -2,7 +2,7 @@
 
 use super::simulated::a;
 use crate::support::scripted_dns::{NEW, OLD, Place, answer, asked, question, wire_name};
-use dynflare_core::dns_finding::DnsObstacle;
+use dynflare_core::saved_state::dns_finding::DnsObstacle;
 use dynflare_engine::confirm::{DnsQuestion, NameServers};
 use std::time::Duration;
 use tokio::time::Instant;

@@ -4,7 +4,7 @@ use super::simulated::{a, delegation, right};
 use crate::support::scripted_dns::{
     HOME, NEW, OLD, Place, ZONE, answer, asked, name, question, server_failure,
 };
-use dynflare_core::dns_finding::DnsObstacle;
+use dynflare_core::saved_state::dns_finding::DnsObstacle;
 use dynflare_engine::confirm::{
     ConfirmationSettings, Confirmer, DnsQuestion, NameServers, Resolvers,
 };

@@ -15,7 +15,7 @@ use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_daemon::service::ServiceManager;
 use dynflare_daemon::trigger::Sentinel;
 use dynflare_daemon::{
-    self, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
+    ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
     LateResultSender, RoundEvent,
 };
 use dynflare_engine::confirm::{ConfirmationSettings, Resolvers};
@@ -94,7 +94,7 @@ async fn month_with_cron(seed: u64) {
             let round =
                 setup.round(&settings, setup.records.clone(), state.clone(), RoundMode::Apply);
             let records = home.clone().check(round, None).await.records;
-            let run = daemon::evaluate_single_run(
+            let run = dynflare_daemon::evaluate_single_run(
                 &settings,
                 &setup,
                 &records,
@@ -179,7 +179,7 @@ async fn month_with_daemon(seed: u64) {
         wall_clock: now,
         seed,
     };
-    let (daemon, status) = daemon::run(settings(&home), dependencies);
+    let (daemon, status) = dynflare_daemon::run(settings(&home), dependencies);
     let life = async {
         for _ in 0..minutes() {
             if home.lock().is_asleep() {

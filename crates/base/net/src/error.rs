@@ -7,7 +7,7 @@ use crate::system::resolv_conf;
 use crate::system::resolv_conf::search_domain_hint;
 use crate::time::http_date;
 use dynflare_core::address::Family;
-use dynflare_core::dns_finding::is_local_address;
+use dynflare_core::address::is_local_address;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quantity::format_size;
 use std::io;

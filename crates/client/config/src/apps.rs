@@ -14,7 +14,7 @@ use crate::discovery::{DiscoveryDomain, DiscoverySettings, PlatformSettings};
 use crate::records::record::RecordSettings;
 use crate::settings::Settings;
 use crate::values::diagnostic::Diagnostic;
-use dynflare_core::app_names::AppRules;
+use dynflare_core::desired::app_rules::AppRules;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;

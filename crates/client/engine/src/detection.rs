@@ -2,11 +2,11 @@
 
 use dynflare_core::address::{DetectedAddress, Family, Prefix};
 use dynflare_core::desired::AgreedAddresses;
-use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch};
 use dynflare_core::fault::Fault;
 use dynflare_core::pacing::millis;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, Verdict};
 use dynflare_core::uplink::DetectionPath;
+use dynflare_core::uplink::detour::{Detour, DetourDecision, PublishedMatch};
 use dynflare_net::SocketBinding;
 use dynflare_source::{AnswerDetails, Detection, Source, SourceAnswer};
 use itertools::Itertools;

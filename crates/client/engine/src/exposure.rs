@@ -12,7 +12,7 @@
 
 use crate::event::{RecordEvent, RecordOutcome, RevealedAddress};
 use crate::zone_listing::{ZoneListing, has_proxy};
-use dynflare_core::dns_finding::is_local_address;
+use dynflare_core::address::is_local_address;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,7 +3,7 @@
 //! history rely on their fields.
 
 use dynflare_core::address::Family;
-use dynflare_core::dns_finding::has_only_local_addresses;
+use dynflare_core::address::has_only_local_addresses;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::{DaemonStatus, EndedFailure, RecordCondition, RecordStatus};

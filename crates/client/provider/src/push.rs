@@ -11,7 +11,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::saved_state::{SavedState, SettingsFingerprint};
 use dynflare_core::suspension::SuspensionPeriod;
-pub use dynflare_core::waits::RefusalKind;
+pub use dynflare_core::suspension::waits::RefusalKind;
 use dynflare_net::secret::SecretMasker;
 use dynflare_net::{NetError, RequestEffect};
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! What DNS shows about a record, in words. Every report uses these.
 
 use crate::words::{format_wait, values};
-use dynflare_core::dns_finding::{DnsDifference, DnsFinding, DnsObstacle};
-use dynflare_core::dns_state::{DnsState, DnsWarningKind};
+use dynflare_core::saved_state::dns_finding::{DnsDifference, DnsFinding, DnsObstacle};
+use dynflare_core::saved_state::dns_state::{DnsState, DnsWarningKind};
 use dynflare_engine::event::RepeatObstacle;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;

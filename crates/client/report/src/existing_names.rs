@@ -6,7 +6,7 @@
 use crate::event::{AppFinding, RecordEvent, RecordOutcome};
 use crate::record_problem::ListLength;
 use crate::words::{group, values};
-use dynflare_core::app_names::{LeftName, LeftReason};
+use dynflare_core::saved_state::left_name::{LeftName, LeftReason};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;

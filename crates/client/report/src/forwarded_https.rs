@@ -9,12 +9,12 @@
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::words::{group, join_some};
 use dynflare_config::{AccountSettings, RecordSettings, Settings};
-use dynflare_core::app_names::LeftReason;
-use dynflare_core::dns_finding::has_only_local_addresses;
+use dynflare_core::address::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{AccountRrSetKey, RecordType};
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::left_name::LeftReason;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_provider::registry::{ProviderInfo, QueryForwarding};
 use itertools::Itertools as _;

@@ -8,7 +8,7 @@ use crate::detection::{DetectionReport, SourceOutcome, SourceReport};
 use crate::impact::{ImpactGroup, IpVersions};
 use crate::words;
 use dynflare_core::address::Family;
-use dynflare_core::failure_impact::FailureImpact;
+use dynflare_core::incident::impact::FailureImpact;
 use dynflare_core::quorum::Opinion;
 use dynflare_engine::event::{RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_messages::clean::Cleaner;

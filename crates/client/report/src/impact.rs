@@ -7,7 +7,7 @@
 
 use crate::words::{group, pluralize};
 use dynflare_core::address::Family;
-use dynflare_core::failure_impact::FailureImpact;
+use dynflare_core::incident::impact::FailureImpact;
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::text::idn::to_unicode;

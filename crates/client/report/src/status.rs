@@ -12,9 +12,9 @@ use crate::left_behind::LeftBehindNote;
 use crate::network_state::has_error_reply;
 use crate::style::Style;
 use crate::{time_format, words};
-use dynflare_core::dns_finding::DnsFinding;
-use dynflare_core::dns_state::DnsState;
 use dynflare_core::pacing::millis;
+use dynflare_core::saved_state::dns_finding::DnsFinding;
+use dynflare_core::saved_state::dns_state::DnsState;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
@@ -39,7 +39,7 @@ pub mod text;
 
 pub use crate::impact::{ImpactGroup, IpVersions};
 pub use condition::RecordCondition;
-pub use dynflare_core::failure_impact::FailureImpact;
+pub use dynflare_core::incident::impact::FailureImpact;
 pub use dynflare_engine::confirm::{Confirmation, ConfirmationState};
 pub use impact::record_impacts;
 pub use problem::DaemonProblem;
@@ -583,7 +583,7 @@ impl RecordStatus {
     /// confirming that.
     pub fn is_hidden_by_proxy(&self) -> bool {
         self.condition().is_accepted()
-            && self.dns == Some(dynflare_core::dns_finding::DnsObstacle::Proxy.into())
+            && self.dns == Some(dynflare_core::saved_state::dns_finding::DnsObstacle::Proxy.into())
     }
 
     /// Whether it is an A or AAAA record.

@@ -9,7 +9,7 @@ use dynflare_core::address::Family;
 use dynflare_core::desired::Ownership;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::RecordAttributes;
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 use dynflare_core::safety;
 use dynflare_core::saved_state::{PastChange, RecordWarning};
 use dynflare_engine::event::RevealedAddress;

@@ -7,7 +7,7 @@
 
 use crate::rules::{self, AddressFacts};
 use dynflare_config::Settings;
-use dynflare_core::dns_finding::is_local_address;
+use dynflare_core::address::is_local_address;
 use dynflare_core::saved_state::{AddressDoubt, HostnameWatch, PastChange, SavedState};
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;

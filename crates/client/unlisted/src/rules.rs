@@ -26,9 +26,9 @@ mod tests;
 
 use dynflare_config::following::{FollowRule, is_public};
 use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::address::is_local_address;
 use dynflare_core::address::{Family, Prefix, check_publishable};
 use dynflare_core::desired::{OwnerMark, Ownership, RecordTemplate, TakeoverPolicy};
-use dynflare_core::dns_finding::is_local_address;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RrSetKey};

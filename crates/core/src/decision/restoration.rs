@@ -4,8 +4,8 @@
 //! knows that the remaining value belongs to others, and that the proxy was on.
 
 use crate::address::Family;
+use crate::address::has_only_local_addresses;
 use crate::decision::{DecisionInput, UpdateDecision};
-use crate::dns_finding::has_only_local_addresses;
 use crate::plan::{ObservedRecords, PlanNote, PlannedChange, RecordChange, Steps};
 use crate::record::{Record, RrSet};
 use alloc::string::String;

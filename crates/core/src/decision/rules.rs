@@ -1,6 +1,6 @@
 //! Applies all rules about one name and type, in their order.
 
-use crate::app_names::AppTreatment;
+use crate::decision::app_names::AppTreatment;
 use crate::decision::options::decide_with_changed_options;
 use crate::decision::restoration::{decide_and_restore, proxy_new_records};
 use crate::decision::takeover::{
@@ -130,7 +130,7 @@ pub fn decide_record(facts: &RecordFacts) -> RecordDecision {
 }
 
 /// Like [`decide_record`], for a hostname that
-/// [`decide_app_name`](crate::app_names::decide_app_name) has admitted. That takes the place of
+/// [`decide_app_name`](crate::decision::app_names::decide_app_name) has admitted. That takes the place of
 /// rule 6.
 pub fn decide_app_record(facts: &RecordFacts, treatment: AppTreatment) -> RecordDecision {
     let mut decision = if treatment == AppTreatment::AddressOnly {

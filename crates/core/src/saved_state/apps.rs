@@ -1,10 +1,10 @@
 //! What is stored about the hostnames of apps that existed before: which records are adopted, and
 //! which are left alone.
 
-use crate::app_rules::AppRules;
-use crate::left_name::LeftName;
+use crate::desired::app_rules::AppRules;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
+use crate::saved_state::left_name::LeftName;
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
 use alloc::string::String;

@@ -1,11 +1,11 @@
 //! What is stored about a record in addition to its values: its options, and what the status shows
 //! about it.
 
+use crate::notice::wording::Wording;
 use crate::record::{AccountRrSetKey, RecordAttributes};
 use crate::saved_state::SavedState;
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
-use crate::wording::Wording;
 use alloc::string::String;
 use alloc::vec::Vec;
 

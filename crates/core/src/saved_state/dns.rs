@@ -1,9 +1,9 @@
 //! What is stored about a record in DNS.
 
-use crate::dns_finding::{DnsFinding, DnsObstacle};
-use crate::dns_state::DnsState;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
+use crate::saved_state::dns_finding::{DnsFinding, DnsObstacle};
+use crate::saved_state::dns_state::DnsState;
 
 impl SavedState {
     /// What DNS has last shown about a record set.

@@ -7,7 +7,7 @@ use crate::saved_state::SavedState;
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
 use crate::suspension::Suspension;
-use crate::waits::{FailedAttempt, FailureKind, Wait};
+use crate::suspension::waits::{FailedAttempt, FailureKind, Wait};
 use alloc::string::String;
 
 /// A provider's reply to the update of one record.

@@ -5,7 +5,7 @@ use crate::incident::{Incident, SentNotification, TrackedIncident};
 use crate::pacing::{Backoff, MonotonicTime};
 use crate::scheduler::events::{AttemptOutcome, CurrentTime, ReadPolicy};
 use crate::scheduler::timing;
-use crate::waits::{OUTAGE_BACKOFF, Wait};
+use crate::suspension::waits::{OUTAGE_BACKOFF, Wait};
 use alloc::collections::BTreeMap;
 use core::time::Duration;
 
@@ -30,7 +30,7 @@ pub(super) enum RecordSchedule {
     Unanswered { missed: bool },
 }
 
-/// What [`crate::waits`] has decided about a record that has failed in a round.
+/// What [`crate::suspension::waits`] has decided about a record that has failed in a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WaitOutcome {
     /// Its request has failed. `None` stands for an outage.

@@ -3,7 +3,7 @@
 
 use dynflare_core::fault::FaultClass;
 use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, WaitOutcome};
-use dynflare_core::waits::{
+use dynflare_core::suspension::waits::{
     FailedAttempt, FailureKind, RefusalKind, Wait, WaitFacts, WaitPeriod, WaitReason, decide_wait,
 };
 use std::net::IpAddr;

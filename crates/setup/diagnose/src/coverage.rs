@@ -4,10 +4,10 @@
 //! `admin.example.org`, it would publish the address that the user has hidden.
 
 use dynflare_config::{RecordSettings, Settings};
-use dynflare_core::app_names::LeftName;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_core::service_names::ServiceNeed;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};

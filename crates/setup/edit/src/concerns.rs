@@ -13,7 +13,7 @@ use crate::name_change::AnswerChange;
 use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_config::RecordSettings;
 use dynflare_core::address::Family;
-use dynflare_core::dns_finding::has_only_local_addresses;
+use dynflare_core::address::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey, contains_content};
 use dynflare_core::saved_state::SavedState;

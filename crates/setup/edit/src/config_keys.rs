@@ -1,7 +1,7 @@
 //! What the keys and values of a configuration file stand for.
 
 use dynflare_config::{ConfigEditor, account_keys};
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use dynflare_targets::kinds;
 use toml_edit::Item;

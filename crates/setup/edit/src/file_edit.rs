@@ -12,7 +12,7 @@ use crate::draft::ConfigDraft;
 use crate::entry_parts::{EntryEdit, EntryHead, EntryOptions};
 use dynflare_config::record::{option_pairs, with_options};
 use dynflare_config::{ConfigEditor, account_keys};
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 use dynflare_net::secret::Secret;
 use dynflare_net::text::encoding::from_form;
 use dynflare_provider::name_servers::sibling_adapter;

@@ -7,8 +7,8 @@
 use crate::draft::ConfigDraft;
 use crate::lookup::{self, PARALLEL_REQUESTS, RecordPlace};
 use dynflare_config::Settings;
+use dynflare_core::address::has_only_local_addresses;
 use dynflare_core::decision::covering_keys;
-use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};

@@ -16,7 +16,7 @@ use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::removal::RemovalKind;
 use dynflare_config::RecordSelector;
 use dynflare_core::record::RecordType;
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 use dynflare_net::text::encoding::from_form;
 use dynflare_net::text::suggest::quoted_list;
 use itertools::Itertools as _;

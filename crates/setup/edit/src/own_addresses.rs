@@ -2,7 +2,7 @@
 
 use dynflare_config::Settings;
 use dynflare_core::address::Family;
-use dynflare_core::dns_finding::has_only_local_addresses;
+use dynflare_core::address::has_only_local_addresses;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};

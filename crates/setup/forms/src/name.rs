@@ -7,7 +7,7 @@ use crate::layout::{FormField, FormPage, redirect};
 use crate::page_task::PageTask;
 use crate::reach;
 use dynflare_config::{RecordSelector, RecordSettings};
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 use dynflare_daemon::page::{PageBody, PageRoute, hidden, name_address, name_page};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::entries::{ConfigEntries, ConfigEntry};

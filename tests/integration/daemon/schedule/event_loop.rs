@@ -13,7 +13,7 @@ use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_daemon::service::ServiceManager;
 use dynflare_daemon::trigger::{ReloadCause as Reason, Sentinel, Trigger};
 use dynflare_daemon::{
-    self, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
+    ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
     LateResultSender, RoundEvent,
 };
 use dynflare_engine::confirm;
@@ -563,7 +563,7 @@ async fn played(scenario: &Scenario, seed: u64, name: &str) -> Arc<DaemonStatus>
     };
     let first = scenario.step.first().map_or(0, |step| step.wall);
     WALL.set(WALL.get() + first);
-    let (daemon, snapshots) = daemon::run(settings, parts(&scripted, noticed, load, seed));
+    let (daemon, snapshots) = dynflare_daemon::run(settings, parts(&scripted, noticed, load, seed));
     WALL.set(WALL.get() - first);
     let ending = scripted.clone();
     let daemon = async move {

@@ -3,11 +3,11 @@
 
 use super::home::MonthHome;
 use async_trait::async_trait;
-use dynflare_core::dns_finding::DnsAnswers;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{RecordChange, RrSetReplacement};
 use dynflare_core::record::{Record, RecordAttributes, RrSet, RrSetKey};
+use dynflare_core::saved_state::dns_finding::DnsAnswers;
 use dynflare_engine::confirm::{DnsQuestion, NameServers};
 use dynflare_net::BoxFuture;
 use dynflare_provider::cloudflare;

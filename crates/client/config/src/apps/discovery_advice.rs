@@ -5,7 +5,7 @@ use crate::discovery::{DiscoveryDomain, DiscoverySettings};
 use crate::records::record::{RecordSettings, complete_notation, with_options};
 use crate::settings::Settings;
 use dynflare_core::name::DomainName;
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 use dynflare_core::saved_state::SavedState;
 use dynflare_provider::registry::QueryForwarding;
 use itertools::Itertools as _;

@@ -8,8 +8,8 @@
 use crate::discovery::{DiscoveryDomain, DiscoverySettings};
 use crate::records::record::{complete_notation, with_options};
 use crate::settings::Settings;
+use dynflare_core::address::has_only_local_addresses;
 use dynflare_core::desired::TakeoverPolicy;
-use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;

@@ -6,7 +6,7 @@ use crate::secrets::secret::SecretReference;
 use crate::values::diagnostic::ConfigNotice;
 use crate::values::origin::{ConfigInput, ConfigText};
 use crate::values::value::{ConfigValue, LocatedValue};
-use dynflare_core::record_notation::{RecordNotation, split_options};
+use dynflare_core::record::notation::{RecordNotation, split_options};
 use dynflare_net::secret::Secret;
 use dynflare_provider::registry::FieldVisibility;
 use std::path::{Path, PathBuf};

@@ -4,7 +4,7 @@
 use crate::records::record::{RecordDefinition, RecordSettings, option_pairs, with_options};
 use crate::records::selector::RecordSelector;
 use crate::values::value::{ConfigValue, LocatedValue, TableEntry};
-use dynflare_core::record_notation::{RecordNotation, split_options};
+use dynflare_core::record::notation::{RecordNotation, split_options};
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -11,7 +11,7 @@ use crate::values::origin::Origin;
 use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::record::RecordType;
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 
 /// The list of one layer: the file, a variable, or the arguments.
 #[derive(Default)]

@@ -4,7 +4,7 @@
 use crate::records::record::{ADDRESS_TYPES, RecordSettings, full_name};
 use crate::values::names;
 use dynflare_core::record::RecordType;
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 use dynflare_messages::record::RecordIdentity;
 
 /// `[ACCOUNT:]NAME[:TYPES]`, or a record with all four fields. Options and the zone are ignored.

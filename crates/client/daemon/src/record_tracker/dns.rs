@@ -1,10 +1,10 @@
 //! Saves what DNS has shown about a record, and creates the events for its news.
 
 use crate::record_tracker::{RecordTracker, has_notified_incident};
-use dynflare_core::dns_finding::{DnsFinding, DnsObstacle};
-use dynflare_core::dns_state::{DnsNews, DnsState};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::dns_finding::{DnsFinding, DnsObstacle};
+use dynflare_core::saved_state::dns_state::{DnsNews, DnsState};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};

@@ -1,12 +1,12 @@
 //! The status of a record after a series of results.
 
 use super::*;
+use dynflare_core::decision::dns_rule::{DnsFacts, DnsObservation, DnsProvider};
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
-use dynflare_core::dns_finding::{DnsAnswers, DnsObstacle};
-use dynflare_core::dns_rule::{DnsFacts, DnsObservation, DnsProvider};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
+use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_report::event::ApplyProgress;
 use dynflare_report::event::DnsKnowledge;
 use dynflare_report::status::{Confirmation, ConfirmationState, RecordCondition};

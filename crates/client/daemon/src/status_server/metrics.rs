@@ -8,7 +8,7 @@
 use Samples::{
     Counts, Health, Labelled, PerAddress, PerRecord, PerSource, PerTrigger, RoundDurations, Single,
 };
-use dynflare_core::dns_finding::DnsFinding;
+use dynflare_core::saved_state::dns_finding::DnsFinding;
 use dynflare_net::http_server::metrics::{
     MetricFamily, MetricKind, MetricsFormat, Sample, head, sample, to_sample_value, write,
 };

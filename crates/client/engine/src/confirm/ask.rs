@@ -4,9 +4,9 @@ use crate::confirm::origin::check_origin;
 use domain::base::iana::{Class, Rcode};
 use domain::base::{Message, Rtype};
 use dynflare_core::address::Family;
-use dynflare_core::dns_finding::DnsObstacle;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
+use dynflare_core::saved_state::dns_finding::DnsObstacle;
 use dynflare_net::connection::local_address::for_internet;
 use dynflare_net::dns::exchange::{DnsTimeouts, ask};
 use dynflare_net::dns::{

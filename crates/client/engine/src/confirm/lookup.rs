@@ -7,9 +7,10 @@ use crate::confirm::servers::{ServerList, ServerSearchOutcome, ServerSearchScope
 use async_trait::async_trait;
 use domain::base::Message;
 use dynflare_core::address::Family;
-use dynflare_core::dns_finding::{DnsAnswers, DnsObstacle, has_only_local_addresses};
+use dynflare_core::address::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
+use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_net::NetError;
 use dynflare_net::dns::{answer_values, delegated_zone, encode_name};
 use itertools::Itertools;

@@ -4,7 +4,8 @@
 use crate::confirm::ask::{TIMEOUTS, query_resolver};
 use domain::base::iana::Rcode;
 use domain::base::{Message, Rtype};
-use dynflare_core::dns_finding::{DnsObstacle, is_local_address};
+use dynflare_core::address::is_local_address;
+use dynflare_core::saved_state::dns_finding::DnsObstacle;
 use dynflare_net::SocketBinding;
 use dynflare_net::dns::EncodedName;
 use std::net::SocketAddr;

@@ -1,7 +1,7 @@
 //! What a round has learned about a record from the name servers of its zone.
 
-use dynflare_core::dns_finding::{DnsDifference, DnsFinding};
-use dynflare_core::dns_state::DnsState;
+use dynflare_core::saved_state::dns_finding::{DnsDifference, DnsFinding};
+use dynflare_core::saved_state::dns_state::DnsState;
 
 /// What is known about a record in DNS after a round.
 #[derive(Clone, Debug)]

@@ -2,9 +2,9 @@
 
 use crate::round::address::detections::RunningDetections;
 use crate::round::input::Round;
-use dynflare_core::dns_finding::DnsAnswers;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::dns_finding::DnsAnswers;
 use dynflare_core::uplink::UplinkHistory;
 use dynflare_provider::Adapter;
 use parking_lot::MutexGuard;

@@ -4,7 +4,7 @@
 //! 1. A regular check of the daemon looks while it detects the address, to spare the provider
 //!    ([`regular_check`]).
 //! 2. After its updates, each group looks at its other unchanged records ([`check`]).
-//! 3. `dynflare_core::dns_rule` judges the answers.
+//! 3. `dynflare_core::decision::dns_rule` judges the answers.
 
 pub(super) mod check;
 pub(super) mod look;

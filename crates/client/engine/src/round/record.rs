@@ -5,11 +5,11 @@ use crate::event::{EntryFacts, ProviderFacts, ReadableFacts, RefusalFacts, Write
 use crate::round::context::RoundContext;
 use crate::round::input::Round;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
-use dynflare_core::app_names::LeftName;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_provider::Adapter;
 use parking_lot::MutexGuard;
 use std::cmp::Ordering;

@@ -13,7 +13,7 @@ use crate::losses::schedule::AlarmSchedule;
 use crate::message::is_left_behind;
 use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::incident::FORGOTTEN_AFTER;
-use dynflare_core::wording::Wording;
+use dynflare_core::notice::wording::Wording;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::fault_text::waiting_hint;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};

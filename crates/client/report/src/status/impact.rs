@@ -3,7 +3,7 @@
 use crate::impact::{ImpactGroup, IpVersions, RecordImpact};
 use crate::status::{DaemonStatus, RecordCondition, RecordStatus};
 use crate::words::group;
-use dynflare_core::failure_impact::FailureImpact;
+use dynflare_core::incident::impact::FailureImpact;
 use dynflare_messages::record::RecordIdentity;
 use std::collections::BTreeMap;
 

@@ -527,7 +527,7 @@ fn a_healthy_name_takes_one_row_and_the_proxy_is_explained_once() {
         state: RecordState::Unchanged,
         right: true,
         proxied: true,
-        dns: Some(dynflare_core::dns_finding::DnsObstacle::Proxy.into()),
+        dns: Some(dynflare_core::saved_state::dns_finding::DnsObstacle::Proxy.into()),
         ..RecordStatus::default()
     };
     let address = |family, text: &str| AddressStatus {

@@ -18,7 +18,7 @@ use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
 use crate::warning::record_warning;
 use crate::words::{format_count, group, pluralize};
-use dynflare_core::dns_finding::DnsObstacle;
+use dynflare_core::saved_state::dns_finding::DnsObstacle;
 use dynflare_core::scheduler::RoundCause;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::duration::{format_rounded_duration, format_wait};

@@ -7,7 +7,7 @@ use super::super::{
 use super::{new_scheduler, now, report, settled, timing, wants};
 use crate::fault::FaultClass;
 use crate::incident::Incidents;
-use crate::waits::{Wait, WaitReason};
+use crate::suspension::waits::{Wait, WaitReason};
 use alloc::vec;
 use alloc::vec::Vec;
 use core::time::Duration;

@@ -2,7 +2,7 @@
 
 use dynflare_core::fault::{Fault, FaultClass, RetryCondition};
 use dynflare_core::safety;
-use dynflare_core::waits::Wait;
+use dynflare_core::suspension::waits::Wait;
 use dynflare_endpoints::update::handler::{UpdateOutcome, UpdateRefusal};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::cause::{guard_cause, undeleted_values};
@@ -166,7 +166,7 @@ mod tests {
     use super::*;
     use dynflare_core::name::DomainName;
     use dynflare_core::record::{RecordType, RrSetKey};
-    use dynflare_core::waits::WaitReason;
+    use dynflare_core::suspension::waits::WaitReason;
     use dynflare_report::event::ApplyProgress;
 
     #[test]

@@ -146,12 +146,12 @@ fn has_change(changes: &[Change<'_>], from: &[String], to: &[String]) -> bool {
 mod tests {
     use super::super::tests::level_and_message as of_findings;
     use super::*;
-    use dynflare_core::dns_rule::{DnsFacts, DnsObservation, DnsProvider};
-    use dynflare_core::dns_state::DnsState;
+    use dynflare_core::decision::dns_rule::{DnsFacts, DnsObservation, DnsProvider};
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::name::DomainName;
     use dynflare_core::record::RrSet;
     use dynflare_core::record::{RecordType, RrSetKey};
+    use dynflare_core::saved_state::dns_state::DnsState;
     use dynflare_report::event::DnsKnowledge;
     use dynflare_report::event::RecordOutcome;
 

@@ -4,7 +4,7 @@ use crate::manage::credentials::{self, CredentialArgs};
 use crate::manage::page;
 use crate::terminal::TerminalSession;
 use dynflare_config::record::is_record_option;
-use dynflare_core::record_notation::RecordNotation;
+use dynflare_core::record::notation::RecordNotation;
 use dynflare_edit::add::AddOptions;
 use dynflare_edit::config_keys::names_account;
 use dynflare_edit::draft::ConfigDraft;

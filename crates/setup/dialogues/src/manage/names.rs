@@ -5,7 +5,7 @@ use crate::prompt;
 use crate::terminal::TerminalSession;
 use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 use dynflare_edit::EditError;
 use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::add::{self, AddError, AddOptions, Addition, MissingAccount};

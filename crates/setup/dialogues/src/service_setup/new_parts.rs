@@ -12,7 +12,7 @@ use dynflare_config::{
     self as config, ConfigArguments, Diagnostic, Environment, SERVICE_CONFIG, SecretsToRead,
     SeparatedConfig, Settings, default_config_paths, separate_secrets,
 };
-use dynflare_core::record_notation::RecordNotation;
+use dynflare_core::record::notation::RecordNotation;
 use dynflare_edit::EditError;
 use dynflare_edit::draft::{ConfigDraft, has_records_argument, has_records_variable};
 use dynflare_edit::providers;

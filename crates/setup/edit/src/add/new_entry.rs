@@ -11,7 +11,7 @@ use dynflare_config::record::{parse_typed, with_options};
 use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_core::record_notation::{RecordNotation, split_options};
+use dynflare_core::record::notation::{RecordNotation, split_options};
 use dynflare_net::text::suggest::{nearest, quoted_list};
 use dynflare_provider::registry::{self, ProviderInfo};
 use itertools::Itertools as _;

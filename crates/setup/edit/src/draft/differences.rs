@@ -4,7 +4,7 @@ use crate::config_keys::{is_reference, notification_secret_keys, provider_of, se
 use crate::draft::ConfigDraft;
 use dynflare_config::ConfigEditor;
 use dynflare_config::record::option_pairs;
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

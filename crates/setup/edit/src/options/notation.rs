@@ -6,7 +6,7 @@ use crate::entry_parts::EntryOptions;
 use crate::options::TYPE;
 use dynflare_config::OPTIONS;
 use dynflare_core::record::RecordType;
-use dynflare_core::record_notation::split_options;
+use dynflare_core::record::notation::split_options;
 use dynflare_net::text::encoding::from_form;
 use dynflare_net::text::suggest::{nearest, quoted_list};
 use itertools::Itertools as _;

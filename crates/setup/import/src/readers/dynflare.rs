@@ -18,7 +18,7 @@ use crate::text::text_before;
 use crate::tree::{NamedScalar, NodeEntry};
 use crate::url::decoded;
 use crate::{mapping, provider, zone};
-use dynflare_core::record_notation::{RecordNotation, split_options};
+use dynflare_core::record::notation::{RecordNotation, split_options};
 use dynflare_provider::registry;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;

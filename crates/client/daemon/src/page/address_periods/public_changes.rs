@@ -5,7 +5,7 @@
 
 use crate::page::PageContent;
 use crate::page::tasks::find_tasks;
-use dynflare_core::dns_finding::is_local_address;
+use dynflare_core::address::is_local_address;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::DaemonStatus;

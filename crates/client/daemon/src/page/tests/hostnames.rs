@@ -1,7 +1,7 @@
 //! Tests of the table of hostnames, and of what the page says while updates fail.
 
 use super::*;
-use dynflare_core::dns_finding::DnsObstacle;
+use dynflare_core::saved_state::dns_finding::DnsObstacle;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_report::follow_status::FollowStatus;

@@ -3,9 +3,9 @@
 use crate::detection::{DetectionKey, DetectionReport};
 use crate::round::managed_record::ManagedRecord;
 use dynflare_core::address::{Family, Prefix};
-use dynflare_core::detour::{PublishedMatch, RouteHistory};
 use dynflare_core::saved_state::{SavedState, WideVoteResults};
 use dynflare_core::uplink::DetectionPath;
+use dynflare_core::uplink::detour::{PublishedMatch, RouteHistory};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;

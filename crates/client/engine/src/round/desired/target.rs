@@ -4,7 +4,7 @@ use crate::event::RecordEvent;
 use crate::round::desired::evidence::KnownAddresses;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::Family;
-use dynflare_core::app_names::AppTreatment;
+use dynflare_core::decision::app_names::AppTreatment;
 use dynflare_core::desired::{DesiredRrSet, DesiredRrSetOutcome};
 use dynflare_core::record_policy::CleanupPolicy;
 

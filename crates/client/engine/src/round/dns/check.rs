@@ -9,11 +9,11 @@ use crate::round::dns::regular_check::{
 };
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::other_addresses;
-use dynflare_core::dns_finding::{DnsAnswers, DnsFinding, DnsObstacle};
-use dynflare_core::dns_rule::{DnsFacts, DnsObservation};
-use dynflare_core::dns_state::DnsState;
+use dynflare_core::decision::dns_rule::{DnsFacts, DnsObservation};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
+use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsFinding, DnsObstacle};
+use dynflare_core::saved_state::dns_state::DnsState;
 use itertools::Itertools;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;

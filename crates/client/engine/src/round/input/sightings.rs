@@ -2,8 +2,8 @@
 //! unexpected and new makes the daemon read the record at its provider.
 
 use dynflare_core::desired::DesiredRrSet;
-use dynflare_core::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_core::record::{AccountRrSetKey, RrSet};
+use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;

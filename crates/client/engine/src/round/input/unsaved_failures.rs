@@ -7,7 +7,7 @@ use crate::event::RetryFacts;
 use crate::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_core::fault::Fault;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::waits::{
+use dynflare_core::suspension::waits::{
     FailedAttempt, FailureKind, Wait, WaitFacts, WaitPeriod, WaitReason, decide_wait,
 };
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! Applies the table in [`dynflare_core::app_names`] to the apps of a zone.
+//! Applies the table in [`dynflare_core::decision::app_names`] to the apps of a zone.
 //!
 //! The table decides for A and AAAA together, but the two detections end at different times, and a
 //! broken IPv6 must not delay an A record. So a record is admitted as soon as the known addresses
@@ -29,10 +29,11 @@ use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
 use addresses::NameAddresses;
 use admission::AdmittedApp;
-use dynflare_core::app_names::{AppAddress, AppDecision, AppNameFacts, LeftName, decide_app_name};
+use dynflare_core::decision::app_names::{AppAddress, AppDecision, AppNameFacts, decide_app_name};
 use dynflare_core::fault::Fault;
 use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::left_name::LeftName;
 use existing_names::ExistingName;
 use std::collections::BTreeMap;
 use unwritten::UnwrittenApps;

@@ -6,7 +6,7 @@ use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::readable::{non_addresses, read_back};
 use crate::round::shared::decision::DecisionBasis;
-use dynflare_core::app_names::AppTreatment;
+use dynflare_core::decision::app_names::AppTreatment;
 use dynflare_core::decision::{RecordDecision, decide_app_record, decide_record};
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::PlannedChange;

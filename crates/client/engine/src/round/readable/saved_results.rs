@@ -5,7 +5,7 @@ use crate::round::desired::target::RecordTarget;
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
-use dynflare_core::app_names::AppTreatment;
+use dynflare_core::decision::app_names::AppTreatment;
 use dynflare_core::plan::{KnownValues, PlanNote, PlannedChange};
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 

@@ -13,7 +13,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{SavedState, SettingsFingerprint};
 use dynflare_core::suspension::Suspension;
-use dynflare_core::waits::FailureKind;
+use dynflare_core::suspension::waits::FailureKind;
 use dynflare_provider::push::{self, PushAdapter, PushFamilyScope};
 use parking_lot::MutexGuard;
 use std::collections::BTreeSet;

@@ -8,7 +8,7 @@ use crate::round::write_only::pauses::{Pause, PauseReach, SavedFailure, find_pau
 use crate::round::write_only::waits::minimum_interval;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::waits::{FailureKind, RefusalKind, Wait, WaitReason};
+use dynflare_core::suspension::waits::{FailureKind, RefusalKind, Wait, WaitReason};
 use dynflare_net::time::http_date;
 use std::time::Duration;
 

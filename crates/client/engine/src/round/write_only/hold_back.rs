@@ -11,7 +11,7 @@ use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_sav
 use crate::round::write_only::{failure_events, responses, unclear_updates, waits};
 use dynflare_core::plan::Steps;
 use dynflare_core::saved_state::FailureSubject;
-use dynflare_core::waits::{Wait, WaitReason};
+use dynflare_core::suspension::waits::{Wait, WaitReason};
 use dynflare_provider::push::PushOutcome;
 use itertools::Itertools;
 use turn::{LastFailure, RequestRules, UpdateFacts, UpdateTurn};

@@ -8,7 +8,7 @@ use crate::round::write_only::other_family::{FamilyAddress, OtherFamily};
 use dynflare_core::plan::{PlanEffect, PlanNote, PushStep};
 use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
 use dynflare_core::saved_state::{FailedUpdate, LastPush, PushCertainty, SavedState};
-use dynflare_core::waits::{FailedAttempt, FailureKind};
+use dynflare_core::suspension::waits::{FailedAttempt, FailureKind};
 use dynflare_provider::push::{PushOutcome, PushUpdateError};
 use std::collections::{BTreeMap, BTreeSet};
 

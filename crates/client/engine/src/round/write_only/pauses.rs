@@ -19,7 +19,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType};
 use dynflare_core::saved_state::{FailedUpdate, FailureSubject, SavedState};
-use dynflare_core::waits::{FailedAttempt, FailureKind, WaitFacts, decide_wait};
+use dynflare_core::suspension::waits::{FailedAttempt, FailureKind, WaitFacts, decide_wait};
 use std::cmp::Reverse;
 
 /// A failure that applies to a record: its own, or that of its account or of another record.

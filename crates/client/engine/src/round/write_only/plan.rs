@@ -14,7 +14,7 @@ use dynflare_core::plan::{
     ObservedRecords, PlanNote, PlannedChange, RepeatCause, Steps, plan_forced_push,
 };
 use dynflare_core::record::RrSet;
-use dynflare_core::waits::Wait;
+use dynflare_core::suspension::waits::Wait;
 
 /// Asks core about a record. `in_dns` is what the name servers return instead of its values.
 pub(super) fn decide(

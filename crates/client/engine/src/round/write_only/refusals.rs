@@ -17,8 +17,8 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{
     FailedUpdate, FailureSubject, RecordRefusal, SavedState, SettingsFingerprint,
 };
+use dynflare_core::suspension::waits::{FailureKind, WaitPeriod};
 use dynflare_core::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
-use dynflare_core::waits::{FailureKind, WaitPeriod};
 use dynflare_provider::push::{PushUpdateError, ReplyScope};
 use std::collections::BTreeMap;
 

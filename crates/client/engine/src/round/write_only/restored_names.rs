@@ -10,10 +10,10 @@ use crate::round::dns::look::look_once_at;
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
 use crate::round::write_only::pass::PassInput;
-use dynflare_core::dns_finding::DnsAnswers;
-use dynflare_core::dns_rule::DnsObservation;
+use dynflare_core::decision::dns_rule::DnsObservation;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::saved_state::dns_finding::DnsAnswers;
 use dynflare_core::saved_state::{MIN_REPEAT_INTERVAL, SavedState};
 use std::collections::BTreeSet;
 

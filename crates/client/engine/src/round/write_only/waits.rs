@@ -15,7 +15,7 @@ use crate::round::write_only::pass::{PushPass, PushTarget};
 use crate::round::write_only::pauses::find_pause;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::suspension::Suspension;
-use dynflare_core::waits::{Wait, WaitFacts, WaitPeriod, decide_wait};
+use dynflare_core::suspension::waits::{Wait, WaitFacts, WaitPeriod, decide_wait};
 
 /// Why and until when the values of a record must wait. `None` if they may be sent now.
 pub(super) fn find_wait(target: &PushTarget) -> Option<Wait> {

@@ -2,9 +2,9 @@
 
 use super::*;
 use crate::state_file::{last_run, load_read_only};
-use dynflare_core::failure_impact::FailureImpact;
 use dynflare_core::incident::SavedImpact;
 use dynflare_core::incident::SentNotification;
+use dynflare_core::incident::impact::FailureImpact;
 
 const START: u64 = 1_800_000_000;
 

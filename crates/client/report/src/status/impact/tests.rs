@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::status::RecordState;
-use dynflare_core::dns_finding::{DnsDifference, DnsFinding};
+use dynflare_core::saved_state::dns_finding::{DnsDifference, DnsFinding};
 use dynflare_messages::record::RecordIdentity;
 
 const RIGHT: FailureImpact = FailureImpact::RightAddress;

@@ -2,9 +2,9 @@
 
 use crate::findings::{Finding, resolution};
 use dynflare_config::{AccountSettings, RecordSettings, Settings};
-use dynflare_core::dns_finding::{DnsFinding, DnsObstacle};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
+use dynflare_core::saved_state::dns_finding::{DnsFinding, DnsObstacle};
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_net::Network;
 use dynflare_report::event::RecordEvent;

@@ -7,7 +7,7 @@
 use crate::add::decision::{AddDecision, AddNote, DecidedEntry, ProxyDecision, TypeLimit, types};
 use crate::add::facts::{AddFacts, TypeRequest};
 use crate::add::questions::{AddAnswers, ProxyQuestion};
-use dynflare_core::dns_finding::is_local_address;
+use dynflare_core::address::is_local_address;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RevealedAddress;

@@ -7,7 +7,7 @@ use crate::round::readable::apps::admission::rules;
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::Family;
-use dynflare_core::app_names::{AppAddress, AppDecision};
+use dynflare_core::decision::app_names::{AppAddress, AppDecision};
 use dynflare_core::desired::DesiredRrSetOutcome;
 use dynflare_provider::Adapter;
 

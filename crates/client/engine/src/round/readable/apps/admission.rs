@@ -3,7 +3,8 @@
 use crate::event::{AppFinding, ProviderFacts, RecordEvent, RevealedAddress};
 use crate::round::readable::saved_results;
 use crate::round::record::RoundRecord;
-use dynflare_core::app_names::{AppAddress, AppDecision, AppRules, AppTreatment, WildcardProxy};
+use dynflare_core::decision::app_names::{AppAddress, AppDecision, AppTreatment, WildcardProxy};
+use dynflare_core::desired::app_rules::AppRules;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::KnownValues;
 

@@ -9,7 +9,7 @@ use crate::round::readable::apps::addresses::NameAddresses;
 use crate::round::readable::apps::admission::rules;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::Family;
-use dynflare_core::app_names::{AppAddress, NameConflict};
+use dynflare_core::decision::app_names::{AppAddress, NameConflict};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{ObservedValue, PlanRefusal};
 use dynflare_core::record::{Record, RecordType};

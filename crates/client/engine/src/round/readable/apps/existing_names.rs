@@ -8,7 +8,7 @@ use crate::round::readable::apps::wildcards::{self, alias_and_address_keys, alia
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
-use dynflare_core::app_names::CoveringWildcard;
+use dynflare_core::decision::app_names::CoveringWildcard;
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;

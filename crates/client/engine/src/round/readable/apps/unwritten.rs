@@ -7,7 +7,7 @@ use crate::round::desired::target::{RecordTarget, add_evidence};
 use crate::round::readable::apps::admission;
 use crate::round::readable::apps::updated_names::UpdatedNames;
 use crate::round::record::{RecordEvents, RoundRecord};
-use dynflare_core::app_names::LeftName;
+use dynflare_core::saved_state::left_name::LeftName;
 
 /// The records of the apps in one zone that are not written.
 pub(crate) struct UnwrittenApps<'a> {

@@ -3,9 +3,9 @@
 use crate::round::context::RoundContext;
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::address::Family;
-use dynflare_core::app_names::{LeftName, LeftReason};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RrSetKey};
+use dynflare_core::saved_state::left_name::{LeftName, LeftReason};
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
 

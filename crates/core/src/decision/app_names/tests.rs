@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::desired::OwnerMark;
+use crate::desired::app_rules::AppRules;
 use crate::plan::KnownValues;
 use crate::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 use crate::saved_state::SavedState;

@@ -42,11 +42,11 @@ mod outcome;
 mod tests;
 
 use crate::address::Family;
-pub use crate::app_rules::{AppRules, ExistingNamePolicy};
 use crate::desired::Ownership;
-pub use crate::left_name::{LeftName, LeftReason};
+use crate::desired::app_rules::ExistingNamePolicy;
 use crate::name::DomainName;
 use crate::record::{Record, RecordType, contains_content};
+use crate::saved_state::left_name::{LeftName, LeftReason};
 use alloc::borrow::ToOwned;
 use alloc::vec::Vec;
 pub use facts::{AppAddress, AppNameFacts, CoveringWildcard};

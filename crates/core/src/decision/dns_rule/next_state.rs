@@ -9,9 +9,9 @@
 //! | `last_look` | when a look was made that need not be repeated for an hour |
 //! | `last_difference` | when DNS was last overdue; a day later, a warning is news again |
 
-use crate::dns_finding::{DnsAnswers, DnsDifference, DnsFinding, DnsObstacle};
-use crate::dns_rule::{DAY, DnsFacts, DnsObservation, DnsProvider, DnsVerdict};
-use crate::dns_state::{DnsState, DnsWarningKind, HOUR};
+use crate::decision::dns_rule::{DAY, DnsFacts, DnsObservation, DnsProvider, DnsVerdict};
+use crate::saved_state::dns_finding::{DnsAnswers, DnsDifference, DnsFinding, DnsObstacle};
+use crate::saved_state::dns_state::{DnsState, DnsWarningKind, HOUR};
 use alloc::vec::Vec;
 
 impl DnsFacts<'_> {

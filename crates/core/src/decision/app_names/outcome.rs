@@ -1,9 +1,9 @@
 //! The results of the decision about the hostname of an app.
 
 use crate::address::Family;
-use crate::left_name::LeftName;
 use crate::name::DomainName;
 use crate::record::Record;
+use crate::saved_state::left_name::LeftName;
 use alloc::vec::Vec;
 
 /// What happens to the A or the AAAA record of an app.

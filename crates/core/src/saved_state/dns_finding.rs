@@ -1,10 +1,9 @@
-//! What the public name servers show about a record. [`dns_rule`](crate::dns_rule) decides what
+//! What the public name servers show about a record. [`dns_rule`](crate::decision::dns_rule) decides what
 //! follows from it.
 
 use crate::record::RrSet;
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::net::IpAddr;
 
 /// The answers of the public name servers for one record. An answer without values means that the
 /// record is missing.
@@ -95,25 +94,4 @@ impl From<DnsObstacle> for DnsFinding {
     fn from(reason: DnsObstacle) -> Self {
         Self::Unknown { reason }
     }
-}
-
-/// Whether there are values, and all of them are addresses that only work in a local network.
-pub fn has_only_local_addresses(values: &[String]) -> bool {
-    !values.is_empty() && values.iter().all(|value| value.parse().is_ok_and(is_local_address))
-}
-
-/// Whether an address only works on this machine, in a private network, or in a VPN such as
-/// Tailscale.
-pub fn is_local_address(address: IpAddr) -> bool {
-    let is_private = match address {
-        // Also the blocks of RFC 6598, and of RFC 2544, from which transparent proxies invent
-        // addresses.
-        IpAddr::V4(address) => {
-            address.is_private()
-                || address.is_link_local()
-                || matches!(address.octets(), [100, 64..=127, ..] | [198, 18 | 19, ..])
-        }
-        IpAddr::V6(address) => address.is_unique_local() || address.is_unicast_link_local(),
-    };
-    is_private || address.is_loopback() || address.is_unspecified()
 }

@@ -10,12 +10,13 @@
 //! overdue warning. A record is *proven* at Cloudflare, or once a public name server has returned
 //! it.
 
+use crate::address::has_only_local_addresses;
 use crate::address::is_proxy_address;
 use crate::decision::PUBLICATION_TIME;
-use crate::dns_finding::{DnsAnswers, DnsObstacle, has_only_local_addresses};
-use crate::dns_state::{DnsState, DnsWarningKind, HOUR};
 use crate::record::{RecordType, RrSet};
 use crate::saved_state::PushRepeats;
+use crate::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
+use crate::saved_state::dns_state::{DnsState, DnsWarningKind, HOUR};
 use alloc::string::String;
 
 mod next_state;

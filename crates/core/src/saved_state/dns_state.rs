@@ -1,7 +1,7 @@
 //! What is known about a record in DNS from one check to the next, and what the user has been
 //! notified of.
 
-use crate::dns_finding::{DnsDifference, DnsFinding, DnsObstacle};
+use crate::saved_state::dns_finding::{DnsDifference, DnsFinding, DnsObstacle};
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
 use alloc::string::String;

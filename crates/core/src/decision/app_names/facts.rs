@@ -1,9 +1,9 @@
 //! What the decision about the hostname of an app depends on.
 
 use crate::address::Family;
-use crate::app_rules::{AppRules, ExistingNamePolicy};
+use crate::address::is_local_address;
+use crate::desired::app_rules::{AppRules, ExistingNamePolicy};
 use crate::desired::{OwnerMark, Ownership};
-use crate::dns_finding::is_local_address;
 use crate::name::DomainName;
 use crate::record::{AccountRrSetKey, Record, RrSetKey, contains_content};
 use crate::saved_state::SavedState;
@@ -42,7 +42,7 @@ impl CoveringWildcard {
     }
 }
 
-/// Everything that [`decide_app_name`](crate::app_names::decide_app_name) depends on.
+/// Everything that [`decide_app_name`](crate::decision::app_names::decide_app_name) depends on.
 #[derive(Clone, Copy, Debug)]
 pub struct AppNameFacts<'a> {
     /// The account.

@@ -4,10 +4,10 @@ use super::DnsWarningKind::{
     NeverSeen, OnlyIpv4Seen, SomeAnswers, UnknownAge, UnknownProxyAddress,
 };
 use super::*;
-use crate::dns_finding::{DnsDifference, DnsFinding};
-use crate::dns_state::DnsNews;
 use crate::name::DomainName;
 use crate::record::RrSetKey;
+use crate::saved_state::dns_finding::{DnsDifference, DnsFinding};
+use crate::saved_state::dns_state::DnsNews;
 use alloc::vec;
 use alloc::vec::Vec;
 
