@@ -3,7 +3,7 @@
 
 use dynflare_config::Settings;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::saved_state::{HostnameWatch, SavedState};
+use dynflare_core::saved_state::{SavedState, UnlistedState};
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 use dynflare_net::secret::Secret;
@@ -416,7 +416,7 @@ fn delivery_fault(outcome: &DeliveryOutcome) -> Option<Fault> {
 
 /// For how many records a check can have events. Hostnames that were left behind get some, too.
 fn notified_records(settings: &Settings) -> usize {
-    settings.records.len() + HostnameWatch::MAX_HOSTNAMES
+    settings.records.len() + UnlistedState::MAX_HOSTNAMES
 }
 
 #[cfg(test)]

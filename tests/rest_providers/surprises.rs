@@ -73,7 +73,7 @@ async fn a_run_that_ends_while_it_waits_has_noted_the_unlisted_record() {
     let record_key = round.records[0].account_rrset_key();
 
     let run = tokio::time::timeout(std::time::Duration::from_secs(10), Box::pin(round.run())).await;
-    assert!(run.is_err() && state.lock().is_unlisted(&record_key));
+    assert!(run.is_err() && state.lock().is_never_listed(&record_key));
 }
 
 pub(crate) async fn counts_a_record_that_is_listed_twice_once(fake: &'static dyn Fake) {

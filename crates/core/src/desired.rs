@@ -266,8 +266,8 @@ impl RecordTemplate {
         self.app.as_ref()
     }
 
-    /// Whether a service requests the record.
-    pub fn is_for_service(&self) -> bool {
+    /// Whether an app requests the record.
+    pub fn is_for_app(&self) -> bool {
         self.app.is_some()
     }
 

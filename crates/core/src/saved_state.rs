@@ -43,7 +43,7 @@ mod release;
 #[cfg(test)]
 mod tests;
 mod unfinished;
-mod watch;
+mod unlisted;
 mod wide_votes;
 
 use apps::Adoption;
@@ -56,7 +56,7 @@ use outdated::OutdatedWarning;
 pub use push::{LastPush, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
 pub use release::ReleaseScope;
-pub use watch::{AddressDoubt, HostnameWatch, LeftBehindName, RecordListKind, ZoneFindings};
+pub use unlisted::{AddressDoubt, LeftBehindName, RecordListKind, UnlistedState, ZoneFindings};
 pub use wide_votes::WideVoteResults;
 
 /// The name of the file in which the program keeps it.
@@ -249,8 +249,11 @@ pub struct SavedState {
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
     large_zones: BTreeMap<ZoneQuery, LargeZone>,
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    watch: HostnameWatch,
+    #[cfg_attr(
+        feature = "serde",
+        serde(rename = "watch", default, skip_serializing_if = "is_default")
+    )]
+    unlisted: UnlistedState,
 }
 
 impl SavedState {

@@ -23,13 +23,13 @@
 //! The scheduler writes no records itself. A [`SchedulerAction::Round`] first determines the
 //! addresses, and only writes those that a quorum has accepted.
 
+mod apps;
 mod detection_state;
 mod events;
 mod incidents;
 mod lifecycle;
 mod round_requests;
 mod rounds;
-mod services;
 mod timing;
 mod tracked_record;
 

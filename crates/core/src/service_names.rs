@@ -92,13 +92,13 @@ pub struct PlatformAnswer {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ServiceNames(
-    #[cfg_attr(feature = "serde", serde(with = "rows"))] BTreeMap<ServiceNameKey, SavedServiceName>,
+    #[cfg_attr(feature = "serde", serde(with = "rows"))] BTreeMap<AppNameKey, SavedAppName>,
 );
 
 /// A name in the list of one group.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-struct ServiceNameKey {
+struct AppNameKey {
     name: DomainName,
     group: String,
 }
@@ -106,7 +106,7 @@ struct ServiceNameKey {
 /// What is remembered about a name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-struct SavedServiceName {
+struct SavedAppName {
     service: String,
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     options: BTreeMap<String, String>,
@@ -151,7 +151,7 @@ pub enum ServiceNeed {
     Ended,
 }
 
-impl SavedServiceName {
+impl SavedAppName {
     fn listed(request: &RequestedName, process: &PlatformProcess) -> Self {
         Self {
             service: request.service.clone(),
@@ -200,7 +200,7 @@ impl SavedServiceName {
 }
 
 /// Whether an entry is that of a container with options that outlast it.
-fn has_lasting_options(key: &ServiceNameKey, saved: &SavedServiceName) -> bool {
+fn has_lasting_options(key: &AppNameKey, saved: &SavedAppName) -> bool {
     is_of_platform(&key.group, CONTAINER_PLATFORM)
         && LASTING_OPTIONS.iter().any(|option| saved.options.contains_key(*option))
 }
@@ -257,8 +257,8 @@ impl ServiceNames {
         // This replaces the entries of the names that are listed.
         for (group, names) in requested {
             for (name, request) in names {
-                let key = ServiceNameKey { name: name.clone(), group: group.clone() };
-                self.0.insert(key, SavedServiceName::listed(request, &answer.process));
+                let key = AppNameKey { name: name.clone(), group: group.clone() };
+                self.0.insert(key, SavedAppName::listed(request, &answer.process));
             }
         }
         self.forget_replaced(grace);
@@ -270,8 +270,8 @@ impl ServiceNames {
     }
 
     /// The entries of a name in all groups.
-    fn entries<'s>(&'s self, name: &'s DomainName) -> impl Iterator<Item = &'s SavedServiceName> {
-        let first = ServiceNameKey { name: name.clone(), group: String::new() };
+    fn entries<'s>(&'s self, name: &'s DomainName) -> impl Iterator<Item = &'s SavedAppName> {
+        let first = AppNameKey { name: name.clone(), group: String::new() };
         self.0.range(first..).take_while(move |(key, _)| key.name == *name).map(|(_, saved)| saved)
     }
 
@@ -282,7 +282,7 @@ impl ServiceNames {
 
     /// Notes, after the answer of a platform, that a label or an annotation has this name.
     pub fn note_labelled(&mut self, platform: &str, part: &str, name: DomainName) {
-        let key = ServiceNameKey { name, group: group_id(platform, part) };
+        let key = AppNameKey { name, group: group_id(platform, part) };
         if let Some(saved) = self.0.get_mut(&key) {
             // The names of containers always come from labels, so this need not be saved.
             saved.annotated = !is_of_platform(platform, CONTAINER_PLATFORM);
@@ -291,7 +291,7 @@ impl ServiceNames {
 
     /// Whether a label or an annotation asks for a name. Otherwise, it is the site of a proxy.
     pub fn is_labelled(&self, name: &DomainName) -> bool {
-        let first = ServiceNameKey { name: name.clone(), group: String::new() };
+        let first = AppNameKey { name: name.clone(), group: String::new() };
         let mut entries = self.0.range(first..).take_while(|(key, _)| key.name == *name);
         entries
             .any(|(key, saved)| saved.annotated || is_of_platform(&key.group, CONTAINER_PLATFORM))
@@ -320,8 +320,8 @@ impl ServiceNames {
     }
 
     /// The entries of stopped containers whose options still apply, by name.
-    fn stopped_with_options(&self) -> BTreeMap<&DomainName, &SavedServiceName> {
-        let is_stopped = |(key, saved): &(&ServiceNameKey, &SavedServiceName)| {
+    fn stopped_with_options(&self) -> BTreeMap<&DomainName, &SavedAppName> {
+        let is_stopped = |(key, saved): &(&AppNameKey, &SavedAppName)| {
             saved.absence.is_some() && has_lasting_options(key, saved)
         };
         let mut stopped: BTreeMap<_, _> =

@@ -54,7 +54,7 @@ pub(super) fn about_round(run: &SingleRun, round: &RoundOutcome) -> Vec<String> 
     notes.extend(find_https_notes(run.command, round, &run.settings, &state));
 
     if run.command != RoundCommand::Update {
-        let effect = FollowEffect::of(&run.settings, state.watch());
+        let effect = FollowEffect::of(&run.settings, state.unlisted());
         notes.extend(FollowStatus::new(effect, Some(&run.settings), &state).sentence().map(note));
     }
     notes

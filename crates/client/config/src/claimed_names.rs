@@ -19,11 +19,11 @@ impl<'a> ClaimedNames<'a> {
     /// These names, and those that are only in the state: they belong to another job, or have their
     /// own note. Without settings, only the state is used.
     pub fn new(settings: Option<&'a Settings>, state: &SavedState) -> Self {
-        let watch = state.watch();
+        let unlisted = state.unlisted();
         // With `update_unlisted`, such a name should have followed.
         let has_not_followed = |value: &String| {
-            watch.following().is_on()
-                && value.parse().is_ok_and(|address| watch.replaced_at(address).is_some())
+            unlisted.following().is_on()
+                && value.parse().is_ok_and(|address| unlisted.replaced_at(address).is_some())
         };
 
         let mut claimed = Self::decided(settings, state);

@@ -12,7 +12,7 @@ use dynflare_core::address::Family;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordAttributes};
-use dynflare_core::saved_state::{AddressDoubt, HostnameWatch, SavedRrSetState, SavedState};
+use dynflare_core::saved_state::{AddressDoubt, SavedRrSetState, SavedState, UnlistedState};
 use dynflare_provider::cloudflare;
 use dynflare_provider::zone_guess::guess_zone;
 use itertools::Itertools as _;
@@ -45,23 +45,23 @@ pub enum FollowObstacle {
 
 impl FollowEffect {
     /// The effect in a check with these settings.
-    pub fn of(settings: &Settings, watch: &HostnameWatch) -> Self {
+    pub fn of(settings: &Settings, unlisted: &UnlistedState) -> Self {
         if !settings.general.update_unlisted.value {
             return Self::Off;
         }
-        let obstacle = obstacle_in_settings(settings).or_else(|| obstacle_in_addresses(watch));
+        let obstacle = obstacle_in_settings(settings).or_else(|| obstacle_in_addresses(unlisted));
         obstacle.map_or(Self::Active, Self::Blocked)
     }
 
     /// The effect in the jobs that have saved a state. `dynflare status` may lack the variables and
     /// arguments of a cron job, so its own settings only count as far as they say something.
-    pub fn of_saved_jobs(settings: Option<&Settings>, watch: &HostnameWatch) -> Self {
+    pub fn of_saved_jobs(settings: Option<&Settings>, unlisted: &UnlistedState) -> Self {
         let explicit = settings.filter(|own| own.general.update_unlisted.origin != Origin::Default);
         match explicit {
-            _ if !watch.following().is_on() => Self::Off,
+            _ if !unlisted.following().is_on() => Self::Off,
             Some(own) if !own.general.update_unlisted.value => Self::Off,
-            Some(own) if !own.is_without_records() => Self::of(own, watch),
-            Some(_) | None => obstacle_in_addresses(watch).map_or(Self::Active, Self::Blocked),
+            Some(own) if !own.is_without_records() => Self::of(own, unlisted),
+            Some(_) | None => obstacle_in_addresses(unlisted).map_or(Self::Active, Self::Blocked),
         }
     }
 }
@@ -93,8 +93,8 @@ fn obstacle_in_settings(settings: &Settings) -> Option<FollowObstacle> {
 }
 
 /// The first doubt, if there is one about each current address.
-fn obstacle_in_addresses(watch: &HostnameWatch) -> Option<FollowObstacle> {
-    let doubts = watch.current_addresses().into_iter().map(|address| watch.doubt(address));
+fn obstacle_in_addresses(unlisted: &UnlistedState) -> Option<FollowObstacle> {
+    let doubts = unlisted.current_addresses().into_iter().map(|address| unlisted.doubt(address));
     let doubts: Vec<AddressDoubt> = doubts.collect::<Option<_>>()?;
     doubts.first().copied().map(FollowObstacle::Address)
 }
@@ -145,7 +145,7 @@ impl<'a> FollowRule<'a> {
         records: &'r [Record],
         zone: &ZoneQuery,
         from: IpAddr,
-        watch: &HostnameWatch,
+        unlisted: &UnlistedState,
     ) -> Option<&'r Record> {
         let of_type = records.iter().filter(|record| record.key.rtype == Family::of(from).into());
         let record = of_type.exactly_one().ok()?;
@@ -155,7 +155,7 @@ impl<'a> FollowRule<'a> {
         let follows = record.content.parse() == Ok(from)
             && !comments.any(|comment| self.owner.is_other_owner_named(comment))
             && !self.claimed.contains(&zone.account, name)
-            && watch.lets_follow(from, zone, name);
+            && unlisted.lets_follow(from, zone, name);
         follows.then_some(record)
     }
 }
@@ -164,7 +164,7 @@ impl<'a> FollowRule<'a> {
 /// that the state has for them.
 pub struct SavedFollowers<'a> {
     rule: FollowRule<'a>,
-    watch: &'a HostnameWatch,
+    unlisted: &'a UnlistedState,
     /// The accounts in which all zones are searched.
     accounts: BTreeSet<&'a str>,
     /// The accounts and the likely zones of the configured records.
@@ -174,9 +174,9 @@ pub struct SavedFollowers<'a> {
 impl<'a> SavedFollowers<'a> {
     /// `None` if no hostname follows.
     pub fn new(settings: &'a Settings, state: &'a SavedState) -> Option<Self> {
-        let watch = state.watch();
-        let effect = match FollowEffect::of(settings, watch) {
-            FollowEffect::Off => FollowEffect::of_saved_jobs(Some(settings), watch),
+        let unlisted = state.unlisted();
+        let effect = match FollowEffect::of(settings, unlisted) {
+            FollowEffect::Off => FollowEffect::of_saved_jobs(Some(settings), unlisted),
             effect => effect,
         };
         if effect != FollowEffect::Active {
@@ -188,7 +188,7 @@ impl<'a> SavedFollowers<'a> {
         let used = settings.records.iter().filter(is_searchable);
         Some(Self {
             rule: FollowRule::new(settings, state),
-            watch,
+            unlisted,
             accounts: searched.map(|record| record.account.as_str()).collect(),
             used_zones: used.map(|one| (&*one.account, guess_zone(one.name().as_str()))).collect(),
         })
@@ -202,12 +202,12 @@ impl<'a> SavedFollowers<'a> {
 
         let is_covered = self.accounts.contains(account.as_str())
             || self.used_zones.contains(&(account, guess_zone(key.name.as_str())));
-        if !is_covered || self.watch.doubt(from).is_some() {
+        if !is_covered || self.unlisted.doubt(from).is_some() {
             return false;
         }
 
         // A hostname that is in no listed zone stands for its own zone, which has no list.
-        let stay = self.watch.following().stays.get(&from);
+        let stay = self.unlisted.following().stays.get(&from);
         let listed = stay.iter().flat_map(|stay| stay.zones.keys());
         let listed = listed.filter(|zone| zone.account == *account).map(|zone| &zone.name);
         let zone = ZoneQuery::new(account, key.name.longest_zone(listed).unwrap_or(&key.name));
@@ -218,6 +218,6 @@ impl<'a> SavedFollowers<'a> {
             content: value.clone(),
             attributes: RecordAttributes::default(),
         };
-        self.rule.following_record(&[record], &zone, from, self.watch).is_some()
+        self.rule.following_record(&[record], &zone, from, self.unlisted).is_some()
     }
 }

@@ -335,8 +335,8 @@ fn is_correction(change: &HistoryEvent, earlier: &RecordStatus, state: &SavedSta
     let Ok(address) = replaced.parse::<IpAddr>() else { return false };
 
     let was_up_to_date = earlier.values.iter().flatten().any(|value| value == replaced);
-    let watch = state.watch();
+    let unlisted = state.unlisted();
     !was_up_to_date
-        && !watch.current_addresses().contains(&address)
-        && !watch.previous_addresses().contains(&address)
+        && !unlisted.current_addresses().contains(&address)
+        && !unlisted.previous_addresses().contains(&address)
 }

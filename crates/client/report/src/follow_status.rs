@@ -125,21 +125,21 @@ pub fn remedy(obstacle: FollowObstacle) -> &'static str {
 }
 
 fn describe_following(settings: Option<&Settings>, state: &SavedState) -> String {
-    let watch = state.watch();
+    let unlisted = state.unlisted();
     let claimed = LazyCell::new(|| ClaimedNames::decided(settings, state));
 
     // While a change is only planned or under way, the lists of the replaced address still apply.
-    let mut addresses = watch.current_addresses();
-    addresses.extend(watch.following().stays.keys());
+    let mut addresses = unlisted.current_addresses();
+    addresses.extend(unlisted.following().stays.keys());
 
     let mut blocked = None;
     let mut held_back: BTreeSet<&DomainName> = BTreeSet::new();
     for address in addresses {
-        if let Some(doubt) = watch.doubt(address) {
+        if let Some(doubt) = unlisted.doubt(address) {
             blocked = Some((RecordType::from(Family::of(address)), doubt));
             continue;
         }
-        for (zone, names) in watch.held_back(address) {
+        for (zone, names) in unlisted.held_back(address) {
             held_back.extend(names.iter().filter(|name| !claimed.contains(&zone.account, name)));
         }
     }

@@ -14,17 +14,17 @@ pub use note::{LeftBehindNote, LeftBehindRecord, headline};
 /// The note about the saved hostnames, without those that the user has added since the listing.
 /// With settings, it only covers the zones that a check with them lists.
 pub fn find(state: &SavedState, settings: Option<&Settings>) -> Option<LeftBehindNote> {
-    let watch = state.watch();
+    let unlisted = state.unlisted();
     let is_watched = |zone: &ZoneQuery| {
         settings.is_none_or(|settings| {
-            let is_further_zone = watch.is_further_zone(zone);
+            let is_further_zone = unlisted.is_further_zone(zone);
             let mut records = settings.known_records().filter(|one| one.account == zone.account);
             // `dynflare status` does not search for apps, so it lacks their records.
             settings.discovery.is_some()
                 || records.any(|one| is_further_zone || one.name().is_within(&zone.name))
         })
     };
-    let findings = watch.findings().filter(|(zone, _)| is_watched(zone));
+    let findings = unlisted.findings().filter(|(zone, _)| is_watched(zone));
     let mut findings = findings.map(|(zone, found)| (zone.clone(), found.clone())).collect_vec();
     if findings.is_empty() {
         return None;
@@ -37,5 +37,5 @@ pub fn find(state: &SavedState, settings: Option<&Settings>) -> Option<LeftBehin
             found.list = hostname_search::record_list(settings);
         }
     }
-    LeftBehindNote::new(&findings, settings, FollowEffect::of_saved_jobs(settings, watch))
+    LeftBehindNote::new(&findings, settings, FollowEffect::of_saved_jobs(settings, unlisted))
 }

@@ -8,7 +8,7 @@
 use crate::rules::{self, AddressFacts};
 use dynflare_config::Settings;
 use dynflare_core::address::is_local_address;
-use dynflare_core::saved_state::{AddressDoubt, HostnameWatch, PastChange, SavedState};
+use dynflare_core::saved_state::{AddressDoubt, PastChange, SavedState, UnlistedState};
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
 use itertools::Itertools as _;
@@ -29,7 +29,7 @@ pub(crate) fn note_results(
     let round = RoundView { events, state, is_plan: false };
     let facts = round.facts(detections.iter(), settings, now);
 
-    let targets = rules::note_check(state.watch_mut(), settings, &facts, now);
+    let targets = rules::note_check(state.unlisted_mut(), settings, &facts, now);
     (!facts.published.is_empty()).then_some(targets)
 }
 
@@ -60,7 +60,7 @@ impl RoundView<'_> {
         settings: &Settings,
         now: u64,
     ) -> AddressFacts {
-        let watch = self.state.watch();
+        let unlisted = self.state.unlisted();
         let mut facts = AddressFacts::default();
 
         for event in self.events {
@@ -74,14 +74,14 @@ impl RoundView<'_> {
             add_detection(&mut facts, report);
         }
 
-        for address in watch.current_addresses() {
+        for address in unlisted.current_addresses() {
             if !facts.detected.contains(&address) && self.is_of_other_job(address) {
                 facts.of_other_jobs.insert(address);
             }
         }
 
         // This reads the changes of all records, and only rule 5 needs it.
-        if settings.general.update_unlisted.value || watch.following().is_on() {
+        if settings.general.update_unlisted.value || unlisted.following().is_on() {
             self.add_saved_arrivals(&mut facts, now);
             self.add_coming_arrivals(&mut facts, now);
         }
@@ -110,11 +110,11 @@ impl RoundView<'_> {
     /// Adds the recent changes that gave a record one of this machine's addresses. They are read
     /// from the state, because `dynflare add` or another job may have made them before this check.
     fn add_saved_arrivals(&self, facts: &mut AddressFacts, now: u64) {
-        let own: BTreeSet<IpAddr> = &self.state.watch().current_addresses() | &facts.published;
+        let own: BTreeSet<IpAddr> = &self.state.unlisted().current_addresses() | &facts.published;
 
         let changes = self.state.entries().flat_map(|(_, entry)| &entry.changes);
         for PastChange { at, from, to } in changes {
-            if at.abs_diff(now) < HostnameWatch::WAIT {
+            if at.abs_diff(now) < UnlistedState::WAIT {
                 for address in addresses(to).filter(|address| own.contains(address)) {
                     add_arrival(facts, address, *at, from);
                 }

@@ -11,7 +11,7 @@ use dynflare_config::{ClaimedNames, Settings};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::Record;
-use dynflare_core::saved_state::{HostnameWatch, LeftBehindName, SavedState, ZoneFindings};
+use dynflare_core::saved_state::{LeftBehindName, SavedState, UnlistedState, ZoneFindings};
 use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::hostname_search::{self, SearchedAddresses, UnlistedHostname};
@@ -37,7 +37,7 @@ pub(crate) struct DueZones {
     used: Vec<ListableZone>,
     searches: Vec<FurtherSearch>,
     /// The state when they were found to be due.
-    watch: HostnameWatch,
+    unlisted: UnlistedState,
     started: u64,
     time_limit: Duration,
 }
@@ -58,30 +58,30 @@ impl DueZones {
         now: u64,
     ) -> Option<Self> {
         let state = context.state.lock();
-        let watch = state.watch();
-        if !watch.has_previous_addresses() {
+        let unlisted = state.unlisted();
+        if !unlisted.has_previous_addresses() {
             return None;
         }
 
-        let mut used = context.used_zones(zones, &state, |zone| watch.is_due(zone, now), now);
-        let searches = context.searches(zones, |job| watch.is_search_due(job, now));
+        let mut used = context.used_zones(zones, &state, |zone| unlisted.is_due(zone, now), now);
+        let searches = context.searches(zones, |job| unlisted.is_search_due(job, now));
         if used.is_empty() && searches.is_empty() {
             return None;
         }
 
-        used.sort_by_cached_key(|zone| watch.last_attempt(&zone.query()));
+        used.sort_by_cached_key(|zone| unlisted.last_attempt(&zone.query()));
         used.truncate(MAX_USED_ZONES);
         let time_limit = time_limit(context.settings, TIME_LIMIT);
-        Some(Self { used, searches, watch: watch.clone(), started: now, time_limit })
+        Some(Self { used, searches, unlisted: unlisted.clone(), started: now, time_limit })
     }
 
     /// Notes that the zones are listed now, so that they are not due again for an hour.
     pub(crate) fn note_attempt(&self, state: &mut SavedState) {
         for zone in &self.used {
-            state.watch_mut().note_attempt(&zone.query(), self.started);
+            state.unlisted_mut().note_attempt(&zone.query(), self.started);
         }
         for search in &self.searches {
-            state.watch_mut().note_search_attempt(&search.job, self.started);
+            state.unlisted_mut().note_search_attempt(&search.job, self.started);
         }
     }
 
@@ -113,7 +113,7 @@ impl DueZones {
         };
 
         let names = zones.iter().map(|zone| zone.query().name).collect();
-        zones.retain(|zone| self.watch.is_due(&zone.query(), self.started));
+        zones.retain(|zone| self.unlisted.is_due(&zone.query(), self.started));
         (Some(names), self.list_all(&zones, deadline).await)
     }
 
@@ -130,7 +130,7 @@ impl DueZones {
 
     async fn list_one(&self, zone: &ListableZone) -> Option<ZoneListing> {
         let has_previous_address = |record: &Record| {
-            record.content.parse().is_ok_and(|address| self.watch.replaced_at(address).is_some())
+            record.content.parse().is_ok_and(|address| self.unlisted.replaced_at(address).is_some())
         };
 
         let mut listing = zone.list().await.ok()?;
@@ -150,7 +150,7 @@ impl DueListings {
     ) -> Option<LeftBehindAnnouncement> {
         let mut hostnames = self.examine(settings, state);
         for (job, zones) in self.searches {
-            state.watch_mut().note_search(&job, zones, self.started);
+            state.unlisted_mut().note_search(&job, zones, self.started);
         }
 
         let mut news = Vec::new();
@@ -159,13 +159,13 @@ impl DueListings {
             let found = findings(hostnames.remove(&zone).unwrap_or_default(), listing, settings);
 
             // A further zone was not known when the listings began.
-            state.watch_mut().note_attempt(&zone, self.started);
-            let new = state.watch_mut().note_listing(&zone, found, self.started);
+            state.unlisted_mut().note_attempt(&zone, self.started);
+            let new = state.unlisted_mut().note_listing(&zone, found, self.started);
             news.push((zone, new));
         }
 
         // Hostnames that are only counted are announced once there is room to save them.
-        let effect = FollowEffect::of_saved_jobs(Some(settings), state.watch());
+        let effect = FollowEffect::of_saved_jobs(Some(settings), state.unlisted());
         let note = LeftBehindNote::new(&news, Some(settings), effect)
             .filter(|note| !note.records.is_empty())?;
         Some(LeftBehindAnnouncement { warnings: note.warnings(now), note })
@@ -177,13 +177,13 @@ impl DueListings {
         settings: &Settings,
         state: &SavedState,
     ) -> BTreeMap<ZoneQuery, Vec<UnlistedHostname>> {
-        let watch = state.watch();
+        let unlisted = state.unlisted();
         let claimed = ClaimedNames::new(Some(settings), state);
 
         // IPv4 and IPv6 can change at different times. The entry that the user adds must have both
         // types, so all known addresses count for that.
-        let current = watch.current_addresses();
-        let previous = watch.previous_addresses();
+        let current = unlisted.current_addresses();
+        let previous = unlisted.previous_addresses();
         let addresses =
             SearchedAddresses { current: &current, previous: &previous, includes_marked: true };
 
@@ -193,7 +193,7 @@ impl DueListings {
             let zone = ZoneQuery::new(&hostname.account, &hostname.zone);
             let sought = sought
                 .entry(zone.clone())
-                .or_insert_with(|| watch.sought_addresses(&zone, self.started));
+                .or_insert_with(|| unlisted.sought_addresses(&zone, self.started));
 
             if hostname.previous.iter().any(|address| sought.contains(address)) {
                 found.entry(zone).or_default().push(hostname);

@@ -39,7 +39,7 @@ impl FirstChanges {
         // A file that cannot be written may have an address, but the next run forgets this one.
         let mut known_families = BTreeSet::new();
         if state.is_usable() {
-            let current = state.lock().watch().current_addresses();
+            let current = state.lock().unlisted().current_addresses();
             known_families.extend(current.into_iter().map(Family::of));
         }
 

@@ -32,7 +32,7 @@ use dynflare_core::desired::{OwnerMark, Ownership, RecordTemplate, TakeoverPolic
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RrSetKey};
-use dynflare_core::saved_state::{AddressDoubt, HostnameWatch, SavedState};
+use dynflare_core::saved_state::{AddressDoubt, SavedState, UnlistedState};
 use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_report::hostname_search::comment_of;
 use itertools::Itertools as _;
@@ -125,66 +125,66 @@ impl<'a> ConfigFacts<'a> {
 /// Notes the setting and the addresses of a check. Returns the addresses that hostnames may follow
 /// to (rule 1).
 pub(crate) fn note_check(
-    watch: &mut HostnameWatch,
+    unlisted: &mut UnlistedState,
     settings: &Settings,
     facts: &AddressFacts,
     now: u64,
 ) -> Vec<IpAddr> {
     let is_on = settings.general.update_unlisted.value;
     let hostnames = settings.known_records().map(RecordSettings::name);
-    stays::note_setting(watch.following_mut(), is_on, hostnames, now);
+    stays::note_setting(unlisted.following_mut(), is_on, hostnames, now);
 
     // This must also happen first, because an address that returns is no longer a replaced one.
-    stays::forget_expired(watch, now);
-    note_own_addresses(watch, facts, now);
-    stays::forget_expired(watch, now);
+    stays::forget_expired(unlisted, now);
+    note_own_addresses(unlisted, facts, now);
+    stays::forget_expired(unlisted, now);
 
     let mut targets = facts.published.iter().copied().collect_vec();
     targets.retain(|address| {
-        !facts.doubts.contains_key(&Family::of(*address)) && watch.is_only_current(*address)
+        !facts.doubts.contains_key(&Family::of(*address)) && unlisted.is_only_current(*address)
     });
 
     let mut overwritten = facts.overwritten.clone();
     overwritten.retain(|address| !is_placeholder(*address, &settings.general.allow.value));
     for &address in &targets {
-        stays::begin(watch, address, now);
+        stays::begin(unlisted, address, now);
         if let Some(&arrival) = facts.arrivals.get(&address) {
-            stays::note_overwritten(watch, address, arrival, &overwritten);
+            stays::note_overwritten(unlisted, address, arrival, &overwritten);
         }
     }
-    stays::note_returns(watch, &facts.detected);
+    stays::note_returns(unlisted, &facts.detected);
     targets
 }
 
 /// Notes which addresses are this machine's own, and which of them have been replaced.
-fn note_own_addresses(watch: &mut HostnameWatch, facts: &AddressFacts, now: u64) {
+fn note_own_addresses(unlisted: &mut UnlistedState, facts: &AddressFacts, now: u64) {
     let AddressFacts { detected, published, of_other_jobs, with_two_lines, doubts, .. } = facts;
 
-    let mut replaced = watch.current_addresses();
+    let mut replaced = unlisted.current_addresses();
     replaced.retain(|address| {
         let has_successor = published.iter().any(|new| is_same_family(*new, *address));
         has_successor && !detected.contains(address) && !of_other_jobs.contains(address)
     });
 
     for &address in detected {
-        watch.note_detected(address);
+        unlisted.note_detected(address);
     }
     for &address in published {
-        watch.note_published(address);
+        unlisted.note_published(address);
 
         // Only the reports about the setting need this, so it changes no other user's state.
-        let doubt = doubts.get(&Family::of(address)).filter(|_| watch.following().is_on());
-        watch.note_doubt(address, doubt.copied());
+        let doubt = doubts.get(&Family::of(address)).filter(|_| unlisted.following().is_on());
+        unlisted.note_doubt(address, doubt.copied());
     }
     for address in replaced {
-        watch.note_replaced(address, now);
+        unlisted.note_replaced(address, now);
     }
 
     // Behind a router that balances two lines, the replaced address may be that of the other line.
     for family in with_two_lines {
-        watch.forget_waiting_addresses(*family);
+        unlisted.forget_waiting_addresses(*family);
     }
-    watch.prune(now);
+    unlisted.prune(now);
 }
 
 /// Whether a record's value cannot have been the address of the user's home. `allowed` are the
@@ -197,31 +197,33 @@ pub(crate) fn is_placeholder(address: IpAddr, allowed: &[Prefix]) -> bool {
 
 /// Whether a zone must be listed because of a new address: to save its list, or because its
 /// hostnames have not followed yet.
-pub(crate) fn is_due(watch: &HostnameWatch, zone: &ZoneQuery, target: IpAddr, now: u64) -> bool {
-    let Some(stay) = stays::new_stay(watch, target, now) else { return false };
+pub(crate) fn is_due(unlisted: &UnlistedState, zone: &ZoneQuery, target: IpAddr, now: u64) -> bool {
+    let Some(stay) = stays::new_stay(unlisted, target, now) else { return false };
     match stay.zones.get(zone) {
         Some(progress) if progress.is_closed => false,
-        Some(_) => stays::sources(watch, target, now).any(|from| watch.is_zone_open(from, zone)),
+        Some(_) => {
+            stays::sources(unlisted, target, now).any(|from| unlisted.is_zone_open(from, zone))
+        }
         None => true,
     }
 }
 
 /// Whether a job must search for further zones because of a new address.
 pub(crate) fn is_search_due(
-    watch: &HostnameWatch,
+    unlisted: &UnlistedState,
     job: &ZoneQuery,
     target: IpAddr,
     now: u64,
 ) -> bool {
-    let Some(stay) = stays::new_stay(watch, target, now) else { return false };
-    let is_due = |zone| is_due(watch, &ZoneQuery::new(&job.account, zone), target, now);
+    let Some(stay) = stays::new_stay(unlisted, target, now) else { return false };
+    let is_due = |zone| is_due(unlisted, &ZoneQuery::new(&job.account, zone), target, now);
     stay.searches.get(job).is_none_or(|found| found.zones.iter().any(is_due))
 }
 
 /// Decides which records of a listing get one of these addresses. This changes the state, which
 /// must be saved before the first write (rule 4).
 pub(crate) fn plan_zone(
-    watch: &mut HostnameWatch,
+    unlisted: &mut UnlistedState,
     listing: &ZoneListing,
     targets: &[IpAddr],
     config: &ConfigFacts<'_>,
@@ -232,15 +234,15 @@ pub(crate) fn plan_zone(
 
     for &to in targets {
         // The address may have changed again during the listing.
-        if !is_due(watch, &zone, to, now) {
+        if !is_due(unlisted, &zone, to, now) {
             continue;
         }
-        stays::save_list(watch.following_mut(), &zone, to, unlisted_with(to, listing, config));
+        stays::save_list(unlisted.following_mut(), &zone, to, unlisted_with(to, listing, config));
 
-        for from in stays::sources(watch, to, now) {
+        for from in stays::sources(unlisted, to, now) {
             plan.sources.push(from);
             for records in listing.names.values() {
-                if let Some(record) = config.rule.following_record(records, &zone, from, watch) {
+                if let Some(record) = config.rule.following_record(records, &zone, from, unlisted) {
                     let key = record.key.clone();
                     let owner = owner_for(record, config.rule.owner);
                     plan.replacements.push(Replacement { key, from, to, owner });
@@ -262,13 +264,13 @@ pub(crate) fn forecast(
     now: u64,
 ) -> FollowingHostnames {
     let config = ConfigFacts::new(settings, state);
-    let mut watch = state.watch().clone();
+    let mut unlisted = state.unlisted().clone();
     let mut found = FollowingHostnames::new();
 
     let mut check = |facts: &AddressFacts| {
-        let targets = note_check(&mut watch, settings, facts, now);
+        let targets = note_check(&mut unlisted, settings, facts, now);
         for listing in listings {
-            let plan = plan_zone(&mut watch, listing, &targets, &config, now);
+            let plan = plan_zone(&mut unlisted, listing, &targets, &config, now);
             for Replacement { key, from, .. } in plan.replacements {
                 found.entry(key.name).or_default().insert(from);
             }

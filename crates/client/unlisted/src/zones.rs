@@ -6,7 +6,7 @@ use dynflare_config::following::{FollowEffect, FollowObstacle};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
-use dynflare_core::saved_state::{HostnameWatch, SavedState};
+use dynflare_core::saved_state::{SavedState, UnlistedState};
 use dynflare_engine::state::StateHandle;
 use dynflare_round_setup::listable_zones::{ListableZone, listing_adapter};
 use dynflare_round_setup::{RoundSetup, managed_record};
@@ -41,8 +41,8 @@ pub(crate) type RecordZones<'a> = [Option<&'a str>];
 
 impl UnlistedContext<'_> {
     /// The effect of `update_unlisted`. Only this process knows whether it can write the state.
-    pub fn effect(self, watch: &HostnameWatch) -> FollowEffect {
-        match FollowEffect::of(self.settings, watch) {
+    pub fn effect(self, unlisted: &UnlistedState) -> FollowEffect {
+        match FollowEffect::of(self.settings, unlisted) {
             FollowEffect::Active if !self.state.is_durable() => {
                 FollowEffect::Blocked(FollowObstacle::NoSavedState)
             }

@@ -4,8 +4,7 @@ use crate::decision::app_names::AppTreatment;
 use crate::decision::options::decide_with_changed_options;
 use crate::decision::restoration::{decide_and_restore, proxy_new_records};
 use crate::decision::takeover::{
-    ExistingAddress, covering_keys, find_foreign_wildcard, may_change_for_service,
-    refuse_shared_name,
+    ExistingAddress, covering_keys, find_foreign_wildcard, may_change_for_app, refuse_shared_name,
 };
 use crate::decision::{DecisionInput, UpdateDecision, decide};
 use crate::desired::{DesiredRrSet, DriftPolicy, OwnerMark, TakeoverPolicy};
@@ -112,7 +111,7 @@ pub enum RecordDecision {
 /// 6. The new name of a service must not hide a wildcard that leads elsewhere.
 pub fn decide_record(facts: &RecordFacts) -> RecordDecision {
     let DecisionInput { key, desired, state, .. } = facts.input;
-    if facts.is_missing && state.is_unlisted(key) {
+    if facts.is_missing && state.is_never_listed(key) {
         return RecordDecision::NeverListed;
     }
     if let Some(refusal) = refuse_shared_name(&key.account, desired, facts.addresses_of_name, state)
@@ -143,7 +142,7 @@ pub fn decide_app_record(facts: &RecordFacts, treatment: AppTreatment) -> Record
     };
 
     let DecisionInput { key, desired, state, .. } = facts.input;
-    if !desired.values.is_empty() && !may_change_for_service(key, change, state) {
+    if !desired.values.is_empty() && !may_change_for_app(key, change, state) {
         return RecordDecision::UnconfirmedService;
     }
     if treatment == AppTreatment::InheritProxy {
@@ -243,7 +242,7 @@ fn check_service(facts: &RecordFacts, change: &PlannedChange) -> Option<RecordDe
     if desired.values.is_empty() {
         return None;
     }
-    if !may_change_for_service(key, change, state) {
+    if !may_change_for_app(key, change, state) {
         return Some(RecordDecision::UnconfirmedService);
     }
 

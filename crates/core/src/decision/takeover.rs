@@ -57,7 +57,7 @@ pub fn refuse_shared_name(
 /// Whether a service may have its record changed. If it is not known to run, it may have moved to a
 /// machine that uses the same mark. Then only the values that the saved state knows are replaced,
 /// and none is created.
-pub fn may_change_for_service(
+pub fn may_change_for_app(
     key: &AccountRrSetKey,
     change: &PlannedChange,
     state: &SavedState,

@@ -40,7 +40,7 @@ impl SavedState {
             outdated,
             adopted,
             left_alone,
-            watch,
+            unlisted,
             // `has_same_dns` compares these, without their times.
             dns: _,
             dns_states: _,
@@ -71,7 +71,7 @@ impl SavedState {
             && *outdated == other.outdated
             && *adopted == other.adopted
             && *left_alone == other.left_alone
-            && *watch == other.watch
+            && *unlisted == other.unlisted
             && troubles.has_same_notifications(&other.troubles)
             && troubles.wrong_addresses().eq(other.troubles.wrong_addresses())
     }
@@ -101,7 +101,7 @@ impl SavedState {
             dropped,
             outdated,
             adopted,
-            watch,
+            unlisted,
             // These describe the network of the other machine.
             uplinks: _,
             routes: _,
@@ -132,7 +132,7 @@ impl SavedState {
         self.dropped = dropped;
         self.outdated = outdated;
         self.adopted = adopted;
-        self.watch = watch;
+        self.unlisted = unlisted;
     }
 
     /// Applies all changes between `before` and `after`. Two processes that have read the same
@@ -146,7 +146,7 @@ impl SavedState {
             notices,
             zones,
             services,
-            watch,
+            unlisted,
             // `merge_records` handles these.
             places: _,
             stops: _,
@@ -174,7 +174,7 @@ impl SavedState {
         routes.merge(&before.routes, &after.routes);
         wide_votes.merge(&before.wide_votes, &after.wide_votes);
         notices.merge(&before.notices, &after.notices);
-        watch.merge(&before.watch, &after.watch);
+        unlisted.merge(&before.unlisted, &after.unlisted);
 
         for (uplink, family, last_seen) in after.uplinks.observations() {
             if before.uplinks.observation(uplink, family) != Some(last_seen) {
@@ -254,7 +254,7 @@ impl SavedState {
             // `forget_ended_services` decides about these.
             services: _,
             // These are not about single records.
-            watch: _,
+            unlisted: _,
             uplinks: _,
             routes: _,
             wide_votes: _,
@@ -316,7 +316,7 @@ impl SavedState {
             adopted: _,
             left_alone: _,
             // These are not about single records.
-            watch: _,
+            unlisted: _,
             uplinks: _,
             routes: _,
             wide_votes: _,
@@ -361,7 +361,7 @@ impl SavedState {
             adopted: _,
             left_alone: _,
             // These are not about single records.
-            watch: _,
+            unlisted: _,
             uplinks: _,
             routes: _,
             wide_votes: _,

@@ -25,17 +25,17 @@ pub(crate) struct HalfReplacement {
 }
 
 /// The number of updates without effect that stands for a set which the provider has never listed.
-const UNLISTED: u32 = u32::MAX;
+const NEVER_LISTED: u32 = u32::MAX;
 
 impl SavedRrSetState {
     /// Whether the provider has accepted a new set, and has never listed it.
-    pub(super) fn is_unlisted(&self) -> bool {
-        self.repeats.without_effect == UNLISTED
+    pub(super) fn is_never_listed(&self) -> bool {
+        self.repeats.without_effect == NEVER_LISTED
     }
 
     /// Allows another attempt to create such a set.
-    pub(super) fn forget_unlisted(&mut self) {
-        if self.is_unlisted() {
+    pub(super) fn forget_never_listed(&mut self) {
+        if self.is_never_listed() {
             self.repeats.without_effect = 0;
         }
     }
@@ -106,13 +106,13 @@ impl SavedState {
     }
 
     /// Whether the provider has accepted the creation of a set, but has never listed it.
-    pub fn is_unlisted(&self, key: &AccountRrSetKey) -> bool {
-        self.places.get(key).is_some_and(SavedRrSetState::is_unlisted)
+    pub fn is_never_listed(&self, key: &AccountRrSetKey) -> bool {
+        self.places.get(key).is_some_and(SavedRrSetState::is_never_listed)
     }
 
     /// Notes whether that is the case.
-    pub fn note_unlisted(&mut self, key: &AccountRrSetKey, is_unlisted: bool) {
-        self.entry_mut(key).repeats.without_effect = if is_unlisted { UNLISTED } else { 0 };
+    pub fn note_never_listed(&mut self, key: &AccountRrSetKey, is_never_listed: bool) {
+        self.entry_mut(key).repeats.without_effect = if is_never_listed { NEVER_LISTED } else { 0 };
     }
 
     /// Notes which values Dynflare has created with a write that is confirmed, but not published.

@@ -38,7 +38,7 @@ fn repeat(
     minutes: RangeInclusive<u64>,
 ) {
     minutes.for_each(|minute| {
-        names.note_answer(platform, &with_lists(&[list(requested)]), minute * 60, GRACE)
+        names.note_answer(platform, &with_lists(&[list(requested)]), minute * 60, GRACE);
     });
 }
 
@@ -80,16 +80,16 @@ fn an_unknown_group_keeps_its_names_and_gives_its_services_time_to_start() {
     names.note_answer("kubernetes", &with_lists(&both), 0, GRACE);
     let empty = [part("ingresses", &[]), part("services", &[])];
     (1..=10).for_each(|minute| {
-        names.note_answer("kubernetes", &with_lists(&empty), minute * 60, GRACE)
+        names.note_answer("kubernetes", &with_lists(&empty), minute * 60, GRACE);
     });
     // Only the other group has a list, for much longer than the grace period.
     (11..=99).for_each(|minute| {
-        names.note_answer("kubernetes", &with_lists(&empty[1..]), minute * 60, GRACE)
+        names.note_answer("kubernetes", &with_lists(&empty[1..]), minute * 60, GRACE);
     });
     assert_eq!(need(&names, "db.example.org"), Some(ServiceNeed::Ended));
     assert_eq!(need(&names, "web.example.org"), Some(ServiceNeed::Stopped));
     (100..=109).for_each(|minute| {
-        names.note_answer("kubernetes", &with_lists(&empty), minute * 60, GRACE)
+        names.note_answer("kubernetes", &with_lists(&empty), minute * 60, GRACE);
     });
     assert_eq!(
         need(&names, "web.example.org"),

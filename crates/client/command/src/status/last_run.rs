@@ -44,7 +44,7 @@ impl LastRun {
         let now = dynflare_engine::now();
         let at = state_file::last_run(folder, &saved_state, now);
         let problems = MessageLosses::read(Some(folder)).warnings(now);
-        let effect = FollowEffect::of_saved_jobs(settings, saved_state.watch());
+        let effect = FollowEffect::of_saved_jobs(settings, saved_state.unlisted());
         let following = FollowStatus::new(effect, settings, &saved_state);
         let settings = settings.filter(|_| at.is_some());
         let configured = settings.map(records_of);
@@ -59,7 +59,7 @@ impl LastRun {
             address_notes::saving::note_earlier_removals(&mut saved_state, settings, Some(folder));
         }
 
-        if saved_state.watch().following().was_on {
+        if saved_state.unlisted().following().was_on {
             hide_following_hostnames(&mut saved_state, &mut history.events, settings);
         }
 

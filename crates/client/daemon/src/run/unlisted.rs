@@ -97,7 +97,7 @@ impl Daemon {
     pub(super) fn show_unlisted_hostnames(&mut self) {
         let Self { settings, setup, state, recorder, .. } = self;
         let saved = state.lock();
-        let effect = UnlistedContext { settings, setup, state }.effect(saved.watch());
+        let effect = UnlistedContext { settings, setup, state }.effect(saved.unlisted());
         recorder.daemon.following = FollowStatus::new(effect, Some(settings), &saved);
         recorder.daemon.left_behind = left_behind::find(&saved, Some(settings));
     }

@@ -88,7 +88,7 @@ impl<'a> RoundRecord<'a> {
 
     /// Why this record of an app was left alone when it was last read.
     pub(super) fn left_name(self) -> Option<LeftName> {
-        if !self.template.is_for_service() {
+        if !self.template.is_for_app() {
             return None;
         }
         self.state().left_name(&self.account_rrset_key()).cloned()

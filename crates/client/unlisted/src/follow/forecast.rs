@@ -4,7 +4,7 @@ use crate::address_facts::planned_facts;
 use crate::rules::{self, FollowingHostnames};
 use dynflare_config::following::FollowEffect;
 use dynflare_config::{ConfigNotice, Settings};
-use dynflare_core::saved_state::{HostnameWatch, SavedState};
+use dynflare_core::saved_state::{SavedState, UnlistedState};
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::now;
 use dynflare_engine::zone_listing::ZoneListing;
@@ -26,10 +26,10 @@ pub fn forecast(
     state: &SavedState,
 ) -> FollowForecast {
     let facts = planned_facts(events, settings, state, now());
-    let mut watch = state.watch().clone();
-    rules::note_check(&mut watch, settings, &facts, now());
+    let mut unlisted = state.unlisted().clone();
+    rules::note_check(&mut unlisted, settings, &facts, now());
 
-    let effect = FollowEffect::of(settings, &watch);
+    let effect = FollowEffect::of(settings, &unlisted);
     let hostnames = match effect {
         FollowEffect::Active => rules::forecast(state, settings, &facts, listings, now()),
         FollowEffect::Off | FollowEffect::Blocked(_) => FollowingHostnames::new(),
@@ -41,12 +41,12 @@ pub fn forecast(
 /// This state must not be saved.
 pub fn note_plan(events: &[RecordEvent], settings: &Settings, state: &mut SavedState) {
     let facts = planned_facts(events, settings, state, now());
-    rules::note_check(state.watch_mut(), settings, &facts, now());
+    rules::note_check(state.unlisted_mut(), settings, &facts, now());
 }
 
 /// The note of `dynflare check` if the setting is on, but can have no effect.
 pub fn ineffective_setting_note(settings: &Settings) -> Option<ConfigNotice> {
-    let FollowEffect::Blocked(obstacle) = FollowEffect::of(settings, &HostnameWatch::default())
+    let FollowEffect::Blocked(obstacle) = FollowEffect::of(settings, &UnlistedState::default())
     else {
         return None;
     };

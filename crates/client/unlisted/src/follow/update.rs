@@ -62,26 +62,26 @@ impl FollowUp {
         now: u64,
     ) -> Option<Self> {
         let state = context.state.lock();
-        let watch = state.watch();
-        targets.retain(|target| stays::new_stay(watch, *target, now).is_some());
-        if targets.is_empty() || context.effect(watch) != FollowEffect::Active {
+        let unlisted = state.unlisted();
+        targets.retain(|target| stays::new_stay(unlisted, *target, now).is_some());
+        if targets.is_empty() || context.effect(unlisted) != FollowEffect::Active {
             return None;
         }
 
         let is_due = |zone: &ZoneQuery| {
-            targets.iter().any(|target| rules::is_due(watch, zone, *target, now))
+            targets.iter().any(|target| rules::is_due(unlisted, zone, *target, now))
         };
         let mut used = context.used_zones(zones, &state, is_due, now);
         used.truncate(MAX_USED_ZONES);
         let searches = context.searches(zones, |job| {
-            targets.iter().any(|target| rules::is_search_due(watch, job, *target, now))
+            targets.iter().any(|target| rules::is_search_due(unlisted, job, *target, now))
         });
         if used.is_empty() && searches.is_empty() {
             return None;
         }
 
         let may_write =
-            targets.iter().any(|target| stays::sources(watch, *target, now).next().is_some());
+            targets.iter().any(|target| stays::sources(unlisted, *target, now).next().is_some());
         Some(Self { targets, used, searches, may_write })
     }
 
@@ -138,12 +138,12 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
         let mut state = self.context.state.lock();
         for target in self.targets {
             let names = zones.iter().map(|zone| zone.query().name).collect();
-            stays::note_search(state.watch_mut().following_mut(), &search.job, *target, names);
+            stays::note_search(state.unlisted_mut().following_mut(), &search.job, *target, names);
         }
 
         zones.retain(|zone| {
             let is_due =
-                |target: &IpAddr| rules::is_due(state.watch(), &zone.query(), *target, now());
+                |target: &IpAddr| rules::is_due(state.unlisted(), &zone.query(), *target, now());
             self.targets.iter().any(is_due)
         });
     }
@@ -169,8 +169,13 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
         // If another job has begun to write, the listing shows the hostnames that it has moved.
         // That job has saved its own list before.
         state.refresh();
-        let plan =
-            rules::plan_zone(state.lock().watch_mut(), &listing, self.targets, &self.config, now());
+        let plan = rules::plan_zone(
+            state.lock().unlisted_mut(),
+            &listing,
+            self.targets,
+            &self.config,
+            now(),
+        );
         drop(listing);
 
         if !plan.replacements.is_empty() {
@@ -187,7 +192,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
         if let Some(fault) = faults.last() {
             (self.report)(FollowNews::Refused(self.describe_failure(query.name.as_str(), fault)));
         }
-        stays::note_finished(state.lock().watch_mut().following_mut(), &query, &plan.sources);
+        stays::note_finished(state.lock().unlisted_mut().following_mut(), &query, &plan.sources);
     }
 
     fn note_failed_listing(&self, zone: &ZoneQuery, fault: &Fault) {
@@ -198,7 +203,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
 
         let mut state = self.context.state.lock();
         for target in self.targets {
-            stays::note_refused(state.watch_mut().following_mut(), zone, *target);
+            stays::note_refused(state.unlisted_mut().following_mut(), zone, *target);
         }
     }
 

@@ -24,7 +24,7 @@ use dynflare_core::record::{AccountRrSetKey, Record};
 use dynflare_core::record_policy::RecordPolicy;
 use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::{
-    AddressDoubt, HostnameWatch, LeftBehindName, RecordListKind, SavedState, ZoneFindings,
+    AddressDoubt, LeftBehindName, RecordListKind, SavedState, UnlistedState, ZoneFindings,
 };
 use dynflare_engine::zone_listing::ZoneListing;
 use itertools::Itertools as _;
@@ -124,8 +124,8 @@ struct Week<'a> {
     /// Until when the limits allow Dynflare to take an address for its own in a zone.
     claims: BTreeMap<(IpAddr, usize), u64>,
 
-    watch: HostnameWatch,
-    saved: HostnameWatch,
+    unlisted: UnlistedState,
+    saved: UnlistedState,
     /// The hostnames that have followed since the last forecast.
     followed: BTreeSet<DomainName>,
     counts: &'a mut Counts,
@@ -154,8 +154,8 @@ impl<'a> Week<'a> {
             last_change: None,
             published: BTreeSet::new(),
             claims: BTreeMap::new(),
-            watch: HostnameWatch::default(),
-            saved: HostnameWatch::default(),
+            unlisted: UnlistedState::default(),
+            saved: UnlistedState::default(),
             followed: BTreeSet::new(),
             counts,
         };
@@ -281,7 +281,7 @@ impl<'a> Week<'a> {
 
     fn forecast(&self) -> BTreeSet<DomainName> {
         let mut state = SavedState::default();
-        *state.watch_mut() = self.watch.clone();
+        *state.unlisted_mut() = self.unlisted.clone();
         let listings = (0..ZONES.len()).map(|zone| self.listing(zone)).collect_vec();
 
         let facts = self.facts(self.own_address());
@@ -340,14 +340,14 @@ impl<'a> Week<'a> {
         if is_noticed && !self.is_on_detour {
             self.replica = 1 - self.replica;
             self.publish(self.own_address(), false);
-            self.saved = self.watch.clone();
+            self.saved = self.unlisted.clone();
         }
     }
 
     fn update_with_static_source(&mut self) {
         let targets = self.publish(self.address(VPS_NETWORK + 1, 0), true);
         assert_eq!(targets.len(), 0, "seed {}", self.seed);
-        self.saved = self.watch.clone();
+        self.saved = self.unlisted.clone();
     }
 
     /// What the configured record has had within the last 65 minutes, once it has this address.
@@ -391,7 +391,7 @@ impl<'a> Week<'a> {
         self.last_change = self.recent_change(address);
         self.listed = address;
         self.published.insert(address);
-        note_check(&mut self.watch, if self.is_on { &ON } else { &OFF }, &facts, self.now)
+        note_check(&mut self.unlisted, if self.is_on { &ON } else { &OFF }, &facts, self.now)
     }
 
     /// Applies rule 5 as the manual has it. If that frees the sites, the forecast must name them.
@@ -404,7 +404,7 @@ impl<'a> Week<'a> {
 
         let with_address = self.sites.iter().filter(|(_, site)| site.address == address);
         let hostnames: BTreeSet<_> = with_address.map(|(name, _)| name.clone()).collect();
-        if !self.watch.following().stays.contains_key(&address) {
+        if !self.unlisted.following().stays.contains_key(&address) {
             assert!(hostnames.is_subset(&self.forecast()), "seed {}: {replaced:?}", self.seed);
             self.counts.freed += if replaced.is_some() { hostnames.len() } else { 0 };
         }
@@ -428,13 +428,13 @@ impl<'a> Week<'a> {
                 Ok(true) => finished.push(zone),
                 Ok(false) => {}
                 Err(Killed) => {
-                    self.watch = self.saved.clone();
+                    self.unlisted = self.saved.clone();
                     return;
                 }
             }
             self.look_for_left_behind(zone);
         }
-        self.saved = self.watch.clone();
+        self.saved = self.unlisted.clone();
 
         for ((other, zone), end) in &mut self.claims {
             if *other != address {
@@ -466,7 +466,7 @@ impl<'a> Week<'a> {
     ) -> Result<bool, Killed> {
         let query = ZoneQuery::new(ACCOUNT, &name(ZONES[zone]));
         if !self.is_on
-            || !targets.iter().any(|target| is_due(&self.watch, &query, *target, self.now))
+            || !targets.iter().any(|target| is_due(&self.unlisted, &query, *target, self.now))
         {
             return Ok(true);
         }
@@ -476,8 +476,8 @@ impl<'a> Week<'a> {
 
         let listing = self.listing(zone);
         let config = ConfigFacts::new(&ON, &SavedState::default());
-        let plan = plan_zone(&mut self.watch, &listing, targets, &config, self.now);
-        self.saved = self.watch.clone();
+        let plan = plan_zone(&mut self.unlisted, &listing, targets, &config, self.now);
+        self.saved = self.unlisted.clone();
 
         let mut has_succeeded = true;
         for replacement in &plan.replacements {
@@ -495,7 +495,7 @@ impl<'a> Week<'a> {
         }
 
         if has_succeeded {
-            note_finished(self.watch.following_mut(), &query, &plan.sources);
+            note_finished(self.unlisted.following_mut(), &query, &plan.sources);
         }
         Ok(has_succeeded)
     }
@@ -523,11 +523,11 @@ impl<'a> Week<'a> {
 
     fn look_for_left_behind(&mut self, zone: usize) {
         let query = ZoneQuery::new(ACCOUNT, &name(ZONES[zone]));
-        if !self.watch.is_due(&query, self.now) {
+        if !self.unlisted.is_due(&query, self.now) {
             return;
         }
 
-        let sought = self.watch.sought_addresses(&query, self.now);
+        let sought = self.unlisted.sought_addresses(&query, self.now);
         let mut hostnames = Vec::new();
         for (name, site) in self.sites.iter().filter(|(_, site)| site.zone == zone) {
             if sought.contains(&site.address) {
@@ -537,8 +537,8 @@ impl<'a> Week<'a> {
         }
 
         let found = ZoneFindings::new(hostnames, None, RecordListKind::File);
-        self.watch.note_attempt(&query, self.now);
-        self.watch.note_listing(&query, found, self.now);
+        self.unlisted.note_attempt(&query, self.now);
+        self.unlisted.note_listing(&query, found, self.now);
     }
 
     /// Lets two quiet hours pass, and checks each of the home's sites.
@@ -550,7 +550,7 @@ impl<'a> Week<'a> {
             self.check();
         }
 
-        let reported = self.watch.findings().flat_map(|(_, found)| &found.hostnames);
+        let reported = self.unlisted.findings().flat_map(|(_, found)| &found.hostnames);
         let reported = reported.map(|hostname| &hostname.name).collect_vec();
         for (name, site) in &self.sites {
             if matches!(site.machine, Machine::Home(_)) && site.address != self.own_address() {

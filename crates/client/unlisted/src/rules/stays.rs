@@ -25,7 +25,7 @@ use dynflare_core::address::{Family, Prefix};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::{
-    AddressStay, FollowState, FoundZones, HostnameWatch, ZoneProgress,
+    AddressStay, FollowState, FoundZones, UnlistedState, ZoneProgress,
 };
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -35,7 +35,7 @@ use std::net::IpAddr;
 const DAY: u64 = 24 * 60 * 60;
 
 /// For how many seconds after a change a zone is tried again. Then its hostnames are reported.
-const RETRY_TIME: u64 = HostnameWatch::WAIT;
+const RETRY_TIME: u64 = UnlistedState::WAIT;
 
 /// After how many seconds without a check a job no longer counts as having the setting.
 const JOB_LIFETIME: u64 = 9 * DAY;
@@ -77,8 +77,8 @@ pub(super) fn note_setting<'a>(
 
 /// Notes that this machine has an address. That ends the other stays of its family, and begins a
 /// new one unless the address has one.
-pub(super) fn begin(watch: &mut HostnameWatch, address: IpAddr, now: u64) {
-    let following = watch.following_mut();
+pub(super) fn begin(unlisted: &mut UnlistedState, address: IpAddr, now: u64) {
+    let following = unlisted.following_mut();
     let is_on = following.is_on();
     let is_other = |other: &IpAddr| *other != address && is_same_family(*other, address);
 
@@ -98,7 +98,7 @@ pub(super) fn begin(watch: &mut HostnameWatch, address: IpAddr, now: u64) {
     let is_first = following.families.insert(Family::of(address));
     if let Entry::Vacant(entry) = following.stays.entry(address) {
         entry.insert(AddressStay { since: now, is_first, ..AddressStay::default() });
-        watch.ignore_lists_until(address, None);
+        unlisted.ignore_lists_until(address, None);
     }
 }
 
@@ -111,13 +111,13 @@ pub(super) fn begin(watch: &mut HostnameWatch, address: IpAddr, now: u64) {
 ///   saved, but only apply once [the old address returns](note_returns).
 /// * Any other address may be the home's, which a first start through a VPS has replaced.
 pub(super) fn note_overwritten(
-    watch: &mut HostnameWatch,
+    unlisted: &mut UnlistedState,
     address: IpAddr,
     arrival: u64,
     overwritten: &BTreeSet<IpAddr>,
 ) {
-    let mut returning = watch.ignores_lists_until(address).cloned();
-    let Some(stay) = watch.following_mut().stays.get_mut(&address) else { return };
+    let mut returning = unlisted.ignores_lists_until(address).cloned();
+    let Some(stay) = unlisted.following_mut().stays.get_mut(&address) else { return };
     if overwritten.is_empty() || arrival > stay.since.saturating_add(START_TIME) {
         return;
     }
@@ -126,24 +126,24 @@ pub(super) fn note_overwritten(
     }
     let Some(mut returning) = returning else { return };
 
-    let current = watch.current_addresses();
-    let is_own = |old: &IpAddr| current.contains(old) || watch.replaced_at(*old).is_some();
+    let current = unlisted.current_addresses();
+    let is_own = |old: &IpAddr| current.contains(old) || unlisted.replaced_at(*old).is_some();
     let are_all_own = overwritten.iter().all(is_own);
 
     // The machine cannot return to a network that it has not left.
     let has_left = |old: &&IpAddr| !current.iter().any(|own| is_same_network(**old, *own));
     returning.extend(overwritten.iter().filter(has_left));
-    watch.ignore_lists_until(address, are_all_own.then_some(returning));
+    unlisted.ignore_lists_until(address, are_all_own.then_some(returning));
 }
 
 /// Lets the lists of a first address apply if the machine is back at an address that it has
 /// replaced. It was a detour then.
-pub(super) fn note_returns(watch: &mut HostnameWatch, detected: &BTreeSet<IpAddr>) {
+pub(super) fn note_returns(unlisted: &mut UnlistedState, detected: &BTreeSet<IpAddr>) {
     let is_back = |old: &IpAddr| detected.iter().any(|address| is_same_network(*old, *address));
 
-    for address in watch.following().stays.keys().copied().collect_vec() {
-        if watch.ignores_lists_until(address).is_some_and(|old| old.iter().any(is_back)) {
-            watch.ignore_lists_until(address, None);
+    for address in unlisted.following().stays.keys().copied().collect_vec() {
+        if unlisted.ignores_lists_until(address).is_some_and(|old| old.iter().any(is_back)) {
+            unlisted.ignore_lists_until(address, None);
         }
     }
 }
@@ -199,37 +199,38 @@ fn close(stay: &mut AddressStay, zone: &ZoneQuery) {
 }
 
 /// Keeps the stays that continue, and those that hostnames may still follow from (rule 6).
-pub(super) fn forget_expired(watch: &mut HostnameWatch, now: u64) {
-    let current = watch.current_addresses();
-    let mut stays = std::mem::take(&mut watch.following_mut().stays);
+pub(super) fn forget_expired(unlisted: &mut UnlistedState, now: u64) {
+    let current = unlisted.current_addresses();
+    let mut stays = std::mem::take(&mut unlisted.following_mut().stays);
 
     stays.retain(|address, stay| {
         let continues = current.contains(address) && !stay.has_ended;
-        continues || is_just_replaced(watch, *address, now)
+        continues || is_just_replaced(unlisted, *address, now)
     });
-    watch.following_mut().stays = stays;
+    unlisted.following_mut().stays = stays;
 }
 
 /// The stay of an address, if it is so new that zones are still listed because of it.
-pub(crate) fn new_stay(watch: &HostnameWatch, target: IpAddr, now: u64) -> Option<&AddressStay> {
-    let stay = watch.following().stays.get(&target)?;
+pub(crate) fn new_stay(unlisted: &UnlistedState, target: IpAddr, now: u64) -> Option<&AddressStay> {
+    let stay = unlisted.following().stays.get(&target)?;
     let is_new = !stay.is_first && stay.since.abs_diff(now) < RETRY_TIME;
-    (is_new && !stay.has_ended && watch.is_only_current(target)).then_some(stay)
+    (is_new && !stay.has_ended && unlisted.is_only_current(target)).then_some(stay)
 }
 
 /// The addresses from which hostnames may follow to this one.
 pub(crate) fn sources(
-    watch: &HostnameWatch,
+    unlisted: &UnlistedState,
     target: IpAddr,
     now: u64,
 ) -> impl Iterator<Item = IpAddr> {
-    let ended = watch.following().stays.iter().filter(|(_, stay)| stay.has_ended);
+    let ended = unlisted.following().stays.iter().filter(|(_, stay)| stay.has_ended);
     let ended = ended.map(|(address, _)| *address);
-    ended.filter(move |from| is_same_family(*from, target) && is_just_replaced(watch, *from, now))
+    ended
+        .filter(move |from| is_same_family(*from, target) && is_just_replaced(unlisted, *from, now))
 }
 
-fn is_just_replaced(watch: &HostnameWatch, address: IpAddr, now: u64) -> bool {
-    watch.replaced_at(address).is_some_and(|at| at.abs_diff(now) < RETRY_TIME)
+fn is_just_replaced(unlisted: &UnlistedState, address: IpAddr, now: u64) -> bool {
+    unlisted.replaced_at(address).is_some_and(|at| at.abs_diff(now) < RETRY_TIME)
 }
 
 /// Whether both addresses belong to one connection: the same IPv4 address, or the same /64.

@@ -8,7 +8,7 @@ use dynflare_core::address::Family;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordAttributes, RrSetKey};
-use dynflare_core::saved_state::{AddressDoubt, HostnameWatch, SavedState};
+use dynflare_core::saved_state::{AddressDoubt, SavedState, UnlistedState};
 use dynflare_engine::zone_listing::ZoneListing;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
@@ -73,25 +73,25 @@ pub(super) static ON: LazyLock<Settings> = LazyLock::new(|| job("example.org", t
 pub(super) static OFF: LazyLock<Settings> = LazyLock::new(|| job("example.org", false));
 
 /// A check of a zone with these records. Returns the hostnames that follow.
-fn check(watch: &mut HostnameWatch, facts: &AddressFacts, records: Vec<Record>) -> Vec<String> {
-    let targets = note_check(watch, &ON, facts, NOW);
+fn check(unlisted: &mut UnlistedState, facts: &AddressFacts, records: Vec<Record>) -> Vec<String> {
+    let targets = note_check(unlisted, &ON, facts, NOW);
     let listing = ZoneListing::new(ACCOUNT, &zone().name, records);
     let config = ConfigFacts::new(&ON, &SavedState::default());
 
-    let plan = plan_zone(watch, &listing, &targets, &config, NOW);
-    note_finished(watch.following_mut(), &zone(), &plan.sources);
+    let plan = plan_zone(unlisted, &listing, &targets, &config, NOW);
+    note_finished(unlisted.following_mut(), &zone(), &plan.sources);
     plan.replacements.iter().map(|one| one.key.name.to_string()).collect()
 }
 
 /// Whether a site with this address follows in a check.
-fn follows(watch: &mut HostnameWatch, from: IpAddr, facts: &AddressFacts) -> bool {
-    !check(watch, facts, vec![record("site.example.org", from, "")]).is_empty()
+fn follows(unlisted: &mut UnlistedState, from: IpAddr, facts: &AddressFacts) -> bool {
+    !check(unlisted, facts, vec![record("site.example.org", from, "")]).is_empty()
 }
 
-fn started_at(address: IpAddr) -> HostnameWatch {
-    let mut watch = HostnameWatch::default();
-    assert!(!follows(&mut watch, address, &AddressFacts::publishing(address)));
-    watch
+fn started_at(address: IpAddr) -> UnlistedState {
+    let mut unlisted = UnlistedState::default();
+    assert!(!follows(&mut unlisted, address, &AddressFacts::publishing(address)));
+    unlisted
 }
 
 #[test]
@@ -131,14 +131,14 @@ fn nothing_follows_to_an_address_that_may_be_one_of_several() {
 
 #[test]
 fn the_setting_has_no_effect_while_checks_see_two_connections() {
-    let mut watch = started_at(OLD);
+    let mut unlisted = started_at(OLD);
     let doubts = [(Family::V4, AddressDoubt::OneOfSeveral)].into();
-    note_check(&mut watch, &ON, &AddressFacts { doubts, ..AddressFacts::publishing(OLD) }, NOW);
+    note_check(&mut unlisted, &ON, &AddressFacts { doubts, ..AddressFacts::publishing(OLD) }, NOW);
     let blocked = FollowEffect::Blocked(FollowObstacle::Address(AddressDoubt::OneOfSeveral));
-    assert_eq!(FollowEffect::of_saved_jobs(None, &watch), blocked);
+    assert_eq!(FollowEffect::of_saved_jobs(None, &unlisted), blocked);
 
-    note_check(&mut watch, &ON, &AddressFacts::publishing(OLD), NOW);
-    assert_eq!(FollowEffect::of_saved_jobs(None, &watch), FollowEffect::Active);
+    note_check(&mut unlisted, &ON, &AddressFacts::publishing(OLD), NOW);
+    assert_eq!(FollowEffect::of_saved_jobs(None, &unlisted), FollowEffect::Active);
 }
 
 #[test]
@@ -147,20 +147,20 @@ fn a_static_address_neither_takes_hostnames_nor_holds_them_back() {
         doubts: [(Family::V4, AddressDoubt::Static)].into(),
         ..AddressFacts::publishing(THIRD)
     };
-    let mut watch = started_at(OLD);
+    let mut unlisted = started_at(OLD);
 
-    assert!(!follows(&mut watch, OLD, &fixed));
-    assert!(!follows(&mut watch, THIRD, &AddressFacts::publishing(OLD)));
-    assert!(follows(&mut watch, OLD, &AddressFacts::publishing(NEW)));
+    assert!(!follows(&mut unlisted, OLD, &fixed));
+    assert!(!follows(&mut unlisted, THIRD, &AddressFacts::publishing(OLD)));
+    assert!(follows(&mut unlisted, OLD, &AddressFacts::publishing(NEW)));
 }
 
 #[test]
 fn the_first_address_needs_a_list_if_the_first_check_has_replaced_a_value() {
     for (replaced_at, is_following) in [(NOW - 600, false), (NOW, false), (NOW + 600, true)] {
-        let mut watch = started_at(OLD);
-        follows(&mut watch, OLD, &AddressFacts::replacing(THIRD, OLD, replaced_at));
+        let mut unlisted = started_at(OLD);
+        follows(&mut unlisted, OLD, &AddressFacts::replacing(THIRD, OLD, replaced_at));
 
-        assert_eq!(follows(&mut watch, OLD, &AddressFacts::publishing(NEW)), is_following);
+        assert_eq!(follows(&mut unlisted, OLD, &AddressFacts::publishing(NEW)), is_following);
     }
 }
 
@@ -189,29 +189,33 @@ fn after_replacing_its_own_address_the_lists_of_both_families_only_apply_if_that
     };
 
     for (next, expected) in [(THIRD, 2), (OLD, 0)] {
-        let mut watch = HostnameWatch::default();
-        note_check(&mut watch, &OFF, &AddressFacts::publishing(OLD), NOW);
+        let mut unlisted = UnlistedState::default();
+        note_check(&mut unlisted, &OFF, &AddressFacts::publishing(OLD), NOW);
 
         // The first check with the setting replaces the A record, and creates the AAAA record.
         let arrivals = [(NEW, NOW), (ipv6, NOW)].into();
         let first = AddressFacts { arrivals, overwritten: [OLD].into(), ..both([NEW, ipv6]) };
-        assert_eq!(check(&mut watch, &first, sites()).len(), 0);
+        assert_eq!(check(&mut unlisted, &first, sites()).len(), 0);
 
-        assert_eq!(check(&mut watch, &both([next, next_ipv6]), sites()).len(), expected, "{next}");
+        assert_eq!(
+            check(&mut unlisted, &both([next, next_ipv6]), sites()).len(),
+            expected,
+            "{next}"
+        );
     }
 }
 
 #[test]
 fn a_zone_that_was_not_listed_does_not_follow_from_that_address() {
     for is_refused in [false, true] {
-        let mut watch = started_at(OLD);
-        note_check(&mut watch, &ON, &AddressFacts::publishing(NEW), NOW);
+        let mut unlisted = started_at(OLD);
+        note_check(&mut unlisted, &ON, &AddressFacts::publishing(NEW), NOW);
         if is_refused {
-            note_refused(watch.following_mut(), &zone(), NEW);
+            note_refused(unlisted.following_mut(), &zone(), NEW);
         }
 
         let records = vec![record("home.example.org", OLD, ""), record("vps.example.org", NEW, "")];
-        let following = check(&mut watch, &AddressFacts::publishing(THIRD), records);
+        let following = check(&mut unlisted, &AddressFacts::publishing(THIRD), records);
         assert_eq!(following, if is_refused { vec![] } else { vec!["home.example.org"] });
     }
 }
@@ -219,11 +223,11 @@ fn a_zone_that_was_not_listed_does_not_follow_from_that_address() {
 #[test]
 fn only_the_job_with_the_setting_turns_it_off() {
     for (hostname, is_following) in [("example.net", true), ("example.org", false)] {
-        let mut watch = started_at(OLD);
-        note_check(&mut watch, &job(hostname, false), &AddressFacts::publishing(NEW), NOW);
+        let mut unlisted = started_at(OLD);
+        note_check(&mut unlisted, &job(hostname, false), &AddressFacts::publishing(NEW), NOW);
 
         assert_eq!(
-            follows(&mut watch, OLD, &AddressFacts::publishing(NEW)),
+            follows(&mut unlisted, OLD, &AddressFacts::publishing(NEW)),
             is_following,
             "{hostname}"
         );
@@ -233,15 +237,15 @@ fn only_the_job_with_the_setting_turns_it_off() {
 #[test]
 fn a_job_that_notices_the_same_change_keeps_the_list_of_the_other_one() {
     let mut before = SavedState::default();
-    *before.watch_mut() = started_at(OLD);
+    *before.unlisted_mut() = started_at(OLD);
     let [mut first, mut second] = [before.clone(), before.clone()];
 
     let to_vps = AddressFacts::publishing(NEW);
-    check(first.watch_mut(), &to_vps, vec![record("vps.example.org", NEW, "")]);
-    note_check(second.watch_mut(), &ON, &to_vps, NOW + 1);
+    check(first.unlisted_mut(), &to_vps, vec![record("vps.example.org", NEW, "")]);
+    note_check(second.unlisted_mut(), &ON, &to_vps, NOW + 1);
     first.merge(&before, &second);
 
     let records = vec![record("home.example.org", NEW, ""), record("vps.example.org", NEW, "")];
-    let following = check(first.watch_mut(), &AddressFacts::publishing(OLD), records);
+    let following = check(first.unlisted_mut(), &AddressFacts::publishing(OLD), records);
     assert_eq!(following, ["home.example.org"]);
 }

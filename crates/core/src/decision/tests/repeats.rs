@@ -154,7 +154,7 @@ fn repeats_an_update_without_effect_at_growing_intervals_up_to_a_day() {
     let hours: Vec<u64> =
         (1..=80).filter(|hour| name.check(NOW + hour * HOUR, Some(&other())).is_some()).collect();
     assert_eq!(hours, [1, 2, 4, 8, 16, 32, 56, 80]);
-    assert!(!name.state.is_unlisted(&Name::key()));
+    assert!(!name.state.is_never_listed(&Name::key()));
 
     let mut corrected = Name { state: name.state.clone() };
     assert_eq!(corrected.check(NOW + 81 * HOUR, Some(&rrset(300, &["192.0.2.7"]))), None);

@@ -80,7 +80,7 @@ impl Case {
         self.state.note_change(&self.key, &effect, at);
     }
 
-    fn note_running_service(&mut self) {
+    fn note_running_app(&mut self) {
         let name = self.key.key.name.clone();
         let request =
             RequestedName { name, service: "container www".into(), options: BTreeMap::new() };
@@ -127,7 +127,7 @@ fn a_record_that_was_never_listed_is_not_created_again() {
     let mut case = Case::new();
     assert!(is_changed(&RecordFacts { is_missing: true, ..case.facts() }));
 
-    case.state.note_unlisted(&case.key, true);
+    case.state.note_never_listed(&case.key, true);
     assert_eq!(
         decide_record(&RecordFacts { is_missing: true, ..case.facts() }),
         RecordDecision::NeverListed
@@ -174,7 +174,7 @@ fn only_a_running_service_gets_a_new_record() {
         RecordDecision::UnconfirmedService
     );
 
-    case.note_running_service();
+    case.note_running_app();
     assert!(is_changed(&RecordFacts { service_zone, ..case.facts() }));
 }
 
@@ -182,7 +182,7 @@ fn only_a_running_service_gets_a_new_record() {
 fn the_new_name_of_a_service_does_not_hide_a_wildcard_that_leads_elsewhere() {
     let mut case = Case::new();
     case.desired.takeover = TakeoverPolicy::Forbidden;
-    case.note_running_service();
+    case.note_running_app();
     let zone = name("example.org");
     let facts = RecordFacts { service_zone: Some(&zone), ..case.facts() };
 

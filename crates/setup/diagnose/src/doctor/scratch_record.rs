@@ -149,7 +149,7 @@ impl<'a> ScratchRecord<'a> {
         );
 
         match self.write(None).await?.outcome {
-            RecordOutcome::Unchanged(_) if self.is_unlisted() => {
+            RecordOutcome::Unchanged(_) if self.is_never_listed() => {
                 Err(Fault::invalid("the provider has never listed it"))
             }
             // An earlier attempt may have deleted it without a response.
@@ -158,8 +158,8 @@ impl<'a> ScratchRecord<'a> {
         }
     }
 
-    fn is_unlisted(&self) -> bool {
-        self.state.lock().is_unlisted(&self.record.account_rrset_key())
+    fn is_never_listed(&self) -> bool {
+        self.state.lock().is_never_listed(&self.record.account_rrset_key())
     }
 
     /// Gives the record this address or none, and waits until the provider returns the result.
@@ -175,7 +175,7 @@ impl<'a> ScratchRecord<'a> {
         match &event.outcome {
             RecordOutcome::Unchanged(_) => return Ok(event),
             RecordOutcome::Changed(..) => {}
-            RecordOutcome::Unconfirmed(_) if self.is_unlisted() => {}
+            RecordOutcome::Unconfirmed(_) if self.is_never_listed() => {}
             outcome => return Err(fault_of(outcome)),
         }
 

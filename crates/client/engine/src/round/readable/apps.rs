@@ -209,7 +209,7 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
 
     /// Whether an app has ended whose hostname is an alias, so that there is no record to delete.
     fn is_alias_of_ended_app(&self, record: RoundRecord) -> bool {
-        if !record.template.is_for_service() || is_running_app(record) {
+        if !record.template.is_for_app() || is_running_app(record) {
             return false;
         }
 
@@ -221,6 +221,6 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
 
 /// Whether a record belongs to an app, and is not being deleted.
 fn is_running_app(record: RoundRecord) -> bool {
-    record.template.is_for_service()
+    record.template.is_for_app()
         && matches!(record.addresses, AddressInput::Pool | AddressInput::Source(_))
 }

@@ -336,7 +336,7 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
                 record.event(RecordOutcome::Failed(fault.clone(), ApplyProgress::Partial))
             } else if unlisted.contains(&record) {
                 context.state().note_unpublished(&key, &change.after);
-                context.state().note_unlisted(&key, true);
+                context.state().note_never_listed(&key, true);
                 record.event(RecordOutcome::Unconfirmed(unlisted_fault()))
             } else {
                 saved_results::note_changed(&pending.target, change)

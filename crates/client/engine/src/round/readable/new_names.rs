@@ -53,7 +53,7 @@ pub(super) async fn reconsider(
     // The aliases of apps have been read before the decisions.
     let is_app = |name| {
         let record = RoundRecord::first(zone.context, &zone.account, name);
-        record.is_some_and(|record| record.template.is_for_service())
+        record.is_some_and(|record| record.template.is_for_app())
     };
 
     let zone = &zone.identity;

@@ -26,11 +26,11 @@ pub(super) fn is_missing(listing: &ExistingRecords, target: &RecordTarget) -> bo
 pub(super) fn note_listed(listing: &ExistingRecords, records: &[RoundRecord]) {
     for record in records {
         let key = record.account_rrset_key();
-        let was_unlisted = record.state().is_unlisted(&key);
+        let was_unlisted = record.state().is_never_listed(&key);
         if was_unlisted
             && listing.values(&record.template).is_some_and(|existing| !existing.values.is_empty())
         {
-            record.context.note(|state| state.note_unlisted(&key, false));
+            record.context.note(|state| state.note_never_listed(&key, false));
         }
     }
 }
@@ -63,7 +63,7 @@ async fn wait_until_listed(zone: &ReadableZone<'_>, records: &mut Vec<RoundRecor
 
     // If this process ends while it waits, the next one must not create them again.
     for record in &*records {
-        context.state().note_unlisted(&record.account_rrset_key(), true);
+        context.state().note_never_listed(&record.account_rrset_key(), true);
     }
     context.round.state.save().await;
 
@@ -75,6 +75,6 @@ async fn wait_until_listed(zone: &ReadableZone<'_>, records: &mut Vec<RoundRecor
 
         let listing = zone.read(records.iter().map(|record| record.key().clone()).collect()).await;
         note_listed(&listing, records);
-        records.retain(|record| context.state().is_unlisted(&record.account_rrset_key()));
+        records.retain(|record| context.state().is_never_listed(&record.account_rrset_key()));
     }
 }

@@ -35,9 +35,7 @@ pub(super) async fn note_revealed_addresses(
     for ((record, event), planned) in events.iter_mut().zip(&records) {
         let revealed = match exposures.get(&planned.name) {
             Some(Exposure::Hidden(revealed)) => revealed,
-            Some(Exposure::BehindWildcard(revealed)) if !record.template.is_for_service() => {
-                revealed
-            }
+            Some(Exposure::BehindWildcard(revealed)) if !record.template.is_for_app() => revealed,
             _ => continue,
         };
         if planned.may_reveal_address()

@@ -22,7 +22,7 @@ impl PlannedRecords {
         let mut configured = RoundRecord::all(zone.context);
         configured.retain(|record| {
             record.account == zone.account
-                && !record.template.is_for_service()
+                && !record.template.is_for_app()
                 && record.key().rtype.is_address()
                 && keys.contains(record.key())
         });

@@ -4,7 +4,7 @@
 use crate::address::Family;
 use crate::known_zones::ZoneQuery;
 use crate::name::DomainName;
-use crate::saved_state::HostnameWatch;
+use crate::saved_state::UnlistedState;
 use alloc::collections::BTreeSet;
 use core::net::IpAddr;
 
@@ -22,7 +22,7 @@ pub enum AddressDoubt {
     OneOfSeveral,
 }
 
-impl HostnameWatch {
+impl UnlistedState {
     /// Whether this is the only current address of its family.
     pub fn is_only_current(&self, address: IpAddr) -> bool {
         let current = self.current_addresses().into_iter();

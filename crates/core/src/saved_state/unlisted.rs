@@ -46,10 +46,10 @@ const MAX_WAITING: usize = 100;
 /// The state of the search for hostnames that were left behind.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
-pub struct HostnameWatch {
+pub struct UnlistedState {
     addresses: BTreeMap<IpAddr, OwnAddress>,
     #[cfg_attr(feature = "serde", serde(with = "rows", skip_serializing_if = "is_default"))]
-    zones: BTreeMap<ZoneQuery, WatchedZone>,
+    zones: BTreeMap<ZoneQuery, SearchedZone>,
     /// When a listing has last shown each hostname that the user was told about.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     announced: BTreeMap<DomainName, u64>,
@@ -93,7 +93,7 @@ struct OwnAddress {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
-struct WatchedZone {
+struct SearchedZone {
     /// When the last listing began, even if it failed.
     tried: u64,
     /// When the last successful one began.
@@ -189,7 +189,7 @@ impl ZoneFindings {
     }
 }
 
-impl HostnameWatch {
+impl UnlistedState {
     /// How many hostnames are saved for all zones together. The others are only counted.
     pub const MAX_HOSTNAMES: usize = 50;
 
@@ -236,7 +236,7 @@ impl HostnameWatch {
             return;
         }
 
-        for WatchedZone { found, .. } in self.zones.values_mut() {
+        for SearchedZone { found, .. } in self.zones.values_mut() {
             found.addresses.remove(&address);
             found.hostnames.retain_mut(|hostname| {
                 hostname.addresses.retain(|other| *other != address);
@@ -456,12 +456,12 @@ fn is_uncovered(replaced: u64, last_success: Option<u64>, now: u64) -> bool {
 
 impl SavedState {
     /// The state of the search for hostnames that were left behind.
-    pub fn watch(&self) -> &HostnameWatch {
-        &self.watch
+    pub fn unlisted(&self) -> &UnlistedState {
+        &self.unlisted
     }
 
     /// The same, for changing it.
-    pub fn watch_mut(&mut self) -> &mut HostnameWatch {
-        &mut self.watch
+    pub fn unlisted_mut(&mut self) -> &mut UnlistedState {
+        &mut self.unlisted
     }
 }
