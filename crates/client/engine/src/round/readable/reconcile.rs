@@ -13,8 +13,8 @@ use crate::round::readable::apps::{AdmittedRecords, ZoneApps};
 use crate::round::readable::attempt::{PendingRecord, UpdateAttempt};
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
-use crate::round::readable::restrictions::{RecordsInDoubt, RestrictionFacts};
-use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
+use crate::round::readable::restrictions::{find_facts, is_in_doubt};
+use crate::round::readable::zone::{ReadableAdapter, ReadableZone, RestrictionFacts};
 use crate::round::readable::{
     non_addresses, proxied_names, read_back, revealed_addresses, saved_results,
 };
@@ -74,7 +74,7 @@ impl<'a> ListedZone<'a> {
     }
 
     /// Updates each record as soon as its addresses are known.
-    pub(super) async fn update_as_detected(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
+    async fn update_as_detected(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
         let listed_values =
             |record: &ManagedRecord| Some(self.listing.values(&record.template)?.values);
 
@@ -196,6 +196,35 @@ impl<'a> ListedZone<'a> {
     async fn list_again(&self, records: &[PendingRecord<'a>]) -> ExistingRecords {
         let records: Vec<RoundRecord> = records.iter().map(PendingRecord::record).collect();
         list(&self.zone, &records).await
+    }
+}
+
+/// The records of a zone that are updated after the others. Only OPNsense has any.
+struct RecordsInDoubt<'a>(Vec<RoundRecord<'a>>);
+
+impl<'a> RecordsInDoubt<'a> {
+    /// Separates the ordinary records from those in doubt.
+    fn set_aside(
+        listed: &ListedZone<'a>,
+        records: &[RoundRecord<'a>],
+    ) -> (Vec<RoundRecord<'a>>, Self) {
+        let (in_doubt, ordinary) =
+            records.iter().partition(|record| is_in_doubt(&listed.zone, &listed.listing, **record));
+        (ordinary, Self(in_doubt))
+    }
+
+    /// Settles the doubt, and updates these records. `others` are the ordinary records' results.
+    async fn update(
+        self,
+        listed: &mut ListedZone<'a>,
+        others: &RecordEvents<'a>,
+    ) -> RecordEvents<'a> {
+        if self.0.is_empty() {
+            return RecordEvents::new();
+        }
+
+        listed.zone.restriction_facts = find_facts(&listed.zone, &self.0, others).await;
+        listed.update_as_detected(&self.0).await
     }
 }
 

@@ -13,60 +13,19 @@ use crate::round::desired::target::RecordTarget;
 use crate::round::desired::waiting_records::WaitingRecords;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
 use crate::round::readable::existing_records::ExistingRecords;
-use crate::round::readable::reconcile::ListedZone;
-use crate::round::readable::zone::ReadableZone;
+use crate::round::readable::zone::{ReadableZone, RestrictionFacts};
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::decision::UpdateDecision;
 use dynflare_core::desired::DesiredRrSetOutcome;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
-use dynflare_provider::{AccountPlan, RecordRestriction, ServedNames};
+use dynflare_provider::{AccountPlan, RecordRestriction};
 use itertools::Itertools;
 use std::collections::BTreeSet;
 
-/// What the restrictions of the records in doubt depend on, apart from the listing.
-#[derive(Default)]
-pub(super) struct RestrictionFacts {
-    plan: AccountPlan,
-    /// The same without the names that are only needed, and may never be created.
-    deletions: AccountPlan,
-    served_names: ServedNames,
-    /// Why the served names are unknown for now.
-    outage: Option<Fault>,
-}
-
-/// The records of a zone that are updated after the others. Only OPNsense has any.
-pub(super) struct RecordsInDoubt<'a>(Vec<RoundRecord<'a>>);
-
-impl<'a> RecordsInDoubt<'a> {
-    /// Separates the ordinary records from those in doubt.
-    pub(super) fn set_aside(
-        listed: &ListedZone<'a>,
-        records: &[RoundRecord<'a>],
-    ) -> (Vec<RoundRecord<'a>>, Self) {
-        let (in_doubt, ordinary) =
-            records.iter().partition(|record| is_in_doubt(&listed.zone, &listed.listing, **record));
-        (ordinary, Self(in_doubt))
-    }
-
-    /// Settles the doubt, and updates these records. `others` are the ordinary records' results.
-    pub(super) async fn update(
-        self,
-        listed: &mut ListedZone<'a>,
-        others: &RecordEvents<'a>,
-    ) -> RecordEvents<'a> {
-        if self.0.is_empty() {
-            return RecordEvents::new();
-        }
-
-        listed.zone.restriction_facts = find_facts(&listed.zone, &self.0, others).await;
-        listed.update_as_detected(&self.0).await
-    }
-}
-
 /// Whether a record needs [`find_facts`] before it is decided.
-fn is_in_doubt(
+pub(super) fn is_in_doubt(
     zone: &ReadableZone<'_>,
     listing: &ExistingRecords,
     record: RoundRecord<'_>,
@@ -79,7 +38,7 @@ fn is_in_doubt(
 
 /// Waits for everything that the decisions about the records in doubt need. `others` are the
 /// results of the zone's remaining records.
-async fn find_facts(
+pub(super) async fn find_facts(
     zone: &ReadableZone<'_>,
     in_doubt: &[RoundRecord<'_>],
     others: &RecordEvents<'_>,

@@ -3,13 +3,15 @@
 use crate::round::context::RoundContext;
 use crate::round::isolation::{isolate, read_all};
 use crate::round::readable::existing_records::ExistingRecords;
-use crate::round::readable::restrictions::RestrictionFacts;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::plan::ObservedRecords;
 use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
 use dynflare_provider::registry::AttributeKind;
-use dynflare_provider::{ProviderZone, RecordAdapter, RecordFilter, RrSetAdapter, SharedResponses};
+use dynflare_provider::{
+    AccountPlan, ProviderZone, RecordAdapter, RecordFilter, RrSetAdapter, ServedNames,
+    SharedResponses,
+};
 use itertools::Itertools;
 
 /// The adapter of a provider that can be read.
@@ -30,6 +32,17 @@ pub(super) struct ReadableZone<'a> {
     /// The name of the zone, and the provider's identifier for it.
     pub(super) identity: ProviderZone,
     pub(super) restriction_facts: RestrictionFacts,
+}
+
+/// What the restrictions of the records in doubt depend on, apart from the listing.
+#[derive(Default)]
+pub(super) struct RestrictionFacts {
+    pub(super) plan: AccountPlan,
+    /// The same without the names that are only needed, and may never be created.
+    pub(super) deletions: AccountPlan,
+    pub(super) served_names: ServedNames,
+    /// Why the served names are unknown for now.
+    pub(super) outage: Option<Fault>,
 }
 
 impl<'a> ReadableZone<'a> {
