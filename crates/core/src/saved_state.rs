@@ -3,21 +3,19 @@
 //! For each account, name and type: which values Dynflare manages, and which of them it created,
 //! the last push and its time, recent changes for the safety checks, and sent notifications. The
 //! state is not essential. Without it, the next round knows less and makes fewer changes, never
-//! more. The caller decides where and in which format it is saved.
+//! more. The caller decides where it is saved. `stored_form.rs` has the fields of the file, and
+//! `all_fields.rs` says how processes and replicas combine their states.
 
 use crate::breaker::SourceBreakers;
 use crate::incident::Incidents;
 use crate::known_zones::{KnownZones, ZoneQuery};
 use crate::notice::ShownNotices;
-use crate::notice::wording::Wording;
 use crate::plan::{KnownValues, ObservedRecords, PlanEffect, PlannedChange, Steps};
 use crate::record::{AccountRrSetKey, contains_content, without};
 use crate::record_policy::{Absence, GraceState};
-use crate::saved_state::dns_finding::DnsFinding;
-use crate::saved_state::dns_state::DnsState;
 use crate::saved_state::left_name::LeftName;
 #[cfg(feature = "serde")]
-use crate::serialization::{is_default, rows};
+use crate::serialization::is_default;
 use crate::service_names::{ServiceNames, ServiceNeed};
 use crate::suspension::Suspensions;
 use crate::uplink::UplinkHistory;
@@ -33,6 +31,7 @@ mod dns;
 pub mod dns_finding;
 pub mod dns_state;
 mod following;
+mod groups;
 mod large_zones;
 pub mod left_name;
 mod other_addresses;
@@ -40,19 +39,19 @@ mod outdated;
 mod push;
 mod refusals;
 mod release;
+#[cfg(feature = "serde")]
+mod stored_form;
 #[cfg(test)]
 mod tests;
 mod unfinished;
 mod unlisted;
 mod wide_votes;
 
-use apps::Adoption;
-use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
 pub use following::{AddressStay, FollowState, FoundZones, ZoneProgress};
+use groups::{LocalDetails, PastOutcomes, RecordMap, SharedDetails};
 use large_zones::LargeZone;
 pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
-use outdated::OutdatedWarning;
 pub use push::{LastPush, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
 pub use release::ReleaseScope;
@@ -136,124 +135,34 @@ pub struct SettingsFingerprint {
     pub mark: [u8; 3],
 }
 
-/// The state that later rounds and processes use.
+/// The state that later rounds and processes use. With the feature `serde`, it can be serialized.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct SavedState {
-    #[cfg_attr(feature = "serde", serde(with = "rows"))]
-    places: BTreeMap<AccountRrSetKey, SavedRrSetState>,
-    /// The results of earlier rounds for each uplink.
-    #[cfg_attr(feature = "serde", serde(flatten))]
-    pub uplinks: UplinkHistory,
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    routes: RouteHistory,
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    wide_votes: WideVoteResults,
-    /// The history of each source.
-    #[cfg_attr(
-        feature = "serde",
-        serde(rename = "sources", default, skip_serializing_if = "is_default")
-    )]
-    pub tracks: SourceBreakers,
+    places: RecordMap<SavedRrSetState>,
+    outcomes: PastOutcomes,
+    shared: SharedDetails,
+    local: LocalDetails,
+    left_alone: RecordMap<LeftName>,
     /// Requests that are suspended.
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub stops: Suspensions,
     /// Records that fail.
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub troubles: Incidents,
-    /// Hints about the configuration that have been shown.
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    pub notices: ShownNotices,
-    /// The zones that the providers have reported.
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    pub zones: KnownZones,
-    /// The names that services request.
-    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    /// The names that apps request.
     pub services: ServiceNames,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    details: BTreeMap<AccountRrSetKey, RecordDetails>,
-    /// Of the warnings in `details`.
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    wordings: BTreeMap<AccountRrSetKey, Wording>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    unmanaged: BTreeMap<AccountRrSetKey, UnmanagedValues>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    pub(crate) dns: BTreeMap<AccountRrSetKey, DnsFinding>,
-    /// Without their findings, which are in `dns`.
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    dns_states: BTreeMap<AccountRrSetKey, DnsState>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    refusals: BTreeMap<AccountRrSetKey, FailedUpdate>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    waits: BTreeMap<AccountRrSetKey, ReportedWait>,
-    /// Unlike `unmanaged`, these forbid no takeover.
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    other_addresses: BTreeMap<AccountRrSetKey, SeenAddresses>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    kept: BTreeMap<AccountRrSetKey, KeptRecord>,
-    /// What a task has taken out of `places`, although the provider keeps it. Only reports read it.
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    dropped: BTreeMap<AccountRrSetKey, SavedRrSetState>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    jobs: BTreeMap<AccountRrSetKey, RecordJob>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    outdated: BTreeMap<AccountRrSetKey, OutdatedWarning>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    adopted: BTreeMap<AccountRrSetKey, Adoption>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    left_alone: BTreeMap<AccountRrSetKey, LeftName>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(with = "rows", default, skip_serializing_if = "is_default")
-    )]
-    large_zones: BTreeMap<ZoneQuery, LargeZone>,
-    #[cfg_attr(
-        feature = "serde",
-        serde(rename = "watch", default, skip_serializing_if = "is_default")
-    )]
     unlisted: UnlistedState,
+
+    /// The results of earlier rounds for each uplink.
+    pub uplinks: UplinkHistory,
+    routes: RouteHistory,
+    wide_votes: WideVoteResults,
+    /// The history of each source.
+    pub tracks: SourceBreakers,
+
+    /// The zones that the providers have reported.
+    pub zones: KnownZones,
+    large_zones: BTreeMap<ZoneQuery, LargeZone>,
+    /// Hints about the configuration that have been shown.
+    pub notices: ShownNotices,
 }
 
 impl SavedState {
@@ -383,7 +292,7 @@ impl SavedState {
     /// Notes the managed values after a confirmed write. To note which of them Dynflare created,
     /// use [`Self::note_known`].
     pub fn note_published(&mut self, key: &AccountRrSetKey, values: &[String], now: u64) {
-        self.dropped.remove(key);
+        self.shared.dropped.remove(key);
 
         let entry = self.entry_mut(key);
         entry.published = values.to_vec();

@@ -21,28 +21,33 @@ pub(super) struct Adoption {
 impl SavedState {
     /// Whether an app has adopted a record.
     pub fn is_adopted(&self, key: &AccountRrSetKey) -> bool {
-        self.adopted.contains_key(key)
+        self.outcomes.adoptions.contains_key(key)
     }
 
     /// The label `source` of the app that has adopted a record.
     pub fn adopted_source_label(&self, key: &AccountRrSetKey) -> Option<&str> {
-        self.adopted.get(key)?.source_label.as_deref()
+        self.outcomes.adoptions.get(key)?.source_label.as_deref()
     }
 
     /// Whether the app's label `source` has changed since the adoption. Otherwise, a container
     /// could first adopt a hand-made record, and then lead it elsewhere.
     pub fn has_ended_adoption(&self, key: &AccountRrSetKey, rules: &AppRules) -> bool {
-        self.adopted.get(key).is_some_and(|adoption| adoption.source_label != rules.source_label)
+        self.outcomes
+            .adoptions
+            .get(key)
+            .is_some_and(|adoption| adoption.source_label != rules.source_label)
     }
 
     /// Notes that an app with these settings has adopted a record.
     pub fn note_adopted(&mut self, key: &AccountRrSetKey, rules: &AppRules) {
-        self.adopted.insert(key.clone(), Adoption { source_label: rules.source_label.clone() });
+        self.outcomes
+            .adoptions
+            .insert(key.clone(), Adoption { source_label: rules.source_label.clone() });
     }
 
     /// Forgets an adoption. The values of the record stay managed.
     pub fn forget_adoption(&mut self, key: &AccountRrSetKey) {
-        self.adopted.remove(key);
+        self.outcomes.adoptions.remove(key);
     }
 
     /// Why a record was left alone when it was last read.

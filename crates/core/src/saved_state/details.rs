@@ -61,45 +61,45 @@ pub(super) struct UnmanagedValues {
 impl SavedState {
     /// The values of others that a record set had next to the managed ones.
     pub fn unmanaged_values(&self, key: &AccountRrSetKey) -> &[String] {
-        self.unmanaged.get(key).map_or(&[], |unmanaged| &unmanaged.values)
+        self.shared.unmanaged.get(key).map_or(&[], |unmanaged| &unmanaged.values)
     }
 
     /// Replaces them.
     pub fn note_unmanaged(&mut self, key: &AccountRrSetKey, values: Vec<String>) {
-        self.unmanaged.remove(key);
+        self.shared.unmanaged.remove(key);
         if !values.is_empty() {
-            self.unmanaged.insert(key.clone(), UnmanagedValues { values });
+            self.shared.unmanaged.insert(key.clone(), UnmanagedValues { values });
         }
     }
 
     /// The details of a record set.
     pub fn details(&self, key: &AccountRrSetKey) -> Option<&RecordDetails> {
-        self.details.get(key)
+        self.shared.details.get(key)
     }
 
     /// The same, for changing them.
     pub fn details_mut(&mut self, key: &AccountRrSetKey) -> &mut RecordDetails {
-        self.details.entry(key.clone()).or_default()
+        self.shared.details.entry(key.clone()).or_default()
     }
 
     /// Whether this version has written all saved warnings of a record set.
     pub fn has_current_wording(&self, key: &AccountRrSetKey) -> bool {
-        self.wordings.get(key).is_some_and(Wording::is_current)
+        self.shared.wordings.get(key).is_some_and(Wording::is_current)
     }
 
     /// Replaces the warnings of a record set by some that this version has written.
     pub fn note_warnings(&mut self, key: &AccountRrSetKey, warnings: Vec<RecordWarning>) {
         if warnings.is_empty() {
-            self.wordings.remove(key);
+            self.shared.wordings.remove(key);
         } else {
-            self.wordings.insert(key.clone(), Wording::current());
+            self.shared.wordings.insert(key.clone(), Wording::current());
         }
         self.details_mut(key).warnings = warnings;
     }
 
     /// The details of all record sets, in order.
     pub fn all_details(&self) -> impl Iterator<Item = (&AccountRrSetKey, &RecordDetails)> {
-        self.details.iter()
+        self.shared.details.iter()
     }
 
     /// Notes the configured options, so that a later run can see which of them the user has

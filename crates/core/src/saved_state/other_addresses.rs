@@ -58,26 +58,26 @@ pub struct RecordJob {
 impl SavedState {
     /// The record sets with such addresses, in order.
     pub fn seen_addresses(&self) -> impl Iterator<Item = (&AccountRrSetKey, &SeenAddresses)> {
-        self.other_addresses.iter()
+        self.local.other_addresses.iter()
     }
 
     /// Those of one record set.
     pub fn seen_addresses_of(&self, key: &AccountRrSetKey) -> Option<&SeenAddresses> {
-        self.other_addresses.get(key)
+        self.local.other_addresses.get(key)
     }
 
     /// Replaces those of a record set.
     pub fn note_seen_addresses(&mut self, key: &AccountRrSetKey, seen: SeenAddresses) {
         if seen.values.is_empty() {
-            self.other_addresses.remove(key);
+            self.local.other_addresses.remove(key);
         } else {
-            self.other_addresses.insert(key.clone(), seen);
+            self.local.other_addresses.insert(key.clone(), seen);
         }
     }
 
     /// Forgets those of a record set that no longer exist.
     pub fn retain_seen_addresses(&mut self, key: &AccountRrSetKey, exists: impl Fn(&str) -> bool) {
-        if let Some(mut seen) = self.other_addresses.remove(key) {
+        if let Some(mut seen) = self.local.other_addresses.remove(key) {
             seen.values.retain(|value| exists(value));
             seen.unlisted.retain(|value| exists(value));
             self.note_seen_addresses(key, seen);
@@ -86,47 +86,47 @@ impl SavedState {
 
     /// The records that the user has chosen to keep, in order.
     pub fn kept_records(&self) -> impl Iterator<Item = (&AccountRrSetKey, &KeptRecord)> {
-        self.kept.iter()
+        self.shared.kept.iter()
     }
 
     /// Whether the user has chosen to keep a record.
     pub fn is_kept(&self, key: &AccountRrSetKey) -> bool {
-        self.kept.contains_key(key)
+        self.shared.kept.contains_key(key)
     }
 
     /// Whether a record only stays because of `set --keep-records`.
     pub fn is_kept_by_set(&self, key: &AccountRrSetKey) -> bool {
-        self.kept.get(key).is_some_and(|kept| kept.is_from_set)
+        self.shared.kept.get(key).is_some_and(|kept| kept.is_from_set)
     }
 
     /// Notes that a job runs with a record, so that `set` must not give it up.
     pub fn note_in_use(&mut self, key: &AccountRrSetKey) {
-        if let Some(kept) = self.kept.get_mut(key) {
+        if let Some(kept) = self.shared.kept.get_mut(key) {
             kept.is_from_set = false;
         }
-        self.dropped.remove(key);
+        self.shared.dropped.remove(key);
     }
 
     /// Notes that the user keeps a record. Its values stay managed, so it can follow the address
     /// again.
     pub fn note_kept(&mut self, key: &AccountRrSetKey, kept: KeptRecord) {
-        self.kept.insert(key.clone(), kept);
-        self.dropped.remove(key);
+        self.shared.kept.insert(key.clone(), kept);
+        self.shared.dropped.remove(key);
     }
 
     /// Forgets that choice.
     pub fn forget_kept(&mut self, key: &AccountRrSetKey) {
-        self.kept.remove(key);
+        self.shared.kept.remove(key);
     }
 
     /// The records whose addresses a task has forgotten, and that their provider still has.
     pub fn dropped_records(&self) -> impl Iterator<Item = (&AccountRrSetKey, &SavedRrSetState)> {
-        self.dropped.iter()
+        self.shared.dropped.iter()
     }
 
     /// Whether a record is one of them.
     pub fn is_dropped(&self, key: &AccountRrSetKey) -> bool {
-        self.dropped.contains_key(key)
+        self.shared.dropped.contains_key(key)
     }
 
     /// Notes such a record with the values that it had in an `earlier` state, if it had any.
@@ -137,7 +137,7 @@ impl SavedState {
         };
 
         let SavedRrSetState { published, written, sent, .. } = entry.clone();
-        self.dropped.insert(
+        self.shared.dropped.insert(
             key.clone(),
             SavedRrSetState { published, written, sent, ..SavedRrSetState::default() },
         );
@@ -146,11 +146,11 @@ impl SavedState {
 
     /// The job of a record. `None` if only an earlier version has checked it.
     pub fn job(&self, key: &AccountRrSetKey) -> Option<&RecordJob> {
-        self.jobs.get(key)
+        self.local.jobs.get(key)
     }
 
     /// Notes that job.
     pub fn note_job(&mut self, key: &AccountRrSetKey, job: RecordJob) {
-        self.jobs.insert(key.clone(), job);
+        self.local.jobs.insert(key.clone(), job);
     }
 }

@@ -18,20 +18,20 @@ impl SavedState {
     /// Notes that the user is warned about an outdated record. Returns whether this is the first
     /// warning since the record has lost its address.
     pub fn note_outdated_warning(&mut self, key: &AccountRrSetKey, now: u64) -> bool {
-        let is_first = !self.outdated.contains_key(key);
+        let is_first = !self.outcomes.outdated_warnings.contains_key(key);
         if is_first {
-            self.outdated.insert(key.clone(), OutdatedWarning { at: now });
+            self.outcomes.outdated_warnings.insert(key.clone(), OutdatedWarning { at: now });
         }
         is_first
     }
 
     /// When the user was warned about an outdated record, in seconds since 1970-01-01 UTC.
     pub fn outdated_warning_time(&self, key: &AccountRrSetKey) -> Option<u64> {
-        self.outdated.get(key).map(|warning| warning.at)
+        self.outcomes.outdated_warnings.get(key).map(|warning| warning.at)
     }
 
     /// Notes that a record has an address again, or no values, so that the next loss is reported.
     pub fn forget_outdated_warning(&mut self, key: &AccountRrSetKey) {
-        self.outdated.remove(key);
+        self.outcomes.outdated_warnings.remove(key);
     }
 }

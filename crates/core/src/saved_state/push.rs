@@ -181,7 +181,7 @@ impl SavedState {
             entry.published.clear();
             entry.left_over = None;
         }
-        self.other_addresses.remove(key);
+        self.local.other_addresses.remove(key);
     }
 
     /// The last request for a record set.

@@ -100,17 +100,17 @@ pub struct ReportedWait {
 impl SavedState {
     /// The last update of a record, if it has failed.
     pub fn failed_update(&self, key: &AccountRrSetKey) -> Option<&FailedUpdate> {
-        self.refusals.get(key)
+        self.outcomes.failed_updates.get(key)
     }
 
     /// All failed updates, in order.
     pub fn failed_updates(&self) -> impl Iterator<Item = (&AccountRrSetKey, &FailedUpdate)> {
-        self.refusals.iter()
+        self.outcomes.failed_updates.iter()
     }
 
     /// Replaces the failed update of a record.
     pub fn note_failed_update(&mut self, key: &AccountRrSetKey, update: FailedUpdate) {
-        self.refusals.insert(key.clone(), update);
+        self.outcomes.failed_updates.insert(key.clone(), update);
     }
 
     /// Keeps only the failed updates that meet a condition.
@@ -118,17 +118,17 @@ impl SavedState {
         &mut self,
         condition: impl Fn(&AccountRrSetKey, &FailedUpdate) -> bool,
     ) {
-        self.refusals.retain(|key, update| condition(key, update));
+        self.outcomes.failed_updates.retain(|key, update| condition(key, update));
     }
 
     /// The reply to the failed update of a record.
     pub fn refusal(&self, key: &AccountRrSetKey) -> Option<&RecordRefusal> {
-        Some(&self.refusals.get(key)?.refusal)
+        Some(&self.outcomes.failed_updates.get(key)?.refusal)
     }
 
     /// All such replies, in order.
     pub fn refusals(&self) -> impl Iterator<Item = (&AccountRrSetKey, &RecordRefusal)> {
-        self.refusals.iter().map(|(key, update)| (key, &update.refusal))
+        self.outcomes.failed_updates.iter().map(|(key, update)| (key, &update.refusal))
     }
 
     /// Replaces the failed update of a record by one of which only the reply is known.
@@ -140,26 +140,28 @@ impl SavedState {
 
     /// Notes that DNS lacks a record, if it is refused.
     pub fn note_refused_record_missing(&mut self, key: &AccountRrSetKey) {
-        if let Some(update) = self.refusals.get_mut(key) {
+        if let Some(update) = self.outcomes.failed_updates.get_mut(key) {
             update.refusal.was_missing = true;
         }
     }
 
     /// Allows updates of a record again.
     pub fn lift_refusal(&mut self, key: &AccountRrSetKey) {
-        self.refusals.remove(key);
+        self.outcomes.failed_updates.remove(key);
     }
 
     /// The wait of a record after the last check.
     pub fn reported_wait(&self, key: &AccountRrSetKey) -> Option<ReportedWait> {
-        self.waits.get(key).copied()
+        self.local.waits.get(key).copied()
     }
 
     /// Replaces it.
     pub fn note_reported_wait(&mut self, key: &AccountRrSetKey, wait: Option<Wait>) {
         match wait {
-            Some(wait) => self.waits.insert(key.clone(), ReportedWait { until: wait.until() }),
-            None => self.waits.remove(key),
+            Some(wait) => {
+                self.local.waits.insert(key.clone(), ReportedWait { until: wait.until() })
+            }
+            None => self.local.waits.remove(key),
         };
     }
 }

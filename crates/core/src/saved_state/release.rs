@@ -112,7 +112,12 @@ impl SavedState {
             // as before.
             self.note_repeat_due(key);
 
-            match self.refusals.get_mut(key).and_then(|update| update.attempt.as_mut()) {
+            match self
+                .outcomes
+                .failed_updates
+                .get_mut(key)
+                .and_then(|update| update.attempt.as_mut())
+            {
                 Some(attempt) => attempt.is_released = true,
                 None => self.lift_refusal(key),
             }
@@ -139,7 +144,7 @@ impl SavedState {
             }
         }
 
-        for (key, update) in &self.refusals {
+        for (key, update) in &self.outcomes.failed_updates {
             if !update.is_outage() && scope.has_failure(key, update.subject) {
                 keys.insert(key.clone());
             }
