@@ -53,7 +53,7 @@ use groups::{LocalDetails, PastOutcomes, RecordMap, SharedDetails};
 use large_zones::LargeZone;
 pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 pub use push::{LastPush, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
-pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
+pub use refusals::{FailedUpdate, FailureSubject, ReportedWait};
 pub use release::ReleaseScope;
 pub use unlisted::{AddressDoubt, LeftBehindName, RecordListKind, UnlistedState, ZoneFindings};
 pub use wide_votes::WideVoteResults;

@@ -10,10 +10,10 @@ use crate::suspension::Suspension;
 use crate::suspension::waits::{FailedAttempt, FailureKind, Wait};
 use alloc::string::String;
 
-/// A provider's reply to the update of one record.
+/// The last update of a record, if it has failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct RecordRefusal {
+pub struct FailedUpdate {
     /// The answer of the provider. It has an end unless it is final, because version 0.4 can take
     /// an answer without one for final.
     #[cfg_attr(feature = "serde", serde(flatten))]
@@ -25,15 +25,6 @@ pub struct RecordRefusal {
     /// Whether DNS has lacked the record since then.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub was_missing: bool,
-}
-
-/// The last update of a record, if it has failed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct FailedUpdate {
-    /// The reply.
-    #[cfg_attr(feature = "serde", serde(flatten))]
-    pub refusal: RecordRefusal,
     /// The request. `None` if the refusal is final, or if an earlier version has saved it.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub attempt: Option<FailedAttempt>,
@@ -67,10 +58,23 @@ pub enum FailureSubject {
 }
 
 impl FailedUpdate {
+    /// A failed update of which only the provider's answer is known.
+    pub fn new(suspension: Suspension) -> Self {
+        Self {
+            suspension,
+            holds_new_records: false,
+            was_missing: false,
+            attempt: None,
+            subject: FailureSubject::Record,
+            status: None,
+            hint: None,
+        }
+    }
+
     /// The reply as a fault.
     pub fn fault(&self) -> Fault {
         let (status, hint) = (self.status.clone(), self.hint.clone());
-        Fault { status, hint, ..self.refusal.suspension.fault() }
+        Fault { status, hint, ..self.suspension.fault() }
     }
 
     /// Whether the provider has not worked. That pauses nothing.
@@ -121,27 +125,10 @@ impl SavedState {
         self.outcomes.failed_updates.retain(|key, update| condition(key, update));
     }
 
-    /// The reply to the failed update of a record.
-    pub fn refusal(&self, key: &AccountRrSetKey) -> Option<&RecordRefusal> {
-        Some(&self.outcomes.failed_updates.get(key)?.refusal)
-    }
-
-    /// All such replies, in order.
-    pub fn refusals(&self) -> impl Iterator<Item = (&AccountRrSetKey, &RecordRefusal)> {
-        self.outcomes.failed_updates.iter().map(|(key, update)| (key, &update.refusal))
-    }
-
-    /// Replaces the failed update of a record by one of which only the reply is known.
-    pub fn note_refusal(&mut self, key: &AccountRrSetKey, refusal: RecordRefusal) {
-        let subject = FailureSubject::Record;
-        let update = FailedUpdate { refusal, attempt: None, subject, status: None, hint: None };
-        self.note_failed_update(key, update);
-    }
-
     /// Notes that DNS lacks a record, if it is refused.
     pub fn note_refused_record_missing(&mut self, key: &AccountRrSetKey) {
         if let Some(update) = self.outcomes.failed_updates.get_mut(key) {
-            update.refusal.was_missing = true;
+            update.was_missing = true;
         }
     }
 

@@ -51,7 +51,7 @@ pub(super) async fn find_in_requests(
 
         // A refused address does not count, because the request has the saved one instead.
         let has_address =
-            pass.input.with_address.contains(&key.key) && state.refusal(&key).is_none();
+            pass.input.with_address.contains(&key.key) && state.failed_update(&key).is_none();
         if has_address || due.contains(&key.key) {
             continue;
         }

@@ -8,7 +8,7 @@ use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::refusals::PausedRecords;
 use dynflare_core::incident::FORGOTTEN_AFTER;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::saved_state::{FailedUpdate, FailureSubject, RecordRefusal, SavedState};
+use dynflare_core::saved_state::{FailedUpdate, FailureSubject, SavedState};
 use dynflare_core::suspension::{Suspension, SuspensionScope};
 
 /// Removes the failures of this account that have ended, or whose settings have changed.
@@ -21,13 +21,15 @@ pub(super) fn forget(account: WriteOnlyAccount) {
         scope.account != account.name
             || (!has_ended && account.has_same_settings(suspension, scope.name.as_ref()))
     });
-    state.retain_failed_updates(|key, FailedUpdate { refusal, attempt, subject, .. }| {
-        let is_about_name = *subject != FailureSubject::Account && !refusal.holds_new_records;
+    state.retain_failed_updates(|key, update| {
+        let is_about_name = update.subject != FailureSubject::Account && !update.holds_new_records;
         let name = is_about_name.then_some(&key.key.name);
-        let is_old =
-            attempt.as_ref().is_some_and(|attempt| attempt.at.abs_diff(now) > FORGOTTEN_AFTER);
+        let is_old = update
+            .attempt
+            .as_ref()
+            .is_some_and(|attempt| attempt.at.abs_diff(now) > FORGOTTEN_AFTER);
         key.account != account.name
-            || (!is_old && account.has_same_settings(&refusal.suspension, name))
+            || (!is_old && account.has_same_settings(&update.suspension, name))
     });
 
     convert_earlier_refusals(account, &mut state);
@@ -66,9 +68,9 @@ fn narrow(
     }
 
     state.stops.lift(scope);
-    let refusal = RecordRefusal { suspension, holds_new_records, was_missing: false };
+    let update = FailedUpdate { holds_new_records, ..FailedUpdate::new(suspension) };
     for key in keys {
-        state.note_refusal(&key, refusal.clone());
+        state.note_failed_update(&key, update.clone());
     }
 }
 
@@ -85,7 +87,7 @@ fn refused_records(
         let was_refused = entry.sent.is_some_and(|sent| {
             sent.at >= since && entry.written.is_none_or(|written| written < sent.at)
         });
-        if is_in_scope && was_refused && state.refusal(key).is_none() {
+        if is_in_scope && was_refused && state.failed_update(key).is_none() {
             keys.push(key.clone());
         }
     }

@@ -99,7 +99,7 @@ fn pauses_from_other_records(target: &PushTarget, state: &SavedState) -> Vec<Pau
         }
 
         let other = SavedFailure { target, state, owner, failure };
-        let pauses_target = if failure.refusal.holds_new_records {
+        let pauses_target = if failure.holds_new_records {
             other.pauses_new_target()
         } else {
             other.pauses_related_target()
@@ -131,7 +131,7 @@ impl SavedFailure<'_> {
     }
 
     fn reach(&self) -> PauseReach {
-        if self.failure.refusal.holds_new_records {
+        if self.failure.holds_new_records {
             return PauseReach::NewRecords(self.owner.key.name.clone());
         }
         match self.failure.subject {
@@ -146,7 +146,7 @@ impl SavedFailure<'_> {
             return attempt.clone();
         }
 
-        let refusal = &self.failure.refusal.suspension;
+        let refusal = &self.failure.suspension;
         if self.target.account.is_final(refusal, self.state) {
             return final_attempt(refusal.since);
         }
@@ -200,6 +200,6 @@ impl SavedFailure<'_> {
         // If the provider has named another reason for the target, such as `nohost`, the
         // credentials are not its problem. An unknown reply does not show that.
         let own = state.failed_update(&target.key);
-        !own.is_some_and(|own| own.is_known_refusal() && !own.refusal.holds_new_records)
+        !own.is_some_and(|own| own.is_known_refusal() && !own.holds_new_records)
     }
 }

@@ -14,9 +14,7 @@ use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::pass::{PendingPush, PushResult};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::saved_state::{
-    FailedUpdate, FailureSubject, RecordRefusal, SavedState, SettingsFingerprint,
-};
+use dynflare_core::saved_state::{FailedUpdate, FailureSubject, SavedState, SettingsFingerprint};
 use dynflare_core::suspension::waits::{FailureKind, WaitPeriod};
 use dynflare_core::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
 use dynflare_provider::push::{PushUpdateError, ReplyScope};
@@ -187,7 +185,9 @@ impl FailedPush<'_> {
 
         let holds_new_records = matches!(paused, PausedRecords::New(_));
         let update = FailedUpdate {
-            refusal: RecordRefusal { suspension, holds_new_records, was_missing: false },
+            suspension,
+            holds_new_records,
+            was_missing: false,
             attempt,
             subject: paused.subject(),
             status: self.error.fault.status.clone(),

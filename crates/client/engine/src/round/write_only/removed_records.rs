@@ -19,7 +19,7 @@ impl SavedFailure<'_> {
         let is_removed_companion = |key: &_| self.is_companion(key) && !self.is_configured(key);
 
         // If the credentials were rejected for new records, the companions can have any name.
-        if self.failure.refusal.holds_new_records {
+        if self.failure.holds_new_records {
             return self.state.failed_updates().any(|(key, _)| is_removed_companion(key));
         }
 
@@ -39,9 +39,9 @@ impl SavedFailure<'_> {
     /// reply, and the same start and end of the wait. That misses a companion whose wait differs
     /// because of earlier failures. The pause then lasts until its usual end.
     fn is_companion(&self, key: &AccountRrSetKey) -> bool {
-        let suspension = self.state.refusal(key).map(|refusal| &refusal.suspension);
+        let suspension = self.state.failed_update(key).map(|refusal| &refusal.suspension);
         key != self.owner
             && key.account == self.owner.account
-            && suspension == Some(&self.failure.refusal.suspension)
+            && suspension == Some(&self.failure.suspension)
     }
 }

@@ -84,7 +84,7 @@ fn note_presence(record: RoundRecord, event: &mut RecordEvent, answers: DnsAnswe
         return false;
     }
 
-    record.state().refusal(&key).is_some_and(|refusal| {
+    record.state().failed_update(&key).is_some_and(|refusal| {
         refusal.was_missing
             && refusal.suspension.since.abs_diff(record.now()) >= MIN_REPEAT_INTERVAL
     })
@@ -95,7 +95,9 @@ fn is_unknown_name(record: RoundRecord, event: &RecordEvent) -> bool {
 }
 
 fn has_unknown_name(key: &AccountRrSetKey, state: &SavedState) -> bool {
-    state.refusal(key).is_some_and(|refusal| refusal.suspension.class == FaultClass::NoSuchName)
+    state
+        .failed_update(key)
+        .is_some_and(|refusal| refusal.suspension.class == FaultClass::NoSuchName)
 }
 
 /// Whether the event reports an unknown name, and that pause has ended since.
@@ -104,5 +106,5 @@ fn is_resumed(record: RoundRecord, event: &RecordEvent) -> bool {
         event.outcome.fault().is_some_and(|fault| fault.class == FaultClass::NoSuchName);
     event.provider.is_suspended()
         && is_for_unknown_name
-        && record.state().refusal(&event.account_rrset_key()).is_none()
+        && record.state().failed_update(&event.account_rrset_key()).is_none()
 }
