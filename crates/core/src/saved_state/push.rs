@@ -60,22 +60,57 @@ mod unclear {
     }
 }
 
-/// The updates of a record set with unchanged values.
+/// What decides whether the same values are sent again.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+#[cfg_attr(
+    feature = "serde",
+    derive(serde::Serialize, serde::Deserialize),
+    serde(from = "StoredRepeats", into = "StoredRepeats")
+)]
 pub struct PushRepeats {
     /// Whether the values must be sent again, for example because this machine has been offline
     /// since the last update.
-    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub was_offline: bool,
-    /// When the last of them was sent, in seconds since 1970-01-01 UTC.
-    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub is_due: bool,
+    /// When unchanged values were last sent, in seconds since 1970-01-01 UTC.
     pub last: Option<u64>,
-    /// How many were sent because the name servers returned other values, since they last returned
-    /// the sent ones. Providers that can be read get no repeats; there, the state uses this field
-    /// to store that a new set was never listed.
-    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    /// How often they were sent because the name servers returned other values, since those last
+    /// returned the sent ones.
     pub without_effect: u32,
+    /// Whether a provider that can list its records has accepted the creation of the set, and has
+    /// never listed it. The set is then not created again.
+    pub is_never_listed: bool,
+}
+
+/// The fields of [`PushRepeats`] in the state file.
+#[cfg(feature = "serde")]
+#[derive(Default, serde::Serialize, serde::Deserialize)]
+#[serde(default)]
+struct StoredRepeats {
+    #[serde(skip_serializing_if = "is_default")]
+    was_offline: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    last: Option<u64>,
+    /// The largest number stands for a set that was never listed.
+    #[serde(skip_serializing_if = "is_default")]
+    without_effect: u32,
+}
+
+#[cfg(feature = "serde")]
+impl From<PushRepeats> for StoredRepeats {
+    fn from(repeats: PushRepeats) -> Self {
+        let without_effect =
+            if repeats.is_never_listed { u32::MAX } else { repeats.without_effect };
+        Self { was_offline: repeats.is_due, last: repeats.last, without_effect }
+    }
+}
+
+#[cfg(feature = "serde")]
+impl From<StoredRepeats> for PushRepeats {
+    fn from(stored: StoredRepeats) -> Self {
+        let is_never_listed = stored.without_effect == u32::MAX;
+        let without_effect = if is_never_listed { 0 } else { stored.without_effect };
+        Self { is_due: stored.was_offline, last: stored.last, without_effect, is_never_listed }
+    }
 }
 
 impl PushRepeats {
@@ -83,7 +118,7 @@ impl PushRepeats {
     /// the name servers return other values.
     pub fn cause(&self, is_overwritten: bool, now: u64) -> Option<RepeatCause> {
         let has_waited = |interval| self.last.is_none_or(|last| now.abs_diff(last) >= interval);
-        if self.was_offline && has_waited(MIN_REPEAT_INTERVAL) {
+        if self.is_due && has_waited(MIN_REPEAT_INTERVAL) {
             Some(RepeatCause::Outage)
         } else if is_overwritten && has_waited(self.correction_interval()) {
             Some(RepeatCause::Overwritten)
@@ -104,7 +139,7 @@ impl PushRepeats {
             PushReason::Refresh(_) | PushReason::Repeat(..) => {
                 let without_effect =
                     self.without_effect.saturating_add(u32::from(reason.is_correction()));
-                Self { was_offline: false, last: Some(now), without_effect }
+                Self { last: Some(now), without_effect, ..Self::default() }
             }
         };
     }
@@ -160,7 +195,7 @@ impl SavedState {
     /// machine may have updated the name while this one was offline.
     pub fn note_repeat_due(&mut self, key: &AccountRrSetKey) {
         if let Some(entry) = self.places.get_mut(key).filter(|entry| entry.sent.is_some()) {
-            entry.repeats.was_offline = true;
+            entry.repeats.is_due = true;
         }
     }
 

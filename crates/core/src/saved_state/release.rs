@@ -105,7 +105,7 @@ impl SavedState {
         let keys = self.suspended_records(scope);
         for key in keys.iter().filter(|key| includes_account(&key.account)) {
             if let Some(entry) = self.places.get_mut(key) {
-                entry.forget_never_listed();
+                entry.repeats.is_never_listed = false;
             }
 
             // Only a request shows whether the refusal has ended, also if the address is the same
@@ -135,7 +135,7 @@ impl SavedState {
         let mut keys = BTreeSet::new();
         for (key, entry) in &self.places {
             let is_never_listed =
-                entry.is_never_listed() && scope.has_failure(key, FailureSubject::Record);
+                entry.repeats.is_never_listed && scope.has_failure(key, FailureSubject::Record);
             let suspension = self.stops.lasting(&key.account, &key.key.name);
             let is_suspended =
                 suspension.is_some_and(|(suspended, _)| scope.has_suspension(suspended));

@@ -7,7 +7,7 @@
 use crate::desired::DesiredRrSet;
 use crate::plan::{KnownValues, PlannedChange};
 use crate::record::{AccountRrSetKey, RrSet};
-use crate::saved_state::{SavedRrSetState, SavedState};
+use crate::saved_state::SavedState;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::slice;
@@ -22,23 +22,6 @@ pub(crate) struct HalfReplacement {
     /// and its successor stand for one record, so one of them may be deleted, even if Dynflare did
     /// not create the record.
     pub(crate) redundant: Vec<String>,
-}
-
-/// The number of updates without effect that stands for a set which the provider has never listed.
-const NEVER_LISTED: u32 = u32::MAX;
-
-impl SavedRrSetState {
-    /// Whether the provider has accepted a new set, and has never listed it.
-    pub(super) fn is_never_listed(&self) -> bool {
-        self.repeats.without_effect == NEVER_LISTED
-    }
-
-    /// Allows another attempt to create such a set.
-    pub(super) fn forget_never_listed(&mut self) {
-        if self.is_never_listed() {
-            self.repeats.without_effect = 0;
-        }
-    }
 }
 
 impl SavedState {
@@ -107,12 +90,12 @@ impl SavedState {
 
     /// Whether the provider has accepted the creation of a set, but has never listed it.
     pub fn is_never_listed(&self, key: &AccountRrSetKey) -> bool {
-        self.places.get(key).is_some_and(SavedRrSetState::is_never_listed)
+        self.push_repeats(key).is_never_listed
     }
 
     /// Notes whether that is the case.
     pub fn note_never_listed(&mut self, key: &AccountRrSetKey, is_never_listed: bool) {
-        self.entry_mut(key).repeats.without_effect = if is_never_listed { NEVER_LISTED } else { 0 };
+        self.entry_mut(key).repeats.is_never_listed = is_never_listed;
     }
 
     /// Notes which values Dynflare has created with a write that is confirmed, but not published.

@@ -55,7 +55,12 @@ fn remembered() -> SavedState {
         absence: Some(Absence { seen: 1_800_000_300, lasted: 300 }),
         left_over: Some(Absence { seen: 1_800_000_400, lasted: 200 }),
         sent: Some(LastPush { at: 1_800_000_005, outcome: PushCertainty::No }),
-        repeats: PushRepeats { was_offline: true, last: Some(1_800_000_004), without_effect: 2 },
+        repeats: PushRepeats {
+            is_due: true,
+            last: Some(1_800_000_004),
+            without_effect: 2,
+            is_never_listed: false,
+        },
         taken_by: Some(SettingsFingerprint { salt: 8, mark: [4, 5, 6] }),
         taken_over: true,
         created: vec!["192.0.2.1".to_owned()],

@@ -301,7 +301,7 @@ fn a_private_address_need_not_be_in_public_dns() {
 
 #[test]
 fn a_missing_record_that_was_never_seen_gets_one_repeat() {
-    let repeated = PushRepeats { last: Some(0), without_effect: 1, was_offline: false };
+    let repeated = PushRepeats { last: Some(0), without_effect: 1, ..PushRepeats::default() };
     let mut record =
         Record { values: vec!["2001:db8::7".into()], ..Record::at(DnsProvider::WriteOnly) };
     record.facts.has_working_ipv4 = true;

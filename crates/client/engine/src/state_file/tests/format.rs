@@ -37,7 +37,12 @@ fn full_entry() -> SavedRrSetState {
         absence: Some(Absence { seen: 1_800_000_300, lasted: 300 }),
         left_over: Some(Absence { seen: u64::MAX, lasted: 0 }),
         sent: Some(LastPush { at: 1_800_000_005, outcome: PushCertainty::No }),
-        repeats: PushRepeats { was_offline: true, last: Some(1_800_000_004), without_effect: 2 },
+        repeats: PushRepeats {
+            is_due: true,
+            last: Some(1_800_000_004),
+            without_effect: 2,
+            is_never_listed: false,
+        },
         taken_by: Some(SettingsFingerprint { salt: u64::MAX, mark: [0, 127, 255] }),
         taken_over: true,
         created: vec![],
