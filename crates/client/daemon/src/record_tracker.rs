@@ -17,7 +17,8 @@ use dynflare_config::RecordSettings;
 use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::desired::DesiredRrSet;
 use dynflare_core::fault::FaultClass;
-use dynflare_core::incident::SentNotification;
+use dynflare_core::incident::impact::ImpactTracker;
+use dynflare_core::incident::{IncidentEntry, SentNotification};
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::dns_state::DnsState;
@@ -35,7 +36,6 @@ use dynflare_report::status::{
 };
 use dynflare_report::warning::explain_warnings;
 use dynflare_report::words::clean_all;
-use impact::ImpactTracker;
 
 /// How many seconds must be between two notifications that a change waits. An address can alternate
 /// for hours.
@@ -319,8 +319,8 @@ impl RecordTracker {
         let read = state.details(&key).and_then(|details| details.values.as_deref());
         let known_values = read.filter(|_| event.is_address()).or(state.published(&key));
 
-        self.impact.resume(state.troubles.saved_impact(&key));
-        self.impact.note(event, known_values, now);
+        self.impact.resume(state.troubles.of(&key));
+        self.impact.note(impact::verdict(event, known_values), now);
         if !self.status.condition().is_failure() {
             self.impact.note_end_of_failure();
         }
@@ -404,7 +404,8 @@ impl RecordTracker {
         let key = event.account_rrset_key();
         let has_ended = self.status.right && has_notified_incident(state, &key);
 
-        self.status.ended_failure = match state.troubles.main_cause(&key) {
+        self.status.ended_failure = match state.troubles.of(&key).map(IncidentEntry::overall_cause)
+        {
             Some(cause) if has_ended => Some(EndedFailure {
                 cause: cause.to_owned(),
                 has_same_values: !changes.iter().any(|change| change.details.is_changed()),
@@ -449,5 +450,5 @@ fn has_values_of_earlier_source(event: &RecordEvent, state: &SavedState) -> bool
 
 /// Whether the record has an incident of which the user was notified.
 pub(super) fn has_notified_incident(state: &SavedState, key: &AccountRrSetKey) -> bool {
-    state.troubles.of(key).is_some_and(|entry| entry.incident.known != SentNotification::Nothing)
+    state.troubles.of(key).is_some_and(|entry| entry.known != SentNotification::Nothing)
 }

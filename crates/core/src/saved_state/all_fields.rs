@@ -48,7 +48,7 @@ impl SavedState {
             && *left_alone == other.left_alone
             && *stops == other.stops
             && troubles.has_same_notifications(&other.troubles)
-            && troubles.wrong_addresses().eq(other.troubles.wrong_addresses())
+            && troubles.has_same_outdated_records(&other.troubles)
             && *services == other.services
             && *unlisted == other.unlisted
             && *uplinks == other.uplinks

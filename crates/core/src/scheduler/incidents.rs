@@ -1,6 +1,6 @@
 //! Sharing incidents between processes: which records fail, and whether the user was notified.
 
-use crate::incident::{Incident, Incidents, SentNotification, TrackedIncident};
+use crate::incident::{Incident, IncidentEntry, Incidents, SentNotification};
 use crate::scheduler::Scheduler;
 use crate::scheduler::events::CurrentTime;
 use crate::scheduler::tracked_record::TrackedRecord;
@@ -11,7 +11,7 @@ impl Scheduler {
     #[must_use]
     pub fn with_incidents(mut self, incidents: &Incidents, now: CurrentTime) -> Self {
         for (scheduled, job) in self.settings.records.iter().zip(&mut self.jobs) {
-            if let Some(saved) = incidents.tracked(&scheduled.place) {
+            if let Some(saved) = incidents.of(&scheduled.place).map(IncidentEntry::incident) {
                 job.resume_incident(saved, now);
             }
         }
@@ -22,10 +22,10 @@ impl Scheduler {
     /// notified twice.
     pub fn sync_incidents(&mut self, incidents: &Incidents, now: CurrentTime) {
         for (scheduled, job) in self.settings.records.iter().zip(&mut self.jobs) {
-            match (incidents.tracked(&scheduled.place), job.incident()) {
+            match (incidents.of(&scheduled.place).map(IncidentEntry::incident), job.incident()) {
                 (Some(saved), None) => job.resume_incident(saved, now),
                 (Some(saved), Some(_)) => {
-                    job.note_notified(saved.incident.known, saved.is_known_as_temporary);
+                    job.note_notified(saved.known, saved.is_known_as_temporary);
                 }
                 (None, Some(_)) => {
                     job.note_notified(SentNotification::Nothing, false);
@@ -60,10 +60,5 @@ impl Scheduler {
     /// The incident of a record.
     pub fn incident(&self, record: usize) -> Option<Incident> {
         self.jobs.get(record)?.incident()
-    }
-
-    /// The same for [`Incidents::note_tracked`].
-    pub fn tracked_incident(&self, record: usize) -> Option<TrackedIncident> {
-        self.jobs.get(record)?.tracked_incident()
     }
 }

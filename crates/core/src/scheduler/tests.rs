@@ -476,7 +476,7 @@ fn incidents_reported_by_a_concurrent_process_are_not_reported_again() {
 
     // The other process found another failure and reported it. This process must report the
     // recovery.
-    let incident = Incident { since: 1_000_004, times: 1, known: SentNotification::Refused };
+    let incident = Incident { known: SentNotification::Refused, ..Incident::begin(1_000_004) };
     let mut incidents = Incidents::default();
     incidents.note(&key(&scheduler), incident, "refused", 1_000_004);
     scheduler.sync_incidents(&incidents, now(20));
@@ -493,7 +493,8 @@ fn incidents_reported_by_a_concurrent_process_are_not_reported_again() {
 #[test]
 fn a_new_process_starts_with_short_delays() {
     let mut incidents = Incidents::default();
-    let incident = Incident { since: 900_000, times: 1_000, known: SentNotification::Failing };
+    let incident =
+        Incident { times: 1_000, known: SentNotification::Failing, ..Incident::begin(900_000) };
     incidents.note(&want("one", "a.example.org").place, incident, "", 900_000);
     let mut scheduler = new_scheduler().with_incidents(&incidents, now(0));
     scheduler.handle_event(now(0), DaemonEvent::Tick);

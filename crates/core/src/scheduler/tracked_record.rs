@@ -1,7 +1,7 @@
 //! The state of one record: whether it is up to date, and when it is processed next.
 
 use crate::fault::{FaultClass, FaultPolicy, RetryCondition};
-use crate::incident::{Incident, SentNotification, TrackedIncident};
+use crate::incident::{Incident, SentNotification};
 use crate::pacing::{Backoff, MonotonicTime};
 use crate::scheduler::events::{AttemptOutcome, CurrentTime, ReadPolicy};
 use crate::scheduler::timing;
@@ -43,15 +43,12 @@ pub enum WaitOutcome {
 /// problem.
 pub(super) type NotifyThreshold = (u32, Duration);
 
-/// An incident, and its start on the monotonic clock.
-#[derive(Clone, Copy, Debug)]
-struct TimedIncident {
-    incident: Incident,
-    began: MonotonicTime,
-    /// How long it had lasted at `began`. An earlier process may have detected it.
+/// Measures how long an incident has lasted on the monotonic clock, because the other one can jump.
+#[derive(Clone, Copy, Debug, Default)]
+struct Stopwatch {
+    started: MonotonicTime,
+    /// How long the incident had lasted by then. An earlier process may have detected it.
     before: Duration,
-    /// Whether the user was notified of a problem that may end without any action.
-    is_known_as_temporary: bool,
 }
 
 /// A change that requires a notification.
@@ -71,7 +68,8 @@ pub(super) struct TrackedRecord {
     /// Successive failures since the last success or the start, for each kind of delay. Another
     /// kind of problem starts with its own first delay. Failures of earlier processes do not count.
     attempts: BTreeMap<Backoff, u32>,
-    incident: Option<TimedIncident>,
+    incident: Option<Incident>,
+    incident_age: Stopwatch,
     /// How its provider failed in the last attempt, and when. `None` if it did not.
     fault: Option<(FaultClass, MonotonicTime)>,
     /// When its provider was last read and the record was up to date. Cleared by later results that
@@ -84,27 +82,22 @@ pub(super) struct TrackedRecord {
     pub(super) up_to_date: Option<bool>,
     /// Whether another process has found it up to date since the last success here.
     corrected: bool,
-    /// Whether the last attempt has failed for a reason that only the user can remove.
-    needs_user: bool,
 }
 
 impl TrackedRecord {
     /// Continues an incident of an earlier process.
-    pub(super) fn resume_incident(&mut self, saved: TrackedIncident, now: CurrentTime) {
-        let TrackedIncident { incident, is_known_as_temporary, .. } = saved;
+    pub(super) fn resume_incident(&mut self, incident: Incident, now: CurrentTime) {
         let before = Duration::from_secs(now.wall.saturating_sub(incident.since));
-        self.incident =
-            Some(TimedIncident { incident, began: now.at, before, is_known_as_temporary });
+        self.incident = Some(incident);
+        self.incident_age = Stopwatch { started: now.at, before };
     }
 
     /// Notes that this notification was sent.
     pub(super) fn note_notified(&mut self, known: SentNotification, is_known_as_temporary: bool) {
-        let Some(own) = &mut self.incident else { return };
-
-        // A caller that saves its incidents with `Incidents::note` loses the second fact.
-        let is_own_alarm = own.incident.known == known && own.is_known_as_temporary;
-        own.is_known_as_temporary = is_known_as_temporary || is_own_alarm;
-        own.incident.known = known;
+        if let Some(incident) = &mut self.incident {
+            incident.known = known;
+            incident.is_known_as_temporary = is_known_as_temporary;
+        }
     }
 
     /// Another process found the record up to date. The reason for the failure may no longer apply,
@@ -129,13 +122,7 @@ impl TrackedRecord {
 
     /// The incident of the record.
     pub(super) fn incident(&self) -> Option<Incident> {
-        self.incident.map(|incident| incident.incident)
-    }
-
-    /// The same for saving it.
-    pub(super) fn tracked_incident(&self) -> Option<TrackedIncident> {
-        let TimedIncident { incident, is_known_as_temporary, .. } = self.incident?;
-        Some(TrackedIncident { incident, is_known_as_temporary, needs_user: self.needs_user })
+        self.incident
     }
 
     /// Resets the record after the configuration has changed: it is no longer suspended, and its
@@ -207,6 +194,17 @@ impl TrackedRecord {
         threshold: NotifyThreshold,
         random: u64,
     ) -> Option<IncidentChange> {
+        self.note_provider_facts(outcome, now);
+
+        let change = self.follow_outcome(outcome, now, threshold, random);
+        if let Some(incident) = &mut self.incident {
+            incident.needs_user = needs_user(outcome);
+        }
+        change
+    }
+
+    /// Notes how the provider has failed, and whether it was read.
+    fn note_provider_facts(&mut self, outcome: AttemptOutcome, now: CurrentTime) {
         let is_held = matches!(self.wait, Some(WaitOutcome::Held(_)));
         match outcome {
             AttemptOutcome::Failed(..) if is_held && self.fault.is_some() => {}
@@ -222,14 +220,23 @@ impl TrackedRecord {
             | AttemptOutcome::Refused
             | AttemptOutcome::Guarded(_) => self.fault = None,
         }
-        self.needs_user = needs_user(outcome);
         // Without an address, the outcome does not show whether the provider was read. It was if
         // the round required it.
         self.read_without_address =
             matches!(outcome, AttemptOutcome::Absent | AttemptOutcome::LeftOver)
                 .then(|| self.settled.or(self.read_without_address).unwrap_or(now.at));
+    }
 
+    /// Plans the next attempt, and continues the incident.
+    fn follow_outcome(
+        &mut self,
+        outcome: AttemptOutcome,
+        now: CurrentTime,
+        threshold: NotifyThreshold,
+        random: u64,
+    ) -> Option<IncidentChange> {
         if let Some(wait) = self.wait.take() {
+            let is_held = matches!(wait, WaitOutcome::Held(_));
             self.follow_wait(wait, now, random);
             let threshold = if is_held { (threshold.0, timing::WAIT_DELAY) } else { threshold };
             return match outcome {
@@ -262,9 +269,8 @@ impl TrackedRecord {
                 self.note_in_order();
                 // If the user was notified of the failure, the recovery is reported when there is
                 // an address again.
-                self.incident = self
-                    .incident
-                    .filter(|incident| incident.incident.known != SentNotification::Nothing);
+                self.incident =
+                    self.incident.filter(|incident| incident.known != SentNotification::Nothing);
                 None
             }
             AttemptOutcome::LeftToWriter => {
@@ -362,7 +368,7 @@ impl TrackedRecord {
 
     fn note_up_to_date(&mut self) -> Option<IncidentChange> {
         self.note_in_order();
-        let incident = self.incident.take()?.incident;
+        let incident = self.incident.take()?;
         (incident.known != SentNotification::Nothing)
             .then_some(IncidentChange::Recovered { since: incident.since })
     }
@@ -376,15 +382,10 @@ impl TrackedRecord {
     }
 
     fn count_failure(&mut self, now: CurrentTime) {
-        let first = Incident { since: now.wall, times: 0, known: SentNotification::Nothing };
-        let first = TimedIncident {
-            incident: first,
-            began: now.at,
-            before: Duration::ZERO,
-            is_known_as_temporary: false,
-        };
-        let times = &mut self.incident.get_or_insert(first).incident.times;
-        *times = times.saturating_add(1);
+        match &mut self.incident {
+            Some(incident) => incident.times = incident.times.saturating_add(1),
+            None => self.resume_incident(Incident::begin(now.wall), now),
+        }
         self.settled = None;
         self.up_to_date = Some(false);
     }
@@ -394,8 +395,8 @@ impl TrackedRecord {
         now: CurrentTime,
         (times, lasting): NotifyThreshold,
     ) -> Option<IncidentChange> {
-        let TimedIncident { incident, began, before, .. } = self.incident?;
-        if incident.times < times || before + now.at.since(began) < lasting {
+        let Stopwatch { started, before } = self.incident_age;
+        if self.incident?.times < times || before + now.at.since(started) < lasting {
             return None;
         }
 
@@ -422,15 +423,15 @@ impl TrackedRecord {
     }
 
     fn notify_refused(&mut self) -> Option<IncidentChange> {
-        let TimedIncident { incident, is_known_as_temporary, .. } = self.incident.as_mut()?;
-        *is_known_as_temporary = false;
+        let incident = self.incident.as_mut()?;
+        incident.is_known_as_temporary = false;
 
         let previous = core::mem::replace(&mut incident.known, SentNotification::Refused);
         (previous != SentNotification::Refused).then_some(IncidentChange::Refused)
     }
 
     fn notify(&mut self) -> Option<IncidentChange> {
-        let Incident { since, times, known } = &mut self.incident.as_mut()?.incident;
+        let Incident { since, times, known, .. } = self.incident.as_mut()?;
         if *known != SentNotification::Nothing {
             return None;
         }

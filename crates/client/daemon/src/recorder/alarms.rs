@@ -1,16 +1,11 @@
-//! Saves the incidents, and adds the alarm that an address cannot be published.
-//!
-//! The scheduler raises one alarm when updates begin to fail. If a token was revoked, the sites
-//! still work at that time, so the user may put off the repair. They break days later, when the IP
-//! address changes, although the error is the same. This module then raises one more alarm, unless
-//! the record was already outdated at an earlier one.
+//! Saves the incidents, and turns their alarms into events. The core's module `incident` explains
+//! why a record that becomes outdated gets a further alarm.
 
 use crate::recorder::Recorder;
-use dynflare_core::decision::PUBLICATION_TIME;
-use dynflare_core::incident::{Incident, Incidents, SentNotification, TrackedIncident};
+use dynflare_core::incident::{Incident, IncidentEntry, Incidents, SentNotification};
 use dynflare_core::scheduler::{CurrentTime, IncidentNotification, SchedulerAction};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare_report::status::{FailureImpact, RecordState, record_impacts};
+use dynflare_report::status::{RecordState, record_impacts};
 use std::collections::BTreeSet;
 
 /// What the results of a round mean for the user.
@@ -67,7 +62,7 @@ impl Recorder {
         let mut further = Vec::new();
         for (key, &index) in &self.positions {
             let record = &self.records[index];
-            let Some(incident) = self.scheduler.tracked_incident(index) else {
+            let Some(incident) = self.scheduler.incident(index) else {
                 // Otherwise, the record has not been checked yet.
                 if self.scheduler.is_up_to_date(index) == Some(true) {
                     incidents.end(key);
@@ -75,12 +70,12 @@ impl Recorder {
                 continue;
             };
 
-            let was_reported = incidents.has_reported_outdated(key);
+            let was_reported = incidents.of(key).is_some_and(IncidentEntry::is_known_as_outdated);
             let cause = record.status.cause.as_deref().unwrap_or_default();
-            incidents.note_tracked(key, incident, cause, now);
+            incidents.note(key, incident, cause, now);
             if record.status.state != RecordState::New {
                 let shown = record.complete_status().impact;
-                incidents.note_saved_impact(key, record.impact.to_saved(shown));
+                incidents.note_values(key, &record.impact, shown);
             }
 
             if alarmed.contains(&index) {
@@ -101,24 +96,19 @@ impl Recorder {
     fn further_alarm(
         &self,
         record: usize,
-        tracked: TrackedIncident,
+        incident: Incident,
         now: u64,
     ) -> Option<IncidentNotification> {
-        let status = self.records[record].complete_status();
-        let outdated_for = now.saturating_sub(status.outdated_since?);
+        let tracker = &self.records[record];
+        let status = tracker.complete_status();
 
-        let is_due = if tracked.needs_user {
-            // Otherwise, the alarm would have the same text as the last one, as for a missing zone.
-            status.impact.is_some_and(FailureImpact::is_wrong_address)
-        } else {
-            // A connection often returns with a new address, and the first attempt may still fail.
-            outdated_for >= PUBLICATION_TIME
-        };
-        if !is_due || status.unanswered.is_some() {
+        // Only the status of a failing A or AAAA record has an impact.
+        let has_result = status.impact.is_some() && status.unanswered.is_none();
+        if !has_result || !tracker.impact.is_alarm_due(incident, now) {
             return None;
         }
 
-        let Incident { since, times, known } = tracked.incident;
+        let Incident { since, times, known, .. } = incident;
         match known {
             SentNotification::Nothing => None,
             SentNotification::Failing => {

@@ -3,7 +3,7 @@
 
 use crate::run::{BackgroundOutcome, Daemon};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::incident::{Incident, SentNotification};
+use dynflare_core::incident::Incident;
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_engine::round::{ManagedRecord, RoundMode};
 use dynflare_messages::record::RecordIdentity;
@@ -128,8 +128,7 @@ impl Daemon {
 
         let incidents = &mut self.state.lock().troubles;
         if incidents.of(&key).is_none() {
-            let incident = Incident { since: now, times: 1, known: SentNotification::Nothing };
-            incidents.note(&key, incident, cause, now);
+            incidents.note(&key, Incident::begin(now), cause, now);
         }
     }
 

@@ -5,7 +5,7 @@
 //! file, which `dynflare status` reads.
 
 use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreaker};
-use dynflare_core::incident::{IncidentEntry, SentNotification, cause_without_details};
+use dynflare_core::incident::{SentNotification, cause_without_details};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkObservation;
 use dynflare_net::files::atomic_file::{LOCK_FILE, open_lock};
@@ -65,14 +65,13 @@ fn has_same_breakers(saved: &SavedState, current: &SavedState, now: u64) -> bool
 /// Whether the same records fail in the same way.
 fn has_same_incidents(saved: &SavedState, current: &SavedState) -> bool {
     let [saved, current] = [saved, current].map(|state| {
-        state.troubles.all().map(|(key, IncidentEntry { incident, cause, .. })| {
+        state.troubles.all().map(|(key, entry)| {
             // The number of failures only decides when the user is notified.
-            let times = (incident.known == SentNotification::Nothing).then_some(incident.times);
-            let cause = cause_without_details(cause);
-            let main_cause = state.troubles.main_cause(key).map(cause_without_details);
-            let alarms = (incident.known, state.troubles.has_reported_outdated(key));
-            let effect = (state.troubles.saved_impact(key), state.troubles.is_repaired(key));
-            (key, incident.since, alarms, times, cause, main_cause, effect)
+            let times = (entry.known == SentNotification::Nothing).then_some(entry.times);
+            let causes = [&entry.cause, entry.overall_cause()].map(cause_without_details);
+            let alarms = (entry.known, entry.is_known_as_outdated());
+            let effect = (entry.impact, entry.probably_outdated_since, entry.is_repaired);
+            (key, entry.since, alarms, times, causes, effect)
         })
     });
     saved.eq(current)

@@ -85,8 +85,11 @@ fn remembered() -> SavedState {
         SuspensionScope { account: "noip".to_owned(), name: Some(place().key.name) },
         suspension,
     );
-    let incident =
-        Incident { since: 1_800_000_020, times: 2, known: incident::SentNotification::Failing };
+    let incident = Incident {
+        times: 2,
+        known: incident::SentNotification::Failing,
+        ..Incident::begin(1_800_000_020)
+    };
     saved_state.troubles.note(&place(), incident, "it was refused", 1_800_000_080);
     saved_state.notices.put("everybody can read it".to_owned(), 1_800_000_000);
     saved_state

@@ -47,7 +47,6 @@ struct KnownRecord {
     left_over: bool,
     last: Option<HistoryEvent>,
     incident: Option<IncidentEntry>,
-    impact: Option<FailureImpact>,
     wait: Option<ReportedWait>,
     details: RecordDetails,
     dns: DnsState,
@@ -84,12 +83,9 @@ impl LastRunRecords {
             known.left_over = entry.left_over.is_some();
         }
         let incidents = saved_state.troubles.all();
-        for (record_key, incident) in
-            incidents.filter(|(key, _)| !saved_state.troubles.is_repaired(key))
-        {
+        for (record_key, incident) in incidents.filter(|(_, incident)| !incident.is_repaired) {
             let known = records.entry(record_key.into()).or_default();
             known.incident = Some(incident.clone());
-            known.impact = saved_state.troubles.impact(record_key);
             known.wait = saved_state.reported_wait(record_key);
         }
         for (record_key, details) in saved_state.all_details() {
@@ -194,9 +190,9 @@ impl KnownRecord {
             values: Some(if self.details.skipped { Vec::new() } else { self.values.clone() }),
             state,
             right: cause.is_none(),
-            since: incident.map_or(0, |incident| incident.incident.since),
+            since: incident.map_or(0, |incident| incident.since),
             cause,
-            impact: incident.and(self.impact),
+            impact: incident.and_then(|incident| incident.impact),
             next_try: wait.and_then(|wait| wait.until),
             waits_for_user: wait.is_some_and(|wait| wait.until.is_none()),
             changed: self.written,
@@ -232,11 +228,12 @@ impl KnownRecord {
     }
 
     fn to_json(&self, record: &RecordIdentity) -> Value {
-        let failing = self.current_incident().map(|IncidentEntry { incident, last, cause }| {
-            json!({
-                "since": incident.since, "times": incident.times, "last": last, "cause": cause
-            })
-        });
+        let failing =
+            self.current_incident().map(|IncidentEntry { since, times, last, cause, .. }| {
+                json!({
+                    "since": since, "times": times, "last": last, "cause": cause
+                })
+            });
         let RecordStatus {
             state,
             right,

@@ -32,7 +32,8 @@ fn a_new_writer_continues_the_incidents_of_the_previous_one() {
 
     // The previous writer has only notified the user of the second record.
     let mut incidents = Incidents::default();
-    let incident = Incident { since: 1_000_000, times: 3, known: SentNotification::Failing };
+    let incident =
+        Incident { times: 3, known: SentNotification::Failing, ..Incident::begin(1_000_000) };
     incidents.note(&scheduler.settings().records[1].place.clone(), incident, "refused", 1_000_012);
     scheduler.take_over(&incidents, now(20));
     assert_eq!((scheduler.incident(0), scheduler.incident(1)), (None, Some(incident)));

@@ -50,8 +50,8 @@ fn notifications(
 
 fn save(scheduler: &Scheduler, saved: &mut Incidents, now: u64) {
     let key = &scheduler.settings().records[0].place;
-    match scheduler.tracked_incident(0) {
-        Some(tracked) => saved.note_tracked(key, tracked, "", now),
+    match scheduler.incident(0) {
+        Some(incident) => saved.note(key, incident, "", now),
         None => saved.end(key),
     }
 }
@@ -92,7 +92,8 @@ fn an_outage_does_not_repeat_the_alarm_about_a_permanent_fault() {
 #[test]
 fn an_alarm_of_an_earlier_version_is_not_repeated() {
     let key = new_scheduler().settings().records[0].place.clone();
-    let incident = Incident { since: 900_000, times: 9, known: SentNotification::Failing };
+    let incident =
+        Incident { times: 9, known: SentNotification::Failing, ..Incident::begin(900_000) };
     let mut saved = Incidents::default();
     saved.note(&key, incident, "the token was rejected", 900_000);
 

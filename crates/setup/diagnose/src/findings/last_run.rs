@@ -87,7 +87,7 @@ mod tests {
         let mut incidents = Incidents::default();
         for name in names {
             let record_key = AccountRrSetKey { account: "cf".to_owned(), key: key(name) };
-            let incident = Incident { since: 900, times: 1, known: SentNotification::Failing };
+            let incident = Incident { known: SentNotification::Failing, ..Incident::begin(900) };
             incidents.note(&record_key, incident, "the token cannot write", 900);
         }
         let unchanged = RecordOutcome::Unchanged(vec!["203.0.113.7".to_owned()]);

@@ -45,7 +45,7 @@ impl VoteScope {
 mod tests {
     use super::*;
     use dynflare_core::address::Family;
-    use dynflare_core::incident::{Incident, SentNotification};
+    use dynflare_core::incident::Incident;
     use dynflare_core::name::DomainName;
     use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
     use dynflare_core::saved_state::SavedState;
@@ -63,7 +63,7 @@ mod tests {
         let name = DomainName::parse("home.example.org").expect("a name");
         let key = RrSetKey { name, rtype: RecordType::A };
         let record = AccountRrSetKey { account: "home".into(), key };
-        let incident = Incident { since: 1_000, times: 1, known: SentNotification::Nothing };
+        let incident = Incident::begin(1_000);
         state.troubles.note(&record, incident, "no IP lookup service has answered", 1_000);
 
         assert_eq!(widening(&state), Widening::AfterPanel { known: None });

@@ -4,7 +4,7 @@ use super::super::{StateFileParseError, parse, render};
 use dynflare_core::address::Family;
 use dynflare_core::breaker::SourceBreaker;
 use dynflare_core::fault::FaultClass;
-use dynflare_core::incident::{self, Incident, IncidentEntry};
+use dynflare_core::incident::{self, IncidentEntry};
 use dynflare_core::known_zones::{KnownZone, ZoneQuery};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
@@ -120,8 +120,14 @@ fn complete() -> SavedState {
         ("refused", incident::SentNotification::Refused),
     ];
     for (word, is_known) in examples {
-        let incident = Incident { since: 1_800_000_020, times: u32::MAX, known: is_known };
-        let error = IncidentEntry { incident, last: 1_800_000_080, cause: format!("told {word}") };
+        let error = IncidentEntry {
+            since: 1_800_000_020,
+            last: 1_800_000_080,
+            times: u32::MAX,
+            known: is_known,
+            cause: format!("told {word}"),
+            ..IncidentEntry::default()
+        };
         saved_state
             .troubles
             .put(place("home", &format!("{word}.example.org"), RecordType::A), error);
@@ -196,8 +202,7 @@ fn absent_values_are_read_in_every_form() {
         .stops
         .put(SuspensionScope { account: "null".to_owned(), name: None }, suspension.clone());
     expected.stops.put(SuspensionScope { account: "missing".to_owned(), name: None }, suspension);
-    let incident = Incident { since: 1, times: 2, known: incident::SentNotification::Nothing };
-    let error = IncidentEntry { incident, last: 3, cause: String::new() };
+    let error = IncidentEntry { since: 1, last: 3, times: 2, ..IncidentEntry::default() };
     expected.troubles.put(place("home", "null.example.org", RecordType::A), error);
     assert_eq!(parse(json.as_bytes()).expect("a memory"), expected);
 }

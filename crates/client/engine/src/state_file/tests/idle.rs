@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::state_file::{last_run, load_read_only};
-use dynflare_core::incident::SavedImpact;
+use dynflare_core::incident::IncidentEntry;
 use dynflare_core::incident::SentNotification;
 use dynflare_core::incident::impact::FailureImpact;
 
@@ -35,9 +35,9 @@ fn home() -> AccountRrSetKey {
 
 /// Notes a failure. The user is notified of the third one.
 fn fail(state: &mut SavedState, cause: &str, now: u64) {
-    let times = state.troubles.of(&home()).map_or(1, |entry| entry.incident.times + 1);
+    let times = state.troubles.of(&home()).map_or(1, |entry| entry.times + 1);
     let known = if times < 3 { SentNotification::Nothing } else { SentNotification::Failing };
-    state.troubles.note(&home(), Incident { since: START, times, known }, cause, now);
+    state.troubles.note(&home(), Incident { times, known, ..Incident::begin(START) }, cause, now);
 }
 
 #[test]
@@ -76,9 +76,8 @@ fn a_failing_record_that_loses_its_address_is_saved_at_once() {
             _ => FailureImpact::WrongAddress { since: START + 30 * 60, or_earlier: true },
         };
         fail(state, "the token was rejected", now);
-        state
-            .troubles
-            .note_saved_impact(&home(), SavedImpact { impact: Some(impact), ..Default::default() });
+        let entry = state.troubles.of(&home()).cloned().expect("the record fails");
+        state.troubles.put(home(), IncidentEntry { impact: Some(impact), ..entry });
     });
     assert_eq!(minutes, [0, 5, 10, 30, 90]);
 }
