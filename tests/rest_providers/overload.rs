@@ -14,7 +14,7 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::scheduler::{
     AttemptOutcome, CurrentTime, DaemonEvent, RegularSchedule, RoundReport, ScheduledRecord,
-    Scheduler, SchedulerSettings, SchedulerTiming,
+    Scheduler, SchedulerSettings, SchedulerTiming, WaitOutcome,
 };
 use dynflare_engine::event::RecordOutcome;
 use dynflare_messages::clean::Cleaner;
@@ -263,7 +263,7 @@ impl RetryLoop {
 
         let outcomes = self.rounds.run(NEW).await;
         let ending = |outcome: &RecordOutcome| match outcome.fault() {
-            Some(fault) => AttemptOutcome::Failed(fault.class, fault.retry_after),
+            Some(fault) => AttemptOutcome::Failed(fault.class, WaitOutcome::OUTAGE),
             None => AttemptOutcome::Changed,
         };
         let report = RoundReport {

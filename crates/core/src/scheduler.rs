@@ -20,6 +20,9 @@
 //! continue with their rounds. The answer arrives as [`DaemonEvent::Answered`], in any state. When
 //! the daemon stops, the scheduler also waits 1.5 s for it.
 //!
+//! The scheduler does not choose how long a failed record waits. Its [`AttemptOutcome`] carries the
+//! wait that [`crate::suspension::waits`] has decided.
+//!
 //! The scheduler writes no records itself. A [`SchedulerAction::Round`] first determines the
 //! addresses, and only writes those that a quorum has accepted.
 
@@ -36,13 +39,13 @@ mod tracked_record;
 pub use events::{
     AttemptOutcome, CurrentTime, DaemonEvent, DetectionPath, IncidentNotification, ReadPolicy,
     RoundCause, RoundReport, RoundTrigger, ScheduledRecord, SchedulerAction, SchedulerSettings,
+    WaitOutcome,
 };
 pub use timing::{CalendarSchedule, JITTER, LATE, RegularSchedule, SchedulerTiming};
-pub use tracked_record::WaitOutcome;
 
 use crate::pacing::{Debounce, MonotonicTime};
 use crate::random::Random;
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec;
 use alloc::vec::Vec;
@@ -90,8 +93,6 @@ pub struct Scheduler {
     settings: SchedulerSettings,
     jobs: Vec<TrackedRecord>,
     detection: DetectionStates,
-    /// Accounts whose provider asked for a pause, with its end.
-    pauses: BTreeMap<String, MonotonicTime>,
     /// Accounts whose provider has not answered yet.
     unanswered: BTreeSet<String>,
     phase: Phase,
@@ -118,7 +119,6 @@ impl Scheduler {
             jobs: vec![TrackedRecord::default(); settings.records.len()],
             settings,
             detection: DetectionStates::default(),
-            pauses: BTreeMap::new(),
             unanswered: BTreeSet::new(),
             phase: Phase::New,
             requests: RoundRequests::new(),
@@ -210,14 +210,9 @@ impl Scheduler {
         cause == RoundCause::Sentinel && self.is_sighting_new
     }
 
-    /// Gives the wait for the failure of a record that the next event reports. The scheduler then
-    /// wakes up at its end, and neither adds a delay nor pauses the account.
-    pub fn note_wait(&mut self, record: usize, wait: WaitOutcome) {
-        self.jobs[record].wait = Some(wait);
-    }
-
-    /// Whether that wait still applies. It also ends with a new configuration, and with a success
-    /// of another process, or of another record of the account that had the same failure.
+    /// Whether the wait after the last failure of a record still applies. It also ends with a new
+    /// configuration, and with a success of another process, or of another record of the account
+    /// that had the same failure.
     pub fn is_waiting(&self, record: usize, now: CurrentTime) -> bool {
         matches!(
             self.jobs[record].schedule,

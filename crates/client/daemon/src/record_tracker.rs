@@ -23,7 +23,7 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::dns_state::DnsState;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning, SavedState};
-use dynflare_core::scheduler::AttemptOutcome;
+use dynflare_core::scheduler::{AttemptOutcome, WaitOutcome};
 use dynflare_core::suspension::waits::{FailureKind, Wait};
 use dynflare_engine::round::ManagedRecord;
 use dynflare_messages::clean::Cleaner;
@@ -145,13 +145,17 @@ impl RecordTracker {
     /// Notes an attempt, and returns its outcome for the scheduler. The first refusal of
     /// credentials that have worked is reported like a temporary failure, unless it pauses the
     /// record.
-    pub(super) fn note_attempt(&mut self, event: &RecordEvent) -> AttemptOutcome {
+    pub(super) fn note_attempt(
+        &mut self,
+        event: &RecordEvent,
+        wait: WaitOutcome,
+    ) -> AttemptOutcome {
         self.without_address = match &event.outcome {
             RecordOutcome::Absent(_) | RecordOutcome::LeftAlone(_) => Some(Vec::new()),
             RecordOutcome::LeftOver(_, values, _) => Some(values.clone()),
             _ => None,
         };
-        let outcome = translate::attempt_outcome(event);
+        let outcome = translate::attempt_outcome(event, wait);
         self.is_accepted &= !event.provider.is_suspended();
         self.is_denied =
             !self.is_accepted && matches!(outcome, AttemptOutcome::Failed(FaultClass::Denied, _));
@@ -161,7 +165,7 @@ impl RecordTracker {
                 self.is_accepted = true;
                 outcome
             }
-            AttemptOutcome::Failed(FaultClass::Denied, wait) if self.is_accepted => {
+            AttemptOutcome::Failed(FaultClass::Denied, _) if self.is_accepted => {
                 self.is_accepted = false;
                 AttemptOutcome::Failed(FaultClass::Unexpected, wait)
             }

@@ -3,10 +3,11 @@
 
 use crate::record_tracker::{RecordTracker, has_notified_incident};
 use crate::recorder::{Recorder, alarms};
+use crate::translate;
 use dynflare_config::Settings;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport, WaitOutcome};
+use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::address_notes;
 use dynflare_report::event::RecordEvent;
@@ -56,10 +57,8 @@ pub fn evaluate_single_run(
     let mut events = Vec::new();
     let mut remembered_events = Vec::new();
     for (record, event) in records.iter().enumerate() {
-        if let Some(wait) = event.retry.wait.filter(|_| event.retry.was_held) {
-            recorder.scheduler.note_wait(record, WaitOutcome::Held(wait));
-        }
-        report.endings.push((record, recorder.records[record].note_attempt(event)));
+        let wait = translate::wait_outcome(event);
+        report.endings.push((record, recorder.records[record].note_attempt(event, wait)));
         let configured = &settings.records[record];
         address_notes::saving::note_event(state, event, configured, settings, cleaner);
         let news = recorder.note_result(record, event, state, now.wall, cleaner);

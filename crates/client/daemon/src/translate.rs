@@ -5,7 +5,7 @@ use dynflare_config::Settings;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::scheduler::{
-    AttemptOutcome, DetectionPath, ScheduledRecord, SchedulerSettings, SchedulerTiming,
+    AttemptOutcome, DetectionPath, ScheduledRecord, SchedulerSettings, SchedulerTiming, WaitOutcome,
 };
 use dynflare_engine::round::ManagedRecord;
 use dynflare_report::detection::{DetectionReport, TemporaryAddress};
@@ -32,7 +32,7 @@ pub(super) fn scheduler_settings(settings: &Settings, setup: &RoundSetup) -> Sch
 }
 
 /// Converts the outcome of a record.
-pub(super) fn attempt_outcome(event: &RecordEvent) -> AttemptOutcome {
+pub(super) fn attempt_outcome(event: &RecordEvent, wait: WaitOutcome) -> AttemptOutcome {
     match &event.outcome {
         RecordOutcome::Unchanged(_) => match event.knowledge_origin {
             KnowledgeOrigin::Provider => AttemptOutcome::Right,
@@ -42,13 +42,21 @@ pub(super) fn attempt_outcome(event: &RecordEvent) -> AttemptOutcome {
         RecordOutcome::Absent(_) | RecordOutcome::LeftAlone(_) => AttemptOutcome::Absent,
         RecordOutcome::LeftOver(..) | RecordOutcome::Grace(..) => AttemptOutcome::LeftOver,
         RecordOutcome::NotAgreed(_) => AttemptOutcome::NotAgreed,
-        RecordOutcome::Refused(_) => AttemptOutcome::Refused,
+        RecordOutcome::Refused(_) => AttemptOutcome::Refused(wait),
         RecordOutcome::Guarded(refusal) => AttemptOutcome::Guarded(refusal.wait()),
         // A daemon applies its plans, unless another replica writes the records.
         RecordOutcome::Pending(..) => AttemptOutcome::LeftToWriter,
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
-            AttemptOutcome::Failed(fault.class, fault.retry_after)
+            AttemptOutcome::Failed(fault.class, wait)
         }
+    }
+}
+
+/// The wait that the round has found for a record, in case that has failed.
+pub(super) fn wait_outcome(event: &RecordEvent) -> WaitOutcome {
+    match event.retry.wait {
+        Some(wait) if event.retry.was_held => WaitOutcome::Held(wait),
+        wait => WaitOutcome::Failed(wait),
     }
 }
 

@@ -4,6 +4,7 @@ use crate::fault::FaultClass;
 use crate::pacing::MonotonicTime;
 use crate::quorum::Opinion;
 use crate::record::AccountRrSetKey;
+use crate::suspension::waits::Wait;
 pub use crate::uplink::DetectionPath;
 use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
@@ -114,16 +115,35 @@ pub enum AttemptOutcome {
     /// No address was accepted.
     NotAgreed,
     /// The existing records do not allow a safe change. The user must act.
-    Refused,
+    Refused(WaitOutcome),
     /// A safety check refuses the change. Contains the waiting time if the change is permitted
     /// later.
     Guarded(Option<Duration>),
     /// Its provider is slow, and the round did not wait for it. [`DaemonEvent::Answered`] contains
     /// the result.
     Unanswered,
-    /// The attempt failed or could not be confirmed. Contains the waiting time if the other side
-    /// asked for one.
-    Failed(FaultClass, Option<Duration>),
+    /// The attempt failed or could not be confirmed.
+    Failed(FaultClass, WaitOutcome),
+}
+
+/// What [`decide_wait`](crate::suspension::waits::decide_wait) has decided about a record that has
+/// failed in a round. The scheduler wakes up at the end of the wait.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WaitOutcome {
+    /// Its request has failed. Without a wait, the scheduler retries with growing delays.
+    Failed(Option<Wait>),
+    /// Nothing was sent, because of this wait.
+    Held(Wait),
+}
+
+impl WaitOutcome {
+    /// A failure after which any round may try again.
+    pub const OUTAGE: Self = Self::Failed(None);
+
+    /// Whether nothing was sent.
+    pub fn is_held(self) -> bool {
+        matches!(self, Self::Held(_))
+    }
 }
 
 impl AttemptOutcome {

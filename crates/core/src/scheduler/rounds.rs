@@ -4,7 +4,7 @@ use crate::fault::FaultClass;
 use crate::pacing::{Jitter, MonotonicTime};
 use crate::scheduler::events::{
     AttemptOutcome, CurrentTime, DetectionPath, IncidentNotification, ReadPolicy, RoundCause,
-    RoundReport, RoundTrigger, ScheduledRecord, SchedulerAction,
+    RoundReport, RoundTrigger, ScheduledRecord, SchedulerAction, WaitOutcome,
 };
 use crate::scheduler::timing::{self, JITTER, LATE, RegularSchedule};
 use crate::scheduler::tracked_record::{IncidentChange, RecordSchedule};
@@ -122,15 +122,7 @@ impl Scheduler {
 
     /// The records of a full round.
     fn all(&self, cause: RoundCause, now: MonotonicTime) -> Vec<(usize, ReadPolicy)> {
-        let is_ready = |record: &usize| match self.jobs[*record].schedule {
-            RecordSchedule::Usual | RecordSchedule::Soon(_) | RecordSchedule::Waiting(_) => {
-                !self.is_paused(*record, now)
-            }
-            RecordSchedule::Late(at) => {
-                !self.is_paused(*record, now) && (at <= now || cause == RoundCause::Kick)
-            }
-            RecordSchedule::Never | RecordSchedule::Unanswered { .. } => false,
-        };
+        let is_ready = |record: &usize| !self.is_account_busy(*record);
         let audit = self.settings.timing.audit;
         let read_policy = |record: usize| match cause {
             RoundCause::Schedule => self.jobs[record].read_policy(now, audit),
@@ -150,12 +142,11 @@ impl Scheduler {
         (0..self.jobs.len()).filter(is_ready).map(|record| (record, read_policy(record))).collect()
     }
 
-    /// Records that a full round skips, because their provider asked for a pause or has not
-    /// answered, are processed as soon as that ends.
+    /// Records that a full round skips, because their provider has not answered, are processed as
+    /// soon as it has.
     fn postpone(&mut self, round: &BTreeSet<usize>, now: MonotonicTime) {
         for record in 0..self.jobs.len() {
-            let paused = self.is_paused(record, now);
-            if !paused || round.contains(&record) {
+            if !self.is_account_busy(record) || round.contains(&record) {
                 continue;
             }
             match &mut self.jobs[record].schedule {
@@ -163,7 +154,7 @@ impl Scheduler {
                     *schedule = RecordSchedule::Soon(now);
                 }
                 RecordSchedule::Unanswered { missed } => *missed = true,
-                RecordSchedule::Soon(_) | RecordSchedule::Late(_) | RecordSchedule::Never => {}
+                RecordSchedule::Soon(_) => {}
             }
         }
     }
@@ -176,13 +167,9 @@ impl Scheduler {
             together.then_some((&key.account, &key.key.name))
         };
         let names: BTreeSet<_> = (0..self.jobs.len()).filter(due).filter_map(name).collect();
-        let goes_along = |record: usize| match self.jobs[record].schedule {
-            RecordSchedule::Usual | RecordSchedule::Soon(_) | RecordSchedule::Waiting(_) => {
-                name(record).is_some_and(|name| names.contains(&name))
-            }
-            RecordSchedule::Late(_) | RecordSchedule::Never | RecordSchedule::Unanswered { .. } => {
-                false
-            }
+        let goes_along = |record: usize| {
+            !self.is_awaiting_answer(record)
+                && name(record).is_some_and(|name| names.contains(&name))
         };
         let is_included = |record: &usize| due(record) || goes_along(*record);
         (0..self.jobs.len())
@@ -191,28 +178,28 @@ impl Scheduler {
             .collect()
     }
 
-    /// When a record is retried, which is not before the end of a pause that its provider asked
-    /// for. `None` if it is just processed with the others, or while its provider has not answered.
+    /// When a record is retried. `None` if it is just processed with the others, or while its
+    /// provider has not answered.
     pub fn next_try(&self, record: usize) -> Option<MonotonicTime> {
         let job = self.jobs.get(record)?;
-        let at = match job.schedule {
-            RecordSchedule::Usual | RecordSchedule::Never | RecordSchedule::Unanswered { .. } => {
-                return None;
-            }
+        if self.is_account_busy(record) {
+            return None;
+        }
+
+        match job.schedule {
+            RecordSchedule::Usual | RecordSchedule::Unanswered { .. } => None,
             // After an outage, each regular round is another attempt.
-            RecordSchedule::Soon(at) if job.fault().is_some() => at.min(self.regular.unwrap_or(at)),
-            RecordSchedule::Soon(at) | RecordSchedule::Late(at) => at,
-            RecordSchedule::Waiting(end) => end?,
-        };
-        let account = &self.settings.records[record].place.account;
-        let pause = self.pauses.get(account);
-        (!self.unanswered.contains(account)).then(|| pause.map_or(at, |until| at.max(*until)))
+            RecordSchedule::Soon(at) if job.fault().is_some() => {
+                Some(at.min(self.regular.unwrap_or(at)))
+            }
+            RecordSchedule::Soon(at) => Some(at),
+            RecordSchedule::Waiting(end) => end,
+        }
     }
 
-    fn is_paused(&self, record: usize, now: MonotonicTime) -> bool {
-        let account = &self.settings.records[record].place.account;
-        self.unanswered.contains(account)
-            || self.pauses.get(account).is_some_and(|until| now < *until)
+    /// Whether the provider has not answered a request of the record's account.
+    fn is_account_busy(&self, record: usize) -> bool {
+        self.unanswered.contains(&self.settings.records[record].place.account)
     }
 
     pub(super) fn update_unanswered_accounts(&mut self) {
@@ -269,10 +256,9 @@ impl Scheduler {
             .iter()
             .filter(|(line, agreement)| self.detection.note_agreed(line, *agreement));
         let others: Vec<&DetectionPath> = others.map(|(line, _)| line).collect();
-        self.pauses.retain(|_, until| now.at < *until);
         let endings: BTreeMap<usize, AttemptOutcome> = report.endings.iter().copied().collect();
         // A record that is missing in the report was not processed.
-        let unprocessed = AttemptOutcome::Failed(FaultClass::Unexpected, None);
+        let unprocessed = AttemptOutcome::Failed(FaultClass::Unexpected, WaitOutcome::OUTAGE);
         let outcome = |record: usize| endings.get(&record).copied().unwrap_or(unprocessed);
         let outcomes = records.iter().map(|record| (*record, outcome(*record), stopped)).collect();
         self.process_outcomes(outcomes, now, actions);
@@ -353,10 +339,6 @@ impl Scheduler {
         for (record, outcome, was_interrupted) in outcomes {
             let account = &self.settings.records[record].place.account;
             let job = &mut self.jobs[record];
-            if let (AttemptOutcome::Failed(_, Some(wait)), None) = (outcome, job.wait) {
-                let until = self.pauses.entry(account.clone()).or_insert(now.at);
-                *until = (*until).max(now.at + wait);
-            }
             if was_interrupted && outcome == AttemptOutcome::NotAgreed {
                 job.note_interrupted(now);
                 continue;

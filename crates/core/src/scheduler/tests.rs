@@ -8,6 +8,7 @@ use crate::name::DomainName;
 use crate::quorum::Opinion;
 use crate::record::{AccountRrSetKey, RecordType, RrSetKey};
 use crate::record_policy::CleanupPolicy;
+use crate::suspension::waits::{Wait, WaitReason};
 use alloc::borrow::ToOwned;
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -22,6 +23,15 @@ mod replicas;
 mod second_alarm;
 
 const MINUTES_5: Duration = Duration::from_secs(300);
+
+/// A failure after which the record waits until the user acts.
+const FOR_USER: WaitOutcome = WaitOutcome::Failed(Some(Wait::ForUser));
+
+/// A wait of five minutes after a failure at this time.
+fn waiting_from(seconds: u64) -> WaitOutcome {
+    let until = now(seconds).wall + 300;
+    WaitOutcome::Failed(Some(Wait::Timed { until, seconds: 300, reason: WaitReason::Failure }))
+}
 
 fn now(seconds: u64) -> CurrentTime {
     CurrentTime { at: MonotonicTime::from_millis(seconds * 1_000), wall: 1_000_000 + seconds }
@@ -196,7 +206,7 @@ fn a_repeated_wrong_address_does_not_delay_a_new_one() {
 fn a_new_address_found_by_a_retry_affects_the_other_records() {
     let mut scheduler = settled();
     scheduler.handle_event(now(10), DaemonEvent::Noticed(RoundTrigger::Kick));
-    let down = AttemptOutcome::Failed(FaultClass::Unavailable, None);
+    let down = AttemptOutcome::Failed(FaultClass::Unavailable, WaitOutcome::OUTAGE);
     scheduler.handle_event(now(11), report(&[AttemptOutcome::Right, down], "203.0.113.7"));
     let retry =
         SchedulerAction::Round { records: vec![(1, ReadPolicy::Always)], cause: RoundCause::Retry };
@@ -209,11 +219,6 @@ fn a_new_address_found_by_a_retry_affects_the_other_records() {
         scheduler.handle_event(now(14), found(down, "203.0.113.8")),
         [round(ReadPolicy::Always, RoundCause::Address)]
     );
-    // A record that is suspended for a permanent reason does not cause another round.
-    let denied = AttemptOutcome::Failed(FaultClass::Denied, None);
-    scheduler.handle_event(now(15), report(&[denied, AttemptOutcome::Right], "203.0.113.8"));
-    scheduler.handle_event(now(16), DaemonEvent::Noticed(RoundTrigger::Resumed));
-    assert_eq!(scheduler.handle_event(now(17), found(AttemptOutcome::Changed, "203.0.113.9")), []);
 }
 
 #[test]
@@ -345,29 +350,16 @@ fn shutdown_waits_briefly_for_a_slow_provider() {
 }
 
 #[test]
-fn a_requested_pause_applies_to_one_account_only() {
+fn a_waiting_record_takes_part_in_other_rounds_because_it_may_need_other_values() {
     let mut scheduler = settled();
     scheduler.handle_event(now(10), DaemonEvent::Noticed(RoundTrigger::Kick));
-    let limited = AttemptOutcome::Failed(FaultClass::RateLimited, Some(Duration::from_secs(37)));
-    scheduler.handle_event(now(11), report(&[limited, AttemptOutcome::Right], "203.0.113.7"));
+    let denied = AttemptOutcome::Failed(FaultClass::Denied, waiting_from(11));
+    scheduler.handle_event(now(11), report(&[denied, AttemptOutcome::Right], "203.0.113.7"));
+
+    assert!(scheduler.is_waiting(0, now(12)) && !scheduler.is_waiting(1, now(12)));
     assert_eq!(
-        scheduler.handle_event(now(12), DaemonEvent::Noticed(RoundTrigger::Kick)),
-        [SchedulerAction::Round {
-            records: vec![(1, ReadPolicy::Always)],
-            cause: RoundCause::Kick
-        }]
-    );
-    scheduler.handle_event(
-        now(13),
-        DaemonEvent::RoundEnded(RoundReport {
-            endings: vec![(1, AttemptOutcome::Right)],
-            agreed: Vec::new(),
-        }),
-    );
-    assert!(
-        scheduler.next_try(0) >= Some(MonotonicTime::from_millis(48_000)),
-        "{:?}",
-        scheduler.next_try(0)
+        scheduler.handle_event(now(12), DaemonEvent::Noticed(RoundTrigger::Resumed)),
+        [round(ReadPolicy::Always, RoundCause::Resumed)]
     );
 }
 
@@ -376,7 +368,7 @@ fn notifies_once_of_an_incident_and_once_of_its_end() {
     let mut scheduler = settled();
     let (mut actions, mut at) = (Vec::new(), 400);
     scheduler.handle_event(now(at), DaemonEvent::Tick);
-    let down = AttemptOutcome::Failed(FaultClass::Unavailable, None);
+    let down = AttemptOutcome::Failed(FaultClass::Unavailable, WaitOutcome::OUTAGE);
     for _ in 0..12 {
         actions.extend(
             scheduler.handle_event(now(at), report(&[down, AttemptOutcome::Right], "203.0.113.7")),
@@ -419,7 +411,7 @@ fn wait_after(endings: impl Iterator<Item = AttemptOutcome>, seed: u64) -> Durat
 
 #[test]
 fn each_kind_of_failure_has_its_own_increasing_delay() {
-    let down = AttemptOutcome::Failed(FaultClass::Unavailable, None);
+    let down = AttemptOutcome::Failed(FaultClass::Unavailable, WaitOutcome::OUTAGE);
     let outage = || core::iter::repeat_n(AttemptOutcome::NotAgreed, 28);
     let longest = |wait: &dyn Fn(u64) -> Duration| {
         (0..50).map(wait).max().expect("there is at least one seed")
@@ -432,7 +424,7 @@ fn each_kind_of_failure_has_its_own_increasing_delay() {
 #[test]
 fn incidents_of_earlier_processes_are_not_reported_again() {
     let mut incidents = Incidents::default();
-    let down = AttemptOutcome::Failed(FaultClass::Unavailable, None);
+    let down = AttemptOutcome::Failed(FaultClass::Unavailable, WaitOutcome::OUTAGE);
     let mut actions = Vec::new();
     // Single runs at an interval of an hour. Two failures are not enough for a notification,
     // regardless of the time.
@@ -460,7 +452,8 @@ fn incidents_of_earlier_processes_are_not_reported_again() {
 #[test]
 fn incidents_reported_by_a_concurrent_process_are_not_reported_again() {
     let key = |scheduler: &Scheduler| scheduler.settings().records[0].place.clone();
-    let refused = || report(&[AttemptOutcome::Refused, AttemptOutcome::Right], "203.0.113.7");
+    let refused =
+        || report(&[AttemptOutcome::Refused(FOR_USER), AttemptOutcome::Right], "203.0.113.7");
     let right = || report(&[AttemptOutcome::Right, AttemptOutcome::Right], "203.0.113.7");
     let notifications = |actions: Vec<SchedulerAction>| {
         actions.iter().any(|action| matches!(action, SchedulerAction::Tell(_)))
@@ -511,10 +504,10 @@ fn a_new_process_starts_with_short_delays() {
 }
 
 #[test]
-fn a_refused_credential_is_reported_at_once_and_retried_slowly() {
+fn a_refused_credential_is_reported_at_once_and_retried_after_its_wait() {
     let mut scheduler = settled();
     scheduler.handle_event(now(10), DaemonEvent::Noticed(RoundTrigger::Kick));
-    let denied = AttemptOutcome::Failed(FaultClass::Denied, None);
+    let denied = AttemptOutcome::Failed(FaultClass::Denied, waiting_from(11));
     let actions =
         scheduler.handle_event(now(11), report(&[denied, AttemptOutcome::Right], "203.0.113.7"));
     assert_eq!(
@@ -525,7 +518,7 @@ fn a_refused_credential_is_reported_at_once_and_retried_slowly() {
             since: 1_000_011
         })]
     );
-    assert!(scheduler.next_try(0) >= Some(MonotonicTime::from_millis(161_000)));
+    assert_eq!(scheduler.next_try(0), Some(now(311).at));
 }
 
 #[test]

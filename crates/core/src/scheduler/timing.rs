@@ -67,8 +67,7 @@ pub(super) const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 pub(super) const UNDECIDED_BACKOFF: Backoff =
     Backoff { first: Duration::from_secs(1), cap: Duration::from_secs(60) };
 
-/// The delay after a safety check has refused a change for good, and after any refusal for which
-/// the caller gives no wait.
+/// The delay after a safety check has refused a change for good.
 pub(super) const PERMANENT_BACKOFF: Backoff =
     Backoff { first: Duration::from_secs(300), cap: Duration::from_secs(3_600) };
 

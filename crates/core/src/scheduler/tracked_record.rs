@@ -1,9 +1,9 @@
 //! The state of one record: whether it is up to date, and when it is processed next.
 
-use crate::fault::{FaultClass, FaultPolicy, RetryCondition};
+use crate::fault::FaultClass;
 use crate::incident::{Incident, SentNotification};
 use crate::pacing::{Backoff, MonotonicTime};
-use crate::scheduler::events::{AttemptOutcome, CurrentTime, ReadPolicy};
+use crate::scheduler::events::{AttemptOutcome, CurrentTime, ReadPolicy, WaitOutcome};
 use crate::scheduler::timing;
 use crate::suspension::waits::{OUTAGE_BACKOFF, Wait};
 use alloc::collections::BTreeMap;
@@ -20,23 +20,9 @@ pub(super) enum RecordSchedule {
     /// At the end of its wait, if that has one. Every round before it includes the record, to see
     /// whether it needs other values.
     Waiting(Option<MonotonicTime>),
-    /// At this time and not earlier, unless the user requests a check. It fails for a permanent
-    /// reason.
-    Late(MonotonicTime),
-    /// Only after the configuration has changed.
-    Never,
     /// Only after its provider has answered. `missed` means that a round skipped it meanwhile; it
     /// is then processed at once.
     Unanswered { missed: bool },
-}
-
-/// What [`crate::suspension::waits`] has decided about a record that has failed in a round.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WaitOutcome {
-    /// Its request has failed. `None` stands for an outage.
-    Failed(Option<Wait>),
-    /// Nothing was sent, because of this wait.
-    Held(Wait),
 }
 
 /// How often and for how long a record must have failed before the user is notified of a temporary
@@ -63,8 +49,6 @@ pub(super) enum IncidentChange {
 #[derive(Clone, Debug, Default)]
 pub(super) struct TrackedRecord {
     pub(super) schedule: RecordSchedule,
-    /// The wait for the outcome that is reported next. It replaces the scheduler's own delays.
-    pub(super) wait: Option<WaitOutcome>,
     /// Successive failures since the last success or the start, for each kind of delay. Another
     /// kind of problem starts with its own first delay. Failures of earlier processes do not count.
     attempts: BTreeMap<Backoff, u32>,
@@ -102,22 +86,17 @@ impl TrackedRecord {
 
     /// Another process found the record up to date. The reason for the failure may no longer apply,
     /// so the record is processed at once. If it fails again, the other process probably has
-    /// different credentials, and occasional attempts are enough.
+    /// different credentials, so the record keeps its next wait.
     pub(super) fn note_external_success(&mut self, now: CurrentTime) {
         let again = core::mem::replace(&mut self.corrected, true);
-        self.schedule = match self.schedule {
-            _ if self.is_suspended() && !again => RecordSchedule::Soon(now.at),
-            RecordSchedule::Never => RecordSchedule::Late(now.at + timing::PERMANENT_BACKOFF.cap),
-            schedule => schedule,
-        };
+        if self.is_suspended() && !again {
+            self.schedule = RecordSchedule::Soon(now.at);
+        }
     }
 
-    /// Whether the record is suspended for a permanent reason.
+    /// Whether the record waits for longer than a retry after an outage would.
     pub(super) fn is_suspended(&self) -> bool {
-        matches!(
-            self.schedule,
-            RecordSchedule::Waiting(_) | RecordSchedule::Late(_) | RecordSchedule::Never
-        )
+        matches!(self.schedule, RecordSchedule::Waiting(_))
     }
 
     /// The incident of the record.
@@ -177,10 +156,7 @@ impl TrackedRecord {
             return;
         }
         let due = now.max(failed + timing::RECOVERY_INTERVAL);
-        if let RecordSchedule::Soon(at)
-        | RecordSchedule::Waiting(Some(at))
-        | RecordSchedule::Late(at) = &mut self.schedule
-        {
+        if let RecordSchedule::Soon(at) | RecordSchedule::Waiting(Some(at)) = &mut self.schedule {
             *at = due.min(*at);
         }
     }
@@ -205,9 +181,8 @@ impl TrackedRecord {
 
     /// Notes how the provider has failed, and whether it was read.
     fn note_provider_facts(&mut self, outcome: AttemptOutcome, now: CurrentTime) {
-        let is_held = matches!(self.wait, Some(WaitOutcome::Held(_)));
         match outcome {
-            AttemptOutcome::Failed(..) if is_held && self.fault.is_some() => {}
+            AttemptOutcome::Failed(_, wait) if wait.is_held() && self.fault.is_some() => {}
             AttemptOutcome::Failed(class, _) => self.fault = Some((class, now.at)),
             AttemptOutcome::Unanswered => {}
             AttemptOutcome::Right
@@ -217,7 +192,7 @@ impl TrackedRecord {
             | AttemptOutcome::LeftOver
             | AttemptOutcome::LeftToWriter
             | AttemptOutcome::NotAgreed
-            | AttemptOutcome::Refused
+            | AttemptOutcome::Refused(_)
             | AttemptOutcome::Guarded(_) => self.fault = None,
         }
         // Without an address, the outcome does not show whether the provider was read. It was if
@@ -235,25 +210,6 @@ impl TrackedRecord {
         threshold: NotifyThreshold,
         random: u64,
     ) -> Option<IncidentChange> {
-        if let Some(wait) = self.wait.take() {
-            let is_held = matches!(wait, WaitOutcome::Held(_));
-            self.follow_wait(wait, now, random);
-            let threshold = if is_held { (threshold.0, timing::WAIT_DELAY) } else { threshold };
-            return match outcome {
-                AttemptOutcome::Failed(class, _) => self.notify_fault(class, now, threshold),
-                AttemptOutcome::Right
-                | AttemptOutcome::AsBefore
-                | AttemptOutcome::Changed
-                | AttemptOutcome::Absent
-                | AttemptOutcome::LeftOver
-                | AttemptOutcome::LeftToWriter
-                | AttemptOutcome::NotAgreed
-                | AttemptOutcome::Refused
-                | AttemptOutcome::Guarded(_)
-                | AttemptOutcome::Unanswered => self.notify_refused(),
-            };
-        }
-
         match outcome {
             AttemptOutcome::Right | AttemptOutcome::Changed => {
                 self.settled = Some(now.at);
@@ -301,18 +257,20 @@ impl TrackedRecord {
                     None => self.notify_refused(),
                 }
             }
-            AttemptOutcome::Refused => {
-                let wait = self.note_failure(now, timing::PERMANENT_BACKOFF, random);
-                self.schedule = RecordSchedule::Late(now.at + wait);
+            AttemptOutcome::Refused(wait) => {
+                self.follow_wait(wait, now, random);
                 self.notify_refused()
             }
             AttemptOutcome::Unanswered => {
                 self.schedule = RecordSchedule::Unanswered { missed: false };
                 None
             }
-            AttemptOutcome::Failed(class, retry_after) => {
-                self.follow_policy(class.policy(), retry_after, now, random);
-                self.notify_fault(class, now, threshold)
+            AttemptOutcome::Failed(class, wait) => {
+                self.follow_wait(wait, now, random);
+
+                let (times, lasting) = threshold;
+                let lasting = if wait.is_held() { timing::WAIT_DELAY } else { lasting };
+                self.notify_fault(class, now, (times, lasting))
             }
         }
     }
@@ -338,24 +296,6 @@ impl TrackedRecord {
                 }
                 RecordSchedule::Waiting(end_of(wait))
             }
-        };
-    }
-
-    /// The scheduler's own delays, for callers that give no wait.
-    fn follow_policy(
-        &mut self,
-        policy: FaultPolicy,
-        retry_after: Option<Duration>,
-        now: CurrentTime,
-        random: u64,
-    ) {
-        let backoff =
-            if policy.is_temporary() { OUTAGE_BACKOFF } else { timing::PERMANENT_BACKOFF };
-        let wait = self.note_failure(now, backoff, random).max(retry_after.unwrap_or_default());
-        self.schedule = match policy.again {
-            RetryCondition::Later => RecordSchedule::Soon(now.at + wait),
-            RetryCondition::AfterChange => RecordSchedule::Late(now.at + wait),
-            RetryCondition::AfterHuman => RecordSchedule::Never,
         };
     }
 
@@ -445,7 +385,7 @@ fn needs_user(outcome: AttemptOutcome) -> bool {
     if let AttemptOutcome::Failed(class, _) = outcome {
         return !class.policy().is_temporary();
     }
-    matches!(outcome, AttemptOutcome::Refused | AttemptOutcome::Guarded(None))
+    matches!(outcome, AttemptOutcome::Refused(_) | AttemptOutcome::Guarded(None))
 }
 
 /// Whether a record that failed in the second way probably succeeds, because another one of its

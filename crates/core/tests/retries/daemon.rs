@@ -2,7 +2,7 @@
 //! and `recorder/waits.rs` in its crate):
 //!
 //! 1. Before a round: `sync_incidents`, and `is_waiting` for each record.
-//! 2. After a round or a late answer: `note_wait` for each failure, and then the event.
+//! 2. After a round or a late answer: the event, in which each failure has its wait.
 
 use crate::promises::Promises;
 use crate::records::{READABLE, RECORDS, RecordResult, Records, WRITE_ONLY, is_readable};
@@ -207,7 +207,7 @@ impl SimulatedDaemon {
     fn process(&mut self, index: usize, address: Option<IpAddr>) -> RecordResult {
         let now = clock(self.time);
         let Some(address) = address else {
-            return RecordResult::without_wait(index, AttemptOutcome::NotAgreed);
+            return RecordResult::new(index, AttemptOutcome::NotAgreed);
         };
         if let Some(result) = self.records.skip(index, address, now.wall) {
             return result;
@@ -224,7 +224,7 @@ impl SimulatedDaemon {
         for result in results {
             if is_readable(result.index) == is_readable(slow) {
                 late.push(*result);
-                *result = RecordResult::without_wait(result.index, AttemptOutcome::Unanswered);
+                *result = RecordResult::new(result.index, AttemptOutcome::Unanswered);
             }
         }
 
@@ -235,13 +235,7 @@ impl SimulatedDaemon {
     }
 
     fn report(&mut self, PendingResults { results, kind, .. }: PendingResults) {
-        let mut endings = Vec::new();
-        for result in &results {
-            if let Some(wait) = result.wait {
-                self.scheduler.note_wait(result.index, wait);
-            }
-            endings.push((result.index, result.outcome));
-        }
+        let endings = results.iter().map(|result| (result.index, result.outcome)).collect();
         self.promises.note_results(&results, clock(self.time));
 
         match kind {

@@ -70,7 +70,7 @@ impl Promises {
 
             promise.has_failed = !result.outcome.is_up_to_date();
             promise.retry_due = retry_due(result, now);
-            promise.wait = match result.wait {
+            promise.wait = match result.wait() {
                 Some(WaitOutcome::Failed(wait)) => wait,
                 Some(WaitOutcome::Held(wait)) => Some(wait),
                 // A round without an address also ends the wait.
@@ -113,7 +113,7 @@ impl Promises {
 
 /// When the next round for a record begins at the latest; `None` if it needs none.
 fn retry_due(result: &RecordResult, now: CurrentTime) -> Option<u64> {
-    let delay = match result.wait {
+    let delay = match result.wait() {
         None if result.outcome == AttemptOutcome::NotAgreed => DETECTION_DELAY,
         None => return None,
         // A brief wait that the provider demands counts as an outage.

@@ -7,7 +7,6 @@ use dynflare_core::suspension::waits::{
     FailedAttempt, FailureKind, RefusalKind, Wait, WaitFacts, WaitPeriod, WaitReason, decide_wait,
 };
 use std::net::IpAddr;
-use std::time::Duration;
 
 /// Each of the two accounts has two records.
 pub(crate) const RECORDS: usize = 4;
@@ -41,13 +40,16 @@ pub(crate) enum Reply {
 pub(crate) struct RecordResult {
     pub(crate) index: usize,
     pub(crate) outcome: AttemptOutcome,
-    /// The wait, if the record has failed.
-    pub(crate) wait: Option<WaitOutcome>,
 }
 
 impl RecordResult {
-    pub(crate) fn without_wait(index: usize, outcome: AttemptOutcome) -> Self {
-        Self { index, outcome, wait: None }
+    pub(crate) fn new(index: usize, outcome: AttemptOutcome) -> Self {
+        Self { index, outcome }
+    }
+
+    /// The wait, if the record has failed.
+    pub(crate) fn wait(&self) -> Option<WaitOutcome> {
+        if let AttemptOutcome::Failed(_, wait) = self.outcome { Some(wait) } else { None }
     }
 }
 
@@ -88,22 +90,17 @@ impl Records {
     /// The result for a record that gets no request, because it is up to date or has to wait.
     pub(crate) fn skip(&self, index: usize, address: IpAddr, now: u64) -> Option<RecordResult> {
         if self.published[index] == Some(address) && self.failures[index].is_none() {
-            return Some(RecordResult::without_wait(index, AttemptOutcome::AsBefore));
+            return Some(RecordResult::new(index, AttemptOutcome::AsBefore));
         }
 
         let wait = self.wait(index, address, now)?;
-        let outcome = match wait {
-            Wait::Timed {
-                reason: WaitReason::Requested | WaitReason::MinimumInterval,
-                seconds,
-                ..
-            } => rate_limited(seconds),
-            Wait::Timed { reason: WaitReason::Failure, .. } | Wait::ForUser => {
-                let (_, class) = self.failures[index].as_ref().expect("it waits for a failure");
-                AttemptOutcome::Failed(*class, None)
+        let class = match wait.reason() {
+            Some(WaitReason::Requested | WaitReason::MinimumInterval) => FaultClass::RateLimited,
+            Some(WaitReason::Failure) | None => {
+                self.failures[index].as_ref().expect("it waits for a failure").1
             }
         };
-        Some(RecordResult { index, outcome, wait: Some(WaitOutcome::Held(wait)) })
+        Some(RecordResult::new(index, AttemptOutcome::Failed(class, WaitOutcome::Held(wait))))
     }
 
     /// Sends a request, and remembers its result.
@@ -118,7 +115,7 @@ impl Records {
             Reply::Success => {
                 self.published[index] = Some(address);
                 self.failures[index] = None;
-                return RecordResult::without_wait(index, AttemptOutcome::Changed);
+                return RecordResult::new(index, AttemptOutcome::Changed);
             }
             Reply::Error(class) if is_readable(index) => {
                 (class, FailureKind::at_readable(class, false))
@@ -139,13 +136,8 @@ impl Records {
         let attempt = FailedAttempt::new(kind, &[address.to_string()], earlier, now.wall);
         self.failures[index] = Some((attempt, class));
 
-        let outcome = if let Reply::RetryAfter { seconds } = reply {
-            rate_limited(seconds)
-        } else {
-            AttemptOutcome::Failed(class, None)
-        };
         let wait = WaitOutcome::Failed(self.wait(index, address, now.wall));
-        RecordResult { index, outcome, wait: Some(wait) }
+        RecordResult::new(index, AttemptOutcome::Failed(class, wait))
     }
 
     /// The provider that can be read limits the whole account, and the other one a single name.
@@ -166,8 +158,4 @@ impl Records {
             now,
         })
     }
-}
-
-fn rate_limited(seconds: u64) -> AttemptOutcome {
-    AttemptOutcome::Failed(FaultClass::RateLimited, Some(Duration::from_secs(seconds)))
 }

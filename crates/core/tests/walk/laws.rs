@@ -1,12 +1,13 @@
 //! The invariants of the scheduler, which are checked after each step.
 
-use dynflare_core::fault::{FaultClass, RetryCondition};
+use dynflare_core::fault::FaultClass;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::scheduler::{
     AttemptOutcome, IncidentNotification, ReadPolicy, RegularSchedule, RoundCause, RoundReport,
-    ScheduledRecord, Scheduler, SchedulerAction,
+    ScheduledRecord, Scheduler, SchedulerAction, WaitOutcome,
 };
+use dynflare_core::suspension::waits::Wait;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use std::time::Duration;
 const BURST: usize = 6;
 const SUSTAINED: Duration = Duration::from_secs(10);
 
-/// The shortest delay after a failure that only the user can fix.
+/// The shortest delay after a safety check has refused a change for good.
 const SLOW: Duration = Duration::from_secs(150);
 /// The shortest delay after any other failure.
 const QUICK: Duration = Duration::from_millis(500);
@@ -25,15 +26,11 @@ const QUICK: Duration = Duration::from_millis(500);
 pub(crate) struct Laws {
     /// When the recent rounds began that a trigger started.
     noticed: VecDeque<MonotonicTime>,
-    /// Until when the provider of an account accepts no requests.
-    rests: BTreeMap<String, MonotonicTime>,
     /// When a record last failed, and the minimum delay before the next attempt.
     failed: BTreeMap<AccountRrSetKey, (MonotonicTime, Duration)>,
-    /// Records whose update a safety check has delayed.
-    guarded: BTreeSet<AccountRrSetKey>,
     /// Records whose provider has not answered.
     unanswered: BTreeSet<AccountRrSetKey>,
-    /// Records whose account only the user can unblock.
+    /// Records that wait until the user acts.
     pub(crate) barred: BTreeSet<AccountRrSetKey>,
     /// Records with a reported incident.
     told: BTreeSet<AccountRrSetKey>,
@@ -113,9 +110,7 @@ impl Laws {
     ) {
         for (record, ending) in endings {
             let place = &wants[*record].place;
-            if matches!(ending, AttemptOutcome::Guarded(_)) {
-                self.guarded.insert(place.clone());
-            }
+            self.barred.remove(place);
             let left_alone = match ending {
                 AttemptOutcome::Right
                 | AttemptOutcome::AsBefore
@@ -132,21 +127,16 @@ impl Laws {
                 }
                 AttemptOutcome::NotAgreed => QUICK,
                 AttemptOutcome::Guarded(wait) => wait.unwrap_or(SLOW),
-                AttemptOutcome::Refused => SLOW,
-                AttemptOutcome::Failed(class, wait) => {
-                    if let Some(wait) = wait {
-                        let until = self.rests.entry(place.account.clone()).or_default();
-                        *until = (*until).max(now + *wait);
-                    }
-                    match class.policy().again {
-                        RetryCondition::Later => QUICK,
-                        RetryCondition::AfterChange => SLOW,
-                        RetryCondition::AfterHuman => {
+                AttemptOutcome::Refused(wait) | AttemptOutcome::Failed(_, wait) => match wait {
+                    WaitOutcome::Failed(None) => QUICK,
+                    WaitOutcome::Failed(Some(wait)) | WaitOutcome::Held(wait) => {
+                        let Wait::Timed { seconds, .. } = wait else {
                             self.barred.insert(place.clone());
                             continue;
-                        }
+                        };
+                        Duration::from_secs(*seconds)
                     }
-                }
+                },
             };
             self.failed.insert(place.clone(), (now, left_alone));
         }
@@ -236,52 +226,31 @@ impl Laws {
         let wants = &scheduler.settings().records;
         for (record, look) in records {
             let place = &wants[*record].place;
-            let rest = self.rests.get(&place.account).copied().unwrap_or_default();
-            assert!(
-                now >= rest,
-                "ur 48: {cause:?} sends a request for {place:?} {:?} too early",
-                now.until(rest)
-            );
-            assert!(
-                !self.barred.contains(place),
-                "{cause:?}: {place:?} is blocked until the user acts"
-            );
             assert!(
                 !self.is_asked(&place.account),
                 "{cause:?}: two concurrent requests for {place:?}"
             );
-            if let Some((failed, alone)) = self.failed.get(place) {
-                let hurried = match cause {
-                    RoundCause::Kick | RoundCause::Reload => false,
-                    RoundCause::Retry => now.since(*failed) < *alone,
-                    _ => {
-                        *alone == SLOW && now.since(*failed) < SLOW && !self.guarded.contains(place)
-                    }
-                };
-                assert!(
-                    !hurried,
-                    "{cause:?} retries {place:?} after only {:?}",
-                    now.since(*failed)
-                );
+            if self.failed.contains_key(place) {
                 assert_eq!(*look, ReadPolicy::Always, "a failed record is read again");
             }
         }
-        for (record, scheduled) in wants.iter().enumerate().filter(|_| cause != RoundCause::Retry) {
-            let rest = self.rests.get(&scheduled.place.account).copied().unwrap_or_default();
-            let passed_over = now >= rest
-                && !self.is_asked(&scheduled.place.account)
-                && records.iter().all(|(other, _)| *other != record);
-            let guarded = self.guarded.contains(&scheduled.place);
-            assert!(
-                !(guarded && passed_over),
-                "{cause:?}: {:?} is delayed and must be checked again",
-                scheduled.place
-            );
+
+        if cause == RoundCause::Retry {
+            self.retry_is_due(scheduler, records, now);
+        } else {
+            for (record, scheduled) in wants.iter().enumerate() {
+                let is_included = records.iter().any(|(other, _)| *other == record);
+                assert!(
+                    is_included || self.is_asked(&scheduled.place.account),
+                    "{cause:?} skips {:?}, which may need other values",
+                    scheduled.place
+                );
+            }
         }
+
         for (record, _) in records {
             // Earlier results of these records no longer count, even if this round is cancelled.
             self.failed.remove(&wants[*record].place);
-            self.guarded.remove(&wants[*record].place);
         }
         if let (RoundCause::Schedule, RegularSchedule::Every(interval)) =
             (cause, &scheduler.settings().timing.regular)
@@ -303,6 +272,23 @@ impl Laws {
                     place + 1,
                     now.since(*before)
                 );
+            }
+        }
+    }
+
+    /// Checks that a retry does not come before the end of a record's wait. A record that one request
+    /// sets together with another one may go along.
+    fn retry_is_due(
+        &self,
+        scheduler: &Scheduler,
+        records: &[(usize, ReadPolicy)],
+        now: MonotonicTime,
+    ) {
+        for (record, _) in records {
+            let ScheduledRecord { place, together, .. } = &scheduler.settings().records[*record];
+            if let Some((failed, wait)) = self.failed.get(place).filter(|_| !together) {
+                let waited = now.since(*failed);
+                assert!(waited >= *wait, "{place:?} is retried after {waited:?} of {wait:?}");
             }
         }
     }
@@ -356,9 +342,7 @@ impl Laws {
     fn everybody_is_heard(&self, scheduler: &Scheduler, now: MonotonicTime) {
         let Some(owed) = self.owed else { return };
         let may_be_asked = |(record, scheduled): (usize, &ScheduledRecord)| {
-            let rest = self.rests.get(&scheduled.place.account).copied().unwrap_or_default();
             scheduler.is_up_to_date(record) == Some(true)
-                && rest <= owed
                 && !self.is_asked(&scheduled.place.account)
         };
         // A hanging round delays the next one by up to 900 s, and the rate limit for rounds by up

@@ -3,7 +3,7 @@
 mod healing;
 
 use crate::laws::{Laws, PASSING, STAYING};
-use crate::world::{Mood, Voice, When, World, line};
+use crate::world::{Mood, REFUSAL_WAIT, Voice, When, World, line, start_waits, timed_wait};
 use dynflare_core::address::Family;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
@@ -16,6 +16,7 @@ use dynflare_core::scheduler::{
     RegularSchedule, RoundTrigger, ScheduledRecord, Scheduler, SchedulerAction, SchedulerSettings,
     SchedulerTiming,
 };
+use dynflare_core::suspension::waits::WaitReason;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -262,6 +263,7 @@ impl Walker {
         } else {
             Vec::new()
         };
+        start_waits(&mut report.endings, wall);
         self.laws.report(&report, wants, (at, stopped));
         if healed && !stopped {
             self.one_round_is_enough(&report);
@@ -277,8 +279,9 @@ impl Walker {
         let wants = &self.scheduler.settings().records;
         let position =
             |place: &AccountRrSetKey| wants.iter().position(|scheduled| scheduled.place == *place);
-        let endings: Vec<_> =
+        let mut endings: Vec<_> =
             late.iter().filter_map(|(place, ending)| Some((position(place)?, *ending))).collect();
+        start_waits(&mut endings, self.now().wall);
         self.laws.answered(&endings, wants, MonotonicTime::from_millis(self.at));
         self.on(DaemonEvent::Answered(endings));
     }
@@ -420,7 +423,7 @@ impl Walker {
                 1 => {
                     AttemptOutcome::Guarded(Some(Duration::from_secs(1 + self.random.below(3_600))))
                 }
-                _ => AttemptOutcome::Refused,
+                _ => AttemptOutcome::Refused(timed_wait(REFUSAL_WAIT, WaitReason::Failure)),
             }),
             _ => Mood::Fine,
         };

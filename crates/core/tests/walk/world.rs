@@ -2,7 +2,7 @@
 //! report them, the providers with their records, and the faults of all of these.
 
 use dynflare_core::address::Family;
-use dynflare_core::fault::FaultClass;
+use dynflare_core::fault::{FaultClass, RetryCondition};
 use dynflare_core::pacing::{MonotonicTime, RequestBudget};
 use dynflare_core::plan::RefreshState;
 use dynflare_core::quorum::{Ballot, Opinion, QuorumOutcome, QuorumRules, count_votes};
@@ -11,8 +11,9 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{
-    AttemptOutcome, DetectionPath, ReadPolicy, RoundReport, ScheduledRecord,
+    AttemptOutcome, DetectionPath, ReadPolicy, RoundReport, ScheduledRecord, WaitOutcome,
 };
+use dynflare_core::suspension::waits::{Wait, WaitReason};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
@@ -365,16 +366,24 @@ impl World {
         let mood =
             if self.offline { Mood::Fails(FaultClass::Unavailable) } else { self.moods[account] };
         match (mood, desired) {
-            (Mood::Fails(class), _) => AttemptOutcome::Failed(class, None),
-            (Mood::Limits(seconds), _) => {
-                AttemptOutcome::Failed(FaultClass::RateLimited, Some(Duration::from_secs(seconds)))
+            (Mood::Fails(class), _) => {
+                let wait = match class.policy().again {
+                    RetryCondition::Later => WaitOutcome::OUTAGE,
+                    RetryCondition::AfterChange => timed_wait(REFUSAL_WAIT, WaitReason::Failure),
+                    RetryCondition::AfterHuman => WaitOutcome::Failed(Some(Wait::ForUser)),
+                };
+                AttemptOutcome::Failed(class, wait)
             }
+            (Mood::Limits(seconds), _) => AttemptOutcome::Failed(
+                FaultClass::RateLimited,
+                timed_wait(seconds, WaitReason::Requested),
+            ),
             (Mood::Fine | Mood::Mute | Mood::Held(_), None) => AttemptOutcome::NotAgreed,
             (Mood::Held(ending), Some(_)) => ending,
             (Mood::Mute, Some(desired)) => {
                 held.write(desired, conditions, wall);
                 held.found_right = None;
-                AttemptOutcome::Failed(FaultClass::Unconfirmed, None)
+                AttemptOutcome::Failed(FaultClass::Unconfirmed, WaitOutcome::OUTAGE)
             }
             (Mood::Fine, Some(desired)) => {
                 let there = held.published.clone().unwrap_or_default();
@@ -409,6 +418,25 @@ impl Held {
         } else {
             self.published = Some(desired);
             self.written = Some(wall);
+        }
+    }
+}
+
+/// How many seconds a record waits after a refusal.
+pub(crate) const REFUSAL_WAIT: u64 = 300;
+
+/// A wait of this length. It gets its end from [`start_waits`].
+pub(crate) fn timed_wait(seconds: u64, reason: WaitReason) -> WaitOutcome {
+    WaitOutcome::Failed(Some(Wait::Timed { until: 0, seconds, reason }))
+}
+
+/// Lets the waits of these results start now, as the daemon does when it receives them.
+pub(crate) fn start_waits(endings: &mut [(usize, AttemptOutcome)], wall: u64) {
+    for (_, ending) in endings {
+        if let AttemptOutcome::Refused(wait) | AttemptOutcome::Failed(_, wait) = ending
+            && let WaitOutcome::Failed(Some(Wait::Timed { until, seconds, .. })) = wait
+        {
+            *until = wall + *seconds;
         }
     }
 }

@@ -21,8 +21,9 @@ use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::scheduler::{
     AttemptOutcome, CurrentTime, DaemonEvent, DetectionPath, IncidentNotification, ReadPolicy,
     RegularSchedule, RoundReport, RoundTrigger, ScheduledRecord, Scheduler, SchedulerAction,
-    SchedulerSettings, SchedulerTiming,
+    SchedulerSettings, SchedulerTiming, WaitOutcome,
 };
+use dynflare_core::suspension::waits::Wait;
 use serde::Deserialize;
 use std::time::Duration;
 
@@ -228,6 +229,9 @@ fn ended(endings: &[&str], round: &[usize], agreed: Option<Opinion>) -> DaemonEv
 }
 
 fn ending(text: &str) -> AttemptOutcome {
+    // Only the daemon knows the real length of the wait after a refusal.
+    const FOR_USER: WaitOutcome = WaitOutcome::Failed(Some(Wait::ForUser));
+
     let (word, wait) = match text.split_once('+') {
         Some((word, seconds)) => {
             (word, Some(Duration::from_secs(seconds.parse().expect("seconds"))))
@@ -241,12 +245,16 @@ fn ending(text: &str) -> AttemptOutcome {
         "absent" => AttemptOutcome::Absent,
         "left-over" => AttemptOutcome::LeftOver,
         "not-agreed" => AttemptOutcome::NotAgreed,
-        "refused" => AttemptOutcome::Refused,
+        "refused" => AttemptOutcome::Refused(FOR_USER),
         "unanswered" => AttemptOutcome::Unanswered,
         "guarded" => AttemptOutcome::Guarded(wait),
         _ => {
             let class = FaultClass::ALL.into_iter().find(|class| class.as_str() == word);
-            AttemptOutcome::Failed(class.unwrap_or_else(|| panic!("unknown ending `{text}`")), wait)
+            let class = class.unwrap_or_else(|| panic!("unknown ending `{text}`"));
+            assert_eq!(wait, None, "a scenario with `{text}` needs the daemon");
+
+            let is_temporary = class.policy().is_temporary();
+            AttemptOutcome::Failed(class, if is_temporary { WaitOutcome::OUTAGE } else { FOR_USER })
         }
     }
 }

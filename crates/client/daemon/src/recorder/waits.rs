@@ -3,32 +3,35 @@
 
 use crate::clock::DaemonClock;
 use crate::recorder::Recorder;
+use crate::translate;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::scheduler::{CurrentTime, RoundCause, WaitOutcome};
+use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, RoundCause, WaitOutcome};
 use dynflare_report::event::RecordEvent;
 
 impl Recorder {
-    /// Adds the wait to the event of a failed record, and passes it to the scheduler. This must
-    /// precede the tracker's note of the attempt.
-    pub(crate) fn note_wait(&mut self, index: usize, event: &mut RecordEvent, now: u64) {
-        let key = event.account_rrset_key();
-        let Some(kind) = self.records[index].failure_kind(&event.outcome) else {
-            // Without an address, nothing was learned about the provider.
-            if !event.outcome.is_not_agreed() {
-                self.failures.forget(&key);
-            }
-            return;
-        };
+    /// Notes an attempt, and returns its outcome for the scheduler. The event of a failed record
+    /// gets its wait, unless the round has found that already.
+    pub(crate) fn note_attempt(
+        &mut self,
+        index: usize,
+        event: &mut RecordEvent,
+        now: u64,
+    ) -> AttemptOutcome {
+        let mut wait = translate::wait_outcome(event);
 
-        let outcome = match event.retry.wait {
-            Some(wait) if event.retry.was_held => WaitOutcome::Held(wait),
-            Some(wait) => WaitOutcome::Failed(Some(wait)),
-            None => {
+        match self.records[index].failure_kind(&event.outcome) {
+            Some(kind) if event.retry.wait.is_none() => {
                 event.retry.wait = self.failures.note_failure(event, kind, now);
-                WaitOutcome::Failed(event.retry.wait)
+                wait = WaitOutcome::Failed(event.retry.wait);
             }
-        };
-        self.scheduler.note_wait(index, outcome);
+            // Without an address, nothing was learned about the provider.
+            None if !event.outcome.is_not_agreed() => {
+                self.failures.forget(&event.account_rrset_key());
+            }
+            Some(_) | None => {}
+        }
+
+        self.records[index].note_attempt(event, wait)
     }
 
     /// Ends the remembered wait of a record before a round, if the user asks for a check or the

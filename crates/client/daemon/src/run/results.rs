@@ -60,8 +60,7 @@ impl Daemon {
     ) -> AttemptOutcome {
         self.check_writer(event);
         note_requester(event, &self.settings.records[record]);
-        self.recorder.note_wait(record, event, now);
-        self.recorder.records[record].note_attempt(event)
+        self.recorder.note_attempt(record, event, now)
     }
 
     /// Stores one outcome, and queues its lines for the log. Returns its events for the history.

@@ -3,7 +3,7 @@
 use crate::existing_names::reason_of_hostname;
 use crate::history::TaskRemovals;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::status::{DaemonStatus, FailureImpact, RecordState, RecordStatus, RoundStatus};
+use crate::status::{DaemonStatus, RecordState, RecordStatus, RoundStatus};
 use dynflare_core::incident::IncidentEntry;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::dns_state::DnsState;

@@ -4,7 +4,7 @@ use super::super::{
     AttemptOutcome, DaemonEvent, IncidentNotification, ReadPolicy, RegularSchedule, RoundCause,
     RoundReport, RoundTrigger, Scheduler, SchedulerAction, SchedulerTiming, WaitOutcome,
 };
-use super::{new_scheduler, now, report, settled, timing, wants};
+use super::{FOR_USER, new_scheduler, now, report, settled, timing, wants};
 use crate::fault::FaultClass;
 use crate::incident::Incidents;
 use crate::suspension::waits::{Wait, WaitReason};
@@ -29,7 +29,11 @@ fn of_first(outcome: AttemptOutcome) -> DaemonEvent {
 fn a_record_updated_by_another_process_is_checked_at_once() {
     for class in [FaultClass::Barred, FaultClass::Denied] {
         let mut scheduler = settled();
-        kicked(&mut scheduler, 10, &[AttemptOutcome::Failed(class, None), AttemptOutcome::Right]);
+        kicked(
+            &mut scheduler,
+            10,
+            &[AttemptOutcome::Failed(class, FOR_USER), AttemptOutcome::Right],
+        );
         assert!(scheduler.has_suspended_record());
         let before = scheduler.next_try(0);
 
@@ -58,30 +62,26 @@ fn a_record_updated_by_another_process_is_checked_at_once() {
 }
 
 #[test]
-fn a_record_that_only_another_process_can_update_is_retried_rarely() {
+fn a_record_that_only_another_process_can_update_is_only_retried_once() {
     let mut scheduler = settled();
     kicked(
         &mut scheduler,
         10,
-        &[AttemptOutcome::Failed(FaultClass::Barred, None), AttemptOutcome::Right],
+        &[AttemptOutcome::Failed(FaultClass::Barred, FOR_USER), AttemptOutcome::Right],
     );
-    for (notified, next) in [(20, 20), (30, 30 + 3_600), (40, 30 + 3_600)] {
-        scheduler.sync_incidents(&Incidents::default(), now(notified));
-        assert_eq!(scheduler.next_try(0), Some(now(next).at), "told after {notified} s");
-        if next == notified {
-            assert_eq!(scheduler.handle_event(now(notified), DaemonEvent::Tick).len(), 1);
-            scheduler.handle_event(
-                now(notified + 1),
-                of_first(AttemptOutcome::Failed(FaultClass::Barred, None)),
-            );
-        }
-    }
+
+    scheduler.sync_incidents(&Incidents::default(), now(20));
+    assert_eq!(scheduler.handle_event(now(20), DaemonEvent::Tick).len(), 1);
+    scheduler.handle_event(now(21), of_first(AttemptOutcome::Failed(FaultClass::Barred, FOR_USER)));
+
+    scheduler.sync_incidents(&Incidents::default(), now(30));
+    assert_eq!(scheduler.next_try(0), None);
 }
 
 #[test]
 fn a_record_without_an_address_recovers_when_there_is_one_again() {
     let mut scheduler = settled();
-    let denied = AttemptOutcome::Failed(FaultClass::Denied, None);
+    let denied = AttemptOutcome::Failed(FaultClass::Denied, FOR_USER);
     assert_eq!(kicked(&mut scheduler, 10, &[denied, denied]).len(), 2);
     let recovered = |record| {
         SchedulerAction::Tell(IncidentNotification::Recovered { record, since: 1_000_011 })
@@ -121,16 +121,14 @@ fn a_temporary_safety_refusal_is_reported_after_an_hour() {
 #[test]
 fn single_runs_that_only_wait_cause_an_alarm_after_five_minutes() {
     let wait = Wait::Timed { until: 1_001_800, seconds: 1_800, reason: WaitReason::Requested };
-    let failed = [AttemptOutcome::Failed(FaultClass::Unavailable, None), AttemptOutcome::Right];
     let mut incidents = Incidents::default();
 
     let has_alarm = [0, 60, 120, 299, 300].map(|seconds| {
         let at = now(seconds);
         let mut scheduler = new_scheduler().with_incidents(&incidents, at).for_single_run();
         scheduler.handle_event(at, DaemonEvent::Tick);
-        if seconds > 0 {
-            scheduler.note_wait(0, WaitOutcome::Held(wait));
-        }
+        let wait = if seconds > 0 { WaitOutcome::Held(wait) } else { WaitOutcome::OUTAGE };
+        let failed = [AttemptOutcome::Failed(FaultClass::Unavailable, wait), AttemptOutcome::Right];
         let actions = scheduler.handle_event(at, report(&failed, "203.0.113.7"));
 
         let incident = scheduler.incident(0).expect("the record fails");
@@ -142,7 +140,7 @@ fn single_runs_that_only_wait_cause_an_alarm_after_five_minutes() {
 
 #[test]
 fn a_regular_round_is_the_next_attempt_after_an_outage_but_not_after_a_safety_refusal() {
-    let outage = AttemptOutcome::Failed(FaultClass::Unavailable, None);
+    let outage = AttemptOutcome::Failed(FaultClass::Unavailable, WaitOutcome::OUTAGE);
     let guarded = AttemptOutcome::Guarded(Some(Duration::from_secs(200)));
 
     for (outcome, is_regular) in [(outage, true), (guarded, false)] {

@@ -2,7 +2,7 @@
 
 use super::*;
 
-const DOWN: AttemptOutcome = AttemptOutcome::Failed(FaultClass::Unavailable, None);
+const DOWN: AttemptOutcome = AttemptOutcome::Failed(FaultClass::Unavailable, WaitOutcome::OUTAGE);
 
 /// A scheduler for two records of one account, during the first round.
 fn started(seed: u64) -> Scheduler {
@@ -21,9 +21,7 @@ fn ended(record: usize, outcome: AttemptOutcome) -> DaemonEvent {
 #[test]
 fn records_that_fail_together_are_retried_together() {
     for seed in 0..50 {
-        for outcome in
-            [DOWN, AttemptOutcome::NotAgreed, AttemptOutcome::Failed(FaultClass::Denied, None)]
-        {
+        for outcome in [DOWN, AttemptOutcome::NotAgreed] {
             let mut scheduler = started(seed);
             scheduler.handle_event(now(1), report(&[outcome; 2], "203.0.113.7"));
             for _ in 0..5 {
@@ -58,8 +56,8 @@ fn long_and_short_failure(first: AttemptOutcome, second: AttemptOutcome) -> (Sch
 
 #[test]
 fn a_permanent_problem_after_a_reported_outage_is_reported_once() {
-    let denied = AttemptOutcome::Failed(FaultClass::Denied, None);
-    let limited = AttemptOutcome::Failed(FaultClass::RateLimited, None);
+    let denied = AttemptOutcome::Failed(FaultClass::Denied, FOR_USER);
+    let limited = AttemptOutcome::Failed(FaultClass::RateLimited, WaitOutcome::OUTAGE);
     let mut scheduler = started(1);
     let mut notifications = Vec::new();
     for (number, outcome) in
@@ -107,11 +105,13 @@ fn a_recovery_does_not_cause_attempts_in_quick_succession() {
 
 #[test]
 fn a_recovery_does_not_affect_records_that_fail_for_another_reason() {
+    // The first record waits beyond the end of the test.
+    let wait = waiting_from(10_000);
     for outcome in [
-        AttemptOutcome::Refused,
-        AttemptOutcome::Failed(FaultClass::RateLimited, None),
-        AttemptOutcome::Failed(FaultClass::Denied, None),
-        AttemptOutcome::Failed(FaultClass::Invalid, None),
+        AttemptOutcome::Refused(wait),
+        AttemptOutcome::Failed(FaultClass::RateLimited, WaitOutcome::OUTAGE),
+        AttemptOutcome::Failed(FaultClass::Denied, wait),
+        AttemptOutcome::Failed(FaultClass::Invalid, wait),
     ] {
         let (mut scheduler, _) = long_and_short_failure(outcome, DOWN);
         let before = scheduler.next_try(0);

@@ -4,7 +4,7 @@ use super::super::{
     AttemptOutcome, DaemonEvent, IncidentNotification, ReadPolicy, RoundCause, RoundTrigger,
     SchedulerAction,
 };
-use super::{now, report, settled};
+use super::{FOR_USER, now, report, settled};
 use crate::fault::FaultClass;
 use crate::incident::{Incident, Incidents, SentNotification};
 use alloc::vec;
@@ -27,7 +27,7 @@ fn a_record_that_another_replica_updates_is_no_failure_and_is_read_again_soon() 
 fn a_new_writer_continues_the_incidents_of_the_previous_one() {
     let mut scheduler = settled();
     scheduler.handle_event(now(10), DaemonEvent::Noticed(RoundTrigger::Kick));
-    let denied = AttemptOutcome::Failed(FaultClass::Denied, None);
+    let denied = AttemptOutcome::Failed(FaultClass::Denied, FOR_USER);
     scheduler.handle_event(now(11), report(&[denied, denied], "203.0.113.7"));
 
     // The previous writer has only notified the user of the second record.

@@ -2,14 +2,15 @@
 
 use super::super::{
     AttemptOutcome, DaemonEvent, IncidentNotification, RoundTrigger, Scheduler, SchedulerAction,
+    WaitOutcome,
 };
-use super::{new_scheduler, now, report};
+use super::{FOR_USER, new_scheduler, now, report};
 use crate::fault::FaultClass;
 use crate::incident::{Incident, Incidents, SentNotification};
 use alloc::vec::Vec;
 
-const OUTAGE: AttemptOutcome = AttemptOutcome::Failed(FaultClass::Unavailable, None);
-const DENIED: AttemptOutcome = AttemptOutcome::Failed(FaultClass::Denied, None);
+const OUTAGE: AttemptOutcome = AttemptOutcome::Failed(FaultClass::Unavailable, WaitOutcome::OUTAGE);
+const DENIED: AttemptOutcome = AttemptOutcome::Failed(FaultClass::Denied, FOR_USER);
 
 /// Which process makes each check.
 #[derive(Clone, Copy, Debug)]
@@ -66,7 +67,7 @@ fn name(action: &SchedulerAction) -> Option<&'static str> {
 
 #[test]
 fn a_permanent_fault_after_a_reported_outage_causes_one_more_alarm() {
-    let no_zone = AttemptOutcome::Failed(FaultClass::NoSuchZone, None);
+    let no_zone = AttemptOutcome::Failed(FaultClass::NoSuchZone, FOR_USER);
     for processes in ALL {
         for (outage, rest) in [
             (OUTAGE, [DENIED, DENIED, OUTAGE, DENIED]),
