@@ -30,7 +30,6 @@
 //! * [`suspension`]: requests that stay suspended after a permanent error.
 //! * [`saved_state`]: what is stored between rounds and processes.
 //! * [`account_field`]: which settings of an account are required, and which are secret.
-//! * [`encoding`]: reads text files in the encodings that editors write.
 //! * [`quantity`]: formats counts and durations.
 //!
 //! The crate only needs `alloc`: it has no I/O, no clock, no source of randomness and no required
@@ -64,7 +63,6 @@ pub mod address;
 pub mod breaker;
 pub mod decision;
 pub mod desired;
-pub mod encoding;
 pub mod fault;
 pub mod incident;
 pub mod known_zones;

@@ -147,10 +147,10 @@ async fn each_task_is_in_the_history_once() {
 }
 
 #[dynflare_testkit::test]
-async fn files_keep_their_owner_mode_links_and_encoding() {
+async fn files_keep_their_owner_mode_links_and_comments() {
     let home = ConfiguredUser::new().await;
     let config = home.path("dynflare.toml");
-    let comment = b"# B\xfcro\n";
+    let comment = "# Büro\n".as_bytes();
     fs::write(&config, [comment, &fs::read(&config).expect("a file")[..]].concat())
         .expect("a file");
     fs::hard_link(&config, home.path("link")).expect("a link");
@@ -170,6 +170,37 @@ async fn files_keep_their_owner_mode_links_and_encoding() {
     let linked = fs::read(home.path("link")).expect("a file");
     assert!(linked.starts_with(comment) && String::from_utf8_lossy(&linked).contains("nas"));
     assert_eq!((metadata(), home.read("token").trim()), (before, NEW_TOKEN));
+}
+
+#[dynflare_testkit::test]
+async fn a_file_in_utf16_is_saved_as_utf8_with_a_backup() {
+    let home = ConfiguredUser::new().await;
+    let text = format!("\u{feff}# Büro\n{}", home.read("dynflare.toml"));
+    let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    fs::write(home.path("dynflare.toml"), &utf16).expect("a file");
+
+    assert_says(&home.type_in("add nas.example.org").await.exits(0), "dynflare.toml.backup");
+
+    let saved = home.read("dynflare.toml");
+    assert!(saved.starts_with("# Büro\n") && saved.contains("nas.example.org"), "{saved}");
+    assert_eq!(fs::read(home.path("dynflare.toml.backup")).expect("a backup"), utf16);
+}
+
+#[dynflare_testkit::test]
+async fn an_edit_that_would_damage_a_comment_is_refused_before_dns_changes() {
+    let home = ConfiguredUser::new().await;
+    let bytes = [b"# Home\n# B\xfcro\n", home.read("dynflare.toml").as_bytes()].concat();
+    fs::write(home.path("dynflare.toml"), &bytes).expect("a file");
+    home.type_in("update").await.exits(0);
+    let writes = home.lab.cloudflare.writes().len();
+
+    for command in ["add nas.example.org", &format!("set {HOME} ttl=120")] {
+        let refused = home.type_in(command).await.exits(1);
+        assert_says(&refused, "line 2 contains characters that are not UTF-8");
+    }
+
+    assert_eq!(fs::read(home.path("dynflare.toml")).expect("a file"), bytes);
+    assert_eq!(home.lab.cloudflare.writes().len(), writes);
 }
 
 #[dynflare_testkit::test]

@@ -6,12 +6,11 @@
 //! result before they save it.
 
 mod comments;
-mod encoding;
 mod records;
 #[cfg(feature = "setup")]
 pub(crate) mod separate_secrets;
 
-use encoding::FileEncoding;
+use dynflare_net::text::encoding::decode_text;
 use itertools::Itertools;
 use std::fmt;
 use toml_edit::visit::Visit;
@@ -22,7 +21,6 @@ use toml_edit::{Decor, DocumentMut, Formatted, Item, RawString, Table, TableLike
 #[derive(Clone, Debug, Default)]
 pub struct ConfigEditor {
     document: DocumentMut,
-    encoding: FileEncoding,
     /// Whether lines end with CR LF.
     has_carriage_returns: bool,
     /// A position after all tables.
@@ -34,23 +32,16 @@ impl ConfigEditor {
     pub fn parse(text: &str) -> Option<Self> {
         Some(Self {
             document: text.replace("\r\n", "\n").parse().ok()?,
-            encoding: FileEncoding::default(),
             has_carriage_returns: text.contains("\r\n"),
             end: isize::try_from(text.len()).ok()?,
         })
     }
 
-    /// Reads a file in any encoding that a configuration can have. [`Self::to_bytes`] keeps it.
+    /// Reads a file in any encoding that a configuration can have.
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        let (text, encoding) = FileEncoding::decode(bytes);
+        let text = decode_text(bytes);
         // Outside of comments and texts, TOML allows no non-breaking spaces.
-        let file = Self::parse(&text).or_else(|| Self::parse(&text.replace('\u{a0}', " ")))?;
-        Some(Self { encoding, ..file })
-    }
-
-    /// The content of the file.
-    pub fn to_bytes(&self) -> Vec<u8> {
-        self.encoding.encode(&self.to_string())
+        Self::parse(&text).or_else(|| Self::parse(&text.replace('\u{a0}', " ")))
     }
 
     /// The value or table at a path.

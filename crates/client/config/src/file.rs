@@ -11,13 +11,13 @@ use crate::values::diagnostic::Diagnostic;
 use crate::values::environment::Environment;
 use crate::values::origin::{ConfigInput, ConfigLocation};
 use crate::values::relative_path::expand_home;
-use dynflare_core::encoding::decode_text;
 use dynflare_messages::container;
 use dynflare_messages::shell::ADMINISTRATOR;
 #[cfg(unix)]
 use dynflare_messages::shell::quote_path;
 use dynflare_net::error::os_error_text;
 use dynflare_net::files::atomic_file::read_at_most;
+use dynflare_net::text::encoding::decode_text;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 

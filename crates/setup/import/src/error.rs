@@ -2,7 +2,7 @@
 
 use crate::finding::single_line;
 use crate::place::ImportPlace;
-use dynflare_core::encoding::UNREADABLE;
+use dynflare_net::text::encoding::UNREADABLE;
 
 /// Why a file cannot be imported.
 #[derive(Debug, Default, derive_more::Display)]

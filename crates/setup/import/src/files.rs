@@ -2,7 +2,7 @@
 
 use crate::error::ImportError;
 use crate::place::ImportPlace;
-use dynflare_core::encoding::decode_text;
+use dynflare_net::text::encoding::decode_text;
 use itertools::Itertools as _;
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};

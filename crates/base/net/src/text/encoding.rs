@@ -1,4 +1,4 @@
-//! Encodes and decodes text for URLs, forms and JSON, and bytes as hexadecimal digits.
+//! Encodes and decodes text for files, URLs, forms and JSON, and bytes as hexadecimal digits.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{GeneralPurpose, PAD, URL_SAFE_NO_PAD};
@@ -12,6 +12,18 @@ const BASE64: GeneralPurpose =
 /// All characters except the unreserved ones (RFC 3986 §2.3).
 pub const RESERVED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+
+/// Stands for a character that [`decode_text`] could not read.
+pub const UNREADABLE: char = char::REPLACEMENT_CHARACTER;
+
+/// Decodes a text file in UTF-8, or in UTF-16 with a byte-order mark. The mark is removed.
+///
+/// Nothing identifies a code page such as Windows-1252, so its characters become [`UNREADABLE`].
+/// That does not matter in a comment, and only the caller knows what a comment is.
+pub fn decode_text(bytes: &[u8]) -> String {
+    let (text, ..) = encoding_rs::UTF_8.decode(bytes);
+    text.into_owned()
+}
 
 /// Percent-encodes a segment of a path, or a key or value of a query.
 pub fn percent(text: &str) -> String {
@@ -68,6 +80,27 @@ pub fn from_base64(text: &str) -> Option<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn decodes_utf8_and_utf16_without_their_byte_order_marks() {
+        let text = "# Büro 🏠\r\n";
+        let utf16 =
+            |unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect::<Vec<u8>>();
+        for (mark, bytes) in [
+            (&b""[..], text.as_bytes().to_vec()),
+            (b"\xef\xbb\xbf", text.as_bytes().to_vec()),
+            (b"\xff\xfe", utf16(u16::to_le_bytes)),
+            (b"\xfe\xff", utf16(u16::to_be_bytes)),
+        ] {
+            assert_eq!(decode_text(&[mark, &bytes].concat()), text, "{mark:x?}");
+        }
+    }
+
+    #[test]
+    fn marks_only_the_characters_that_cannot_be_read() {
+        assert_eq!(decode_text(b"a = 1 # B\xfcro\nb"), "a = 1 # B\u{fffd}ro\nb");
+        assert_eq!(decode_text(b"\xff\xfea\0\0\xd8b\0c"), "a\u{fffd}b\u{fffd}");
+    }
 
     #[test]
     fn reserved_characters_are_encoded_and_form_values_are_decoded() {

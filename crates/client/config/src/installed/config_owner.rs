@@ -10,8 +10,8 @@ use crate::installed::default_paths::{
 use crate::installed::installation::{Installation, is_root};
 use crate::installed::service_control::{ServiceControl, has_managed_dir, leads_through};
 use crate::installed::service_user::ServiceUser;
-use dynflare_core::encoding::decode_text;
 use dynflare_net::files::atomic_file::read_at_most;
+use dynflare_net::text::encoding::decode_text;
 use std::fs::{self, File, Metadata};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;

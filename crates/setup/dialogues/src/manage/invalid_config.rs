@@ -62,7 +62,8 @@ impl InvalidConfig {
         edit.draft.file = self.password_line;
         page::change_password(&mut edit, arguments, terminal).await?;
 
-        let text = [self.before, edit.draft.file.to_bytes(), self.after].concat();
+        edit.draft.check_encoding()?;
+        let text = [self.before, edit.draft.file.to_string().into_bytes(), self.after].concat();
         let mut files = edit.draft.files();
         files.retain(|file| file.path != self.path);
         files.push(FileToWrite::usual(self.path.clone(), text).without_backup());

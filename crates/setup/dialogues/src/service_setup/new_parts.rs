@@ -74,6 +74,9 @@ pub fn change_config(
             draft
         })?;
         let draft = draft.map_err(report)?;
+        if draft.has_changes() {
+            draft.check_encoding().map_err(report)?;
+        }
 
         if service_environment.is_for_service() {
             change.steps.extend(save(&draft, invocation.steps, output)?);

@@ -11,6 +11,7 @@ use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::chmod_command;
 use dynflare_messages::shell::{ADMINISTRATOR, quote_path};
 use dynflare_net::error::os_error_text;
+use dynflare_net::text::encoding::UNREADABLE;
 use std::io::ErrorKind;
 use std::path::Path;
 
@@ -29,10 +30,14 @@ impl ConfigDraft {
     pub fn files(&self) -> Vec<FileToWrite> {
         let mut files = self.secret_files();
         if self.has_changed_text() {
-            let needs_backup = self.backups == BackupPolicy::SecretsAndConfig;
+            let needs_backup = match self.backups {
+                BackupPolicy::Secrets => self.has_other_encoding(),
+                BackupPolicy::SecretsAndConfig => true,
+                BackupPolicy::Nothing => false,
+            };
             files.push(FileToWrite {
                 needs_backup,
-                ..FileToWrite::usual(self.path.clone(), self.file.to_bytes())
+                ..FileToWrite::usual(self.path.clone(), self.file.to_string().into_bytes())
             });
         }
 
@@ -109,7 +114,27 @@ impl ConfigDraft {
             ));
         }
 
-        self.check_path(&self.path)
+        self.check_path(&self.path)?;
+        self.check_encoding()
+    }
+
+    /// Fails if saving the file as UTF-8 would damage a character, for example in a comment that
+    /// was written in Windows-1252.
+    pub fn check_encoding(&self) -> Result<(), EditError> {
+        if !self.has_other_encoding() || !self.file.to_string().contains(UNREADABLE) {
+            return Ok(());
+        }
+
+        let previous = self.previous_text();
+        let line = previous.lines().take_while(|line| !line.contains(UNREADABLE)).count() + 1;
+        let cause = format!("line {line} contains characters that are not UTF-8");
+        let hint = "open the file in an editor, and save it as UTF-8";
+        Err(EditError::failed(&self.cannot_change(), &cause, Some(hint)))
+    }
+
+    /// Whether the existing file is not in UTF-8.
+    fn has_other_encoding(&self) -> bool {
+        self.previous.as_deref().is_some_and(|bytes| str::from_utf8(bytes).is_err())
     }
 
     fn check_path(&self, path: &Path) -> Result<(), EditError> {

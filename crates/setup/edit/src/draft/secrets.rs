@@ -13,7 +13,7 @@ use toml_edit::Item;
 /// Which of the replaced files are kept as `NAME.backup`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BackupPolicy {
-    /// The files with secrets.
+    /// The files with secrets, and a configuration that is converted to UTF-8.
     #[default]
     Secrets,
     /// The configuration, too, because it loses a secret.

@@ -11,7 +11,7 @@ use crate::substitution::KnownVariables;
 use crate::text::text_before;
 use crate::tool::Tool;
 use crate::tree::{Node, NodeValue, Syntax};
-use dynflare_core::encoding::UNREADABLE;
+use dynflare_net::text::encoding::UNREADABLE;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 

@@ -4,7 +4,6 @@
 use crate::debug_log::filter::{DebugFilter, Disclosure, cut_body, page};
 use crate::text::html;
 use itertools::Itertools;
-use std::borrow::Cow;
 
 const FORM_TYPE: &str = "application/x-www-form-urlencoded";
 
@@ -22,7 +21,7 @@ pub(crate) enum BodyKind {
 impl DebugFilter {
     /// Filters a body. The result is one line.
     pub(crate) fn body(&self, body: &[u8], media_type: &str, kind: BodyKind) -> String {
-        let Some(text) = decode_text(body) else {
+        let Some(text) = as_text(body) else {
             return format!("(binary data, {} bytes)", body.len());
         };
         let content = text.trim_start_matches('\u{feff}').trim();
@@ -78,18 +77,13 @@ pub(super) fn is_json(text: &str) -> bool {
     }
 }
 
-/// The body as UTF-8, or else as ISO-8859-1. `None` if it is no text.
-fn decode_text(body: &[u8]) -> Option<Cow<'_, str>> {
+/// `None` if the body is not a text in UTF-8.
+fn as_text(body: &[u8]) -> Option<&str> {
+    // UTF-16 can be valid UTF-8, with zero bytes that would keep a secret from being recognized.
     let is_control = |byte: &&u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
-    let controls = body.iter().filter(is_control).count();
-    // One in nine random bytes is a control character, and half of those of UTF-16.
-    if controls > 2 + body.len() / 20 {
+    if body.iter().filter(is_control).count() > 2 + body.len() / 20 {
         return None;
     }
 
-    Some(match std::str::from_utf8(body) {
-        Ok(text) => text.into(),
-        Err(_) if controls > 0 => return None,
-        Err(_) => body.iter().copied().map(char::from).collect(),
-    })
+    std::str::from_utf8(body).ok()
 }

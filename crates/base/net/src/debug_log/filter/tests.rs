@@ -200,7 +200,7 @@ fn bodies_that_cannot_be_parsed_get_a_placeholder() {
         check_body(Reply, &body, &expected);
     }
     assert_eq!(filter().body(b"\x1f\x8b\x08word", "", Reply), "(binary data, 7 bytes)");
-    assert_eq!(filter().body(b"ung\xfcltig", "", Reply), "ungültig");
+    assert_eq!(filter().body(b"ung\xfcltig", "", Reply), "(binary data, 8 bytes)");
 }
 
 #[test]

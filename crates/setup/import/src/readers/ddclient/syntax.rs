@@ -3,7 +3,7 @@
 use crate::error::{ImportError, check_readable};
 use crate::place::ImportPlace;
 use crate::tree::NamedScalar;
-use dynflare_core::encoding::UNREADABLE;
+use dynflare_net::text::encoding::UNREADABLE;
 
 /// The end of the name of settings whose value can contain commas.
 const PASSWORD: &str = "password";
