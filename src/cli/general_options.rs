@@ -117,7 +117,7 @@ pub const COMMAND_OPTIONS: &[CommandOptions] = &[
     row(&["service uninstall --purge"], &[JSON, &["dry_run", "config"]], &[]),
     row(&["service uninstall", "service upgrade"], &[JSON, &["dry_run"]], &[JSON, &["dry_run"]]),
     row(&["service status"], &[DETAIL, JSON], &[JSON]),
-    row(&["service logs", "service refresh", "service repair"], &[], &[]),
+    row(&["service logs", "service repair"], &[], &[]),
     CommandOptions {
         refused: &[RECORDS, VOTE, FILTERS, NETWORK, CREDENTIALS, &["state_dir"]],
         ..row(&["generate"], &[JSON, &["config"]], &[JSON, &["config"]])

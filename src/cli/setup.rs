@@ -48,7 +48,6 @@ pub(super) fn run(
     // A task has no shorter output, but `-v` completes its hints.
     let of_task = if invocation.detail == DetailLevel::Verbose { &detailed } else { &plain };
     let edit = |command| {
-        service::upgrade_before_task(invocation, environment);
         block_on(
             format,
             manage::run(command, &TerminalSession::new(invocation, environment, of_task)),

@@ -47,17 +47,6 @@ fn released(world: &ServiceNetwork, version: &str, settings: &str) -> Option<Sys
 }
 
 #[track_caller]
-fn wait_for_upgrade(machine: &SystemdMachine) {
-    machine.wait_for_property("dynflare-secrets.path", "LoadState", "not-found");
-}
-
-fn wait_for_failed_upgrade(machine: &SystemdMachine) {
-    machine.wait_until("the upgrade has failed", |machine| {
-        succeed(machine, "systemctl --failed").contains("dynflare-upgrade")
-    });
-}
-
-#[track_caller]
 fn assert_upgraded(world: &ServiceNetwork, machine: &SystemdMachine) {
     for (name, value) in
         [("DynamicUser", "no"), ("User", "dynflare"), ("Nice", "5"), ("SubState", "running")]
@@ -82,8 +71,6 @@ async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service
     machine.write("etc/systemd/system/dynflare.service.d/refusal.conf", refusal);
     let (has_succeeded, shown) = shell(&machine, "dynflare service install");
     assert!(!has_succeeded && shown.contains("was restored, and is running again"), "{shown}");
-    // The units of the earlier version try it once more, because the secrets have a new group.
-    wait_for_failed_upgrade(&machine);
     assert_eq!(machine.property(UNIT, "DynamicUser"), "yes");
     assert!(
         shell(&machine, "dynflare doctor")
@@ -121,59 +108,25 @@ async fn service_install_keeps_the_page_and_a_failure_keeps_the_previous_service
 }
 
 #[dynflare_testkit::test(multi_thread)]
-async fn the_first_change_after_the_program_was_replaced_upgrades_the_service() {
-    for (version, change) in [
-        ("0.1.0-early", "touch /etc/dynflare/new"),
-        ("0.1.0-late", "touch /etc/dynflare/new"),
-        ("0.1.0-late", "dynflare set home.example.org ttl=120"),
-    ] {
+async fn the_units_of_0_1_0_keep_running_and_name_the_command_that_replaces_them() {
+    for version in ["0.1.0-early", "0.1.0-late"] {
         let Some(world) = ServiceNetwork::new() else { return };
         let Some(machine) = released(&world, version, "") else { return };
-        succeed(&machine, change);
-        wait_for_upgrade(&machine);
-        assert_upgraded(&world, &machine);
-    }
-}
 
-#[dynflare_testkit::test(multi_thread)]
-async fn an_upgrade_does_not_stop_the_service_and_is_repeated_once_the_configuration_is_corrected()
-{
-    let Some(world) = ServiceNetwork::new() else { return };
-    let Some(machine) = released(&world, "0.1.0-late", "") else { return };
-    succeed(&machine, "cp -a /etc/dynflare /root/good");
-    for mistake in [
-        "echo 'mistake =' >> dynflare.toml",
-        "cp /root/good/dynflare.toml .; sed -i 's#credential:#cmd:cat /root/good/#' dynflare.toml",
-        "mv cloudflare-token /root; cp /root/good/dynflare.toml .",
-    ] {
-        let failed = |machine: &SystemdMachine| {
-            succeed(machine, "systemctl --failed").matches("dynflare-upgrade").count()
-        };
-        let before = failed(&machine);
-        succeed(&machine, &format!("sleep 1; cd /etc/dynflare; {mistake}"));
-        machine.wait_until(mistake, |machine| failed(machine) > before);
+        let (has_succeeded, shown) = shell(&machine, "dynflare set home.example.org ttl=120");
+        assert!(has_succeeded, "{shown}");
+        assert!(shown.contains("units of an earlier version"), "{shown}");
+        assert!(shown.contains("dynflare service install"), "{shown}");
+        machine.wait_until("the log of the old unit names the command", |machine| {
+            succeed(machine, "journalctl --unit dynflare-secrets")
+                .contains("dynflare service install")
+        });
+        assert_eq!(machine.property(UNIT, "DynamicUser"), "yes");
         world.follow_new_address(&machine, &HOME);
+
+        succeed(&machine, "dynflare service install");
+        assert_upgraded(&world, &machine);
+        let failed = succeed(&machine, "systemctl --failed");
+        assert!(!failed.contains("dynflare"), "{failed}");
     }
-
-    succeed(&machine, "sleep 1; mv /root/cloudflare-token /etc/dynflare");
-    wait_for_upgrade(&machine);
-    assert_upgraded(&world, &machine);
-    machine.wait_until("no unit is listed as failed", |machine| {
-        !succeed(machine, "systemctl --failed").contains("dynflare")
-    });
-}
-
-#[dynflare_testkit::test(multi_thread)]
-async fn a_waiting_change_of_the_earlier_page_is_refused_before_the_restart() {
-    let Some(world) = ServiceNetwork::new() else { return };
-    let Some(machine) = released(&world, "0.1.0-late", "") else { return };
-    let process = machine.property(UNIT, "MainPID");
-
-    succeed(
-        &machine,
-        "cd /var/lib/dynflare; echo [] > new; mv new edit.json; until [ -e edit-rejected.json ]; \
-         do sleep 0.1; done",
-    );
-    assert_eq!(machine.property(UNIT, "MainPID"), process);
-    wait_for_upgrade(&machine);
 }

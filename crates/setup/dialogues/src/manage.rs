@@ -18,6 +18,7 @@ pub(crate) use arguments::ignored_type;
 pub use arguments::{AddArgs, EditCommand, LoginArgs, RemoveArgs, SetArgs};
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
+use dynflare_command::obsolete_units;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::other_instances;
 use dynflare_config::record::RecordDefinition;
@@ -64,6 +65,10 @@ struct EarlierAnswers {
 
 /// Runs the command. After a signal, it completes the change or undoes it.
 pub async fn run(command: EditCommand<'_>, terminal: &TerminalSession<'_>) -> Exit {
+    if let Some(warning) = obsolete_units::warning() {
+        terminal.output.problem(&warning);
+    }
+
     let interrupt = watch_signals();
     let result = Box::pin(change_until_accepted(command, terminal, &interrupt)).await;
 

@@ -62,9 +62,6 @@ pub enum ServiceCommand {
         #[arg(long)]
         purge: bool,
     },
-    /// Upgrade the service of an earlier version in the background; its units run this
-    #[command(hide = true)]
-    Refresh,
     /// Upgrade the service, and only restart it if it is running; packages run this
     #[command(hide = true)]
     Upgrade,
@@ -144,12 +141,9 @@ pub use from_setup::{
 pub use systemd::has_additions;
 #[cfg(unix)]
 pub use tasks::{apply_saved_config, check_page_is_possible, let_page_save, share_files};
-#[cfg(unix)]
-pub use upgrade::upgrade_before_task;
 #[cfg(windows)]
 pub use windows::tasks::{
     apply_saved_config, check_page_is_possible, has_additions, let_page_save, prepare_config_dir,
-    upgrade_before_task,
 };
 
 /// Runs the command, if this system has a supported init system.

@@ -71,10 +71,8 @@ pub(super) fn check_version(machine: &MachineReport) -> Vec<Finding> {
     }
 
     #[cfg(unix)]
-    if dynflare_command::obsolete_units::obsolete_units().next().is_some() {
-        let message = "the service still has the systemd units of an earlier version";
-        findings
-            .push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
+    if let Some(problem) = dynflare_command::obsolete_units::warning() {
+        findings.push(Finding { subject: Service, problem, is_prominent: false });
     }
     findings
 }

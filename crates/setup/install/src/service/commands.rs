@@ -45,7 +45,6 @@ pub(super) fn run(
                 Err(exit) => exit,
             }
         }
-        ServiceCommand::Refresh => upgrade::start_in_own_unit(),
         ServiceCommand::Repair => {
             let _lock = files::lock_for_repair();
             service_secrets::repair();

@@ -409,7 +409,7 @@ impl InstallPlan {
 
         if obsolete_units().next().is_some() {
             succeeds(&["systemctl", "disable", "--now", "dynflare-secrets.path"]);
-            succeeds(&["systemctl", "reset-failed", "dynflare-upgrade*"]);
+            succeeds(&["systemctl", "reset-failed", "dynflare-secrets*", "dynflare-upgrade*"]);
             for path in obsolete_units() {
                 if fs::remove_file(path).is_ok() {
                     done.push(InstallStep::Deleted(path));

@@ -70,7 +70,7 @@ pub(super) fn run(
             state.print(state_dir, output)
         }
         ServiceCommand::Logs { follow } => log::show(*follow, output),
-        ServiceCommand::Refresh | ServiceCommand::Upgrade | ServiceCommand::Repair => fail(
+        ServiceCommand::Upgrade | ServiceCommand::Repair => fail(
             Problem::error("this command is only for the units and packages of Linux")
                 .with_hint("run `sudo dynflare service install`"),
         ),

@@ -3,10 +3,9 @@
 use crate::service::windows::created_files::adopt;
 use crate::service::windows::folders;
 use crate::service::windows::has_scheduled_task;
-use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::WrittenFiles;
-use dynflare_config::{ConfigEditor, Environment, Settings, is_root};
+use dynflare_config::{ConfigEditor, Settings, is_root};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_net::error::os_error_text;
@@ -96,9 +95,6 @@ pub fn check_page_is_possible(_: &ConfigDraft) -> Result<(), EditError> {
 pub fn let_page_save(_: &ConfigDraft) -> Result<(), EditError> {
     Ok(())
 }
-
-/// Does nothing: no earlier version had a service on Windows.
-pub fn upgrade_before_task(_: &Invocation, _: &Environment) {}
 
 /// Always false: only a systemd unit can be extended.
 pub fn has_additions() -> bool {
