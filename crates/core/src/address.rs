@@ -1,5 +1,6 @@
 //! Addresses: families, prefixes, host identifiers, and which addresses can be published.
 
+use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
@@ -11,6 +12,11 @@ mod special;
 pub use local::{has_only_local_addresses, is_local_address};
 pub(crate) use special::is_proxy_address;
 pub use special::{SpecialPurposeBlock, check_publishable, proxy_blocks};
+
+/// The addresses among the values of a record.
+pub fn parse_addresses(values: &[String]) -> BTreeSet<IpAddr> {
+    values.iter().filter_map(|value| value.parse().ok()).collect()
+}
 
 /// One of the two address families. Each is detected, decided and reported separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -41,10 +41,8 @@ mod takeover;
 mod tests;
 
 pub use options::decide_with_changed_options;
-pub use rules::decide_app_record;
-pub use rules::{RecordDecision, RecordFacts, WildcardFacts, decide_record};
-pub use takeover::{ExistingAddress, refuse_shared_name};
-pub use takeover::{covering_keys, find_foreign_wildcard, may_change_for_app};
+pub use rules::{RecordDecision, RecordFacts, RecordRole, decide_record};
+pub use takeover::{ExistingAddress, may_change_for_app, refuse_shared_name};
 
 /// How long name servers may need to publish an update, in seconds, in addition to the TTL.
 pub const PUBLICATION_TIME: u64 = 5 * 60;

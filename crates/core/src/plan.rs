@@ -28,6 +28,7 @@ mod rrset;
 mod steps;
 pub use effect::PlanEffect;
 pub use known::KnownValues;
+pub(crate) use ownership::is_managed_value;
 pub use planned_change::PlannedChange;
 pub use push::{PushReason, PushStep, RefreshState, RepeatCause, plan_forced_push, plan_push};
 pub use records::{RecordsPlan, plan_record_changes};

@@ -1,14 +1,18 @@
 //! Records and RRsets (RFC 9499 §5), as returned by providers and as configured by users.
+//!
+//! [`zone`] decides what the records of a zone answer for a hostname.
 
 use crate::address::Family;
 use crate::name::DomainName;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
+use core::net::IpAddr;
 use core::str::FromStr;
 
 mod content;
 pub mod notation;
+pub mod zone;
 pub use content::{are_contents_exclusive, comparison_form, presentation_form};
 pub use content::{contains_content, without};
 
@@ -151,6 +155,28 @@ pub struct Record {
     pub content: String,
     /// Its other attributes.
     pub attributes: RecordAttributes,
+}
+
+impl Record {
+    /// A record without an identifier and attributes.
+    pub fn plain(key: &RrSetKey, content: &str) -> Self {
+        Self {
+            id: String::new(),
+            key: key.clone(),
+            content: content.into(),
+            attributes: RecordAttributes::default(),
+        }
+    }
+
+    /// Its content, if that is an IP address.
+    pub fn address(&self) -> Option<IpAddr> {
+        self.content.parse().ok()
+    }
+
+    /// Whether it has the proxy turned on. [`zone::has_proxy`] judges a whole hostname.
+    pub fn is_proxied(&self) -> bool {
+        self.attributes.proxied == Some(true)
+    }
 }
 
 /// The attributes of a record other than its content. `None` means not specified, so the current

@@ -29,6 +29,40 @@ async fn a_wildcard_protects_its_sites_in_the_run_that_writes_it() {
 }
 
 #[dynflare_testkit::test]
+async fn a_wildcard_behind_two_aliases_passes_on_its_proxy_without_further_requests() {
+    let mut request_counts = Vec::new();
+    for target in ["home", "www"] {
+        let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+        lab.zone.set(&format!("home A {FIRST}{PROXIED}"));
+        lab.zone.set("www CNAME home.example.org");
+        lab.zone.set(&format!("* CNAME {target}.example.org"));
+        lab.settings.push_str("discovery.take_over = true");
+        lab.set_sites(["app"]);
+
+        lab.run("update", 0).await;
+        request_counts.push(lab.zone.request_counts());
+
+        // Only a record of its own can still hide the address without the wildcard.
+        lab.zone.delete("*");
+        assert_eq!(lab.zone.visit("app"), format!("{FIRST}{PROXIED}"), "alias of {target}");
+    }
+    assert_eq!(request_counts[0], request_counts[1]);
+}
+
+#[dynflare_testkit::test]
+async fn the_proxy_behind_two_aliases_counts_in_the_run_that_turns_it_on() {
+    let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    lab.zone.set("www CNAME home.example.org");
+    lab.zone.set("* CNAME www.example.org");
+    lab.settings = "records = ['home.example.org?proxied=true']\ndiscovery.take_over = true".into();
+    lab.set_sites(["app"]);
+
+    lab.run("update", 0).await;
+    lab.zone.delete("*");
+    assert_eq!(lab.zone.visit("app"), format!("{FIRST}{PROXIED}"));
+}
+
+#[dynflare_testkit::test]
 async fn an_alias_of_route_53_is_left_alone_for_both_families() {
     let mut lab = Homelab::new(HostedZone::at("route53").await).await;
     lab.domains.push_str("?source=wan");

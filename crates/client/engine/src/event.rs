@@ -7,8 +7,7 @@ mod provider;
 pub use dns::DnsKnowledge;
 pub use entry::EntryFacts;
 pub use provider::{
-    AppFinding, ProviderFacts, ReadableFacts, RepeatObstacle, RevealedAddress, SideEffect,
-    WriteOnlyFacts,
+    AppFinding, ProviderFacts, ReadableFacts, RepeatObstacle, SideEffect, WriteOnlyFacts,
 };
 
 use crate::detection::DetectionReport;
@@ -18,6 +17,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 pub use dynflare_core::plan::Steps;
 use dynflare_core::plan::{PlanEffect, PlanNote, PlanRefusal, RecordChange};
+use dynflare_core::record::zone::PlannedAddresses;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety;
@@ -144,6 +144,21 @@ impl RecordEvent {
     /// The values that the record should have. Empty if they are not known.
     pub fn desired_values(&self) -> &[String] {
         self.desired.as_ref().map_or(&[], |desired| &desired.values)
+    }
+
+    /// The planned or completed update of the record. Those of other types have no addresses.
+    pub fn planned_addresses(&self) -> PlannedAddresses {
+        let proxy = self.desired.as_ref().and_then(|desired| desired.attributes.proxied);
+        let unchanged = |values| PlannedAddresses::unchanged(&self.key.name, values, proxy);
+
+        match &self.outcome {
+            _ if !self.is_address() => unchanged(&[]),
+            RecordOutcome::Changed(steps, effect) | RecordOutcome::Pending(steps, effect) => {
+                steps.planned_addresses(effect, self.desired_values(), proxy)
+            }
+            RecordOutcome::Unchanged(_) => unchanged(self.desired_values()),
+            _ => unchanged(&[]),
+        }
     }
 
     /// Whether the provider's proxy answers for the record now. `None` if this is unknown.

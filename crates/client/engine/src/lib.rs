@@ -13,7 +13,6 @@ pub mod config_lock;
 pub mod confirm;
 pub mod detection;
 pub mod event;
-pub mod exposure;
 pub mod round;
 pub mod state;
 pub mod state_file;

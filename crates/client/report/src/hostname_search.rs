@@ -12,9 +12,10 @@ use dynflare_config::{ClaimedNames, Origin, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::desired::Ownership;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::has_proxy;
 use dynflare_core::record::{Record, RecordType};
 use dynflare_core::saved_state::RecordListKind;
-use dynflare_engine::zone_listing::{ZoneListing, has_proxy};
+use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_messages::container;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
@@ -102,7 +103,8 @@ pub fn find<'a>(
 
 /// The families of the records that [`find`] examines. It needs this machine's address for each.
 pub fn needed_families(listings: &[ZoneListing], claimed: &ClaimedNames<'_>) -> BTreeSet<Family> {
-    let records = unclaimed_names(listings, claimed).flat_map(|(zone, name)| &zone.names[name]);
+    let records = unclaimed_names(listings, claimed)
+        .flat_map(|(listing, name)| &listing.zone.hostnames()[name]);
     records.filter_map(|record| record.key.rtype.family()).collect()
 }
 
@@ -110,7 +112,8 @@ fn unclaimed_names<'a>(
     listings: &'a [ZoneListing],
     claimed: &'a ClaimedNames<'a>,
 ) -> impl Iterator<Item = (&'a ZoneListing, &'a DomainName)> {
-    let names_of = |listing: &'a ZoneListing| listing.names.keys().map(move |name| (listing, name));
+    let names_of =
+        |listing: &'a ZoneListing| listing.zone.hostnames().keys().map(move |name| (listing, name));
     let names = listings.iter().flat_map(names_of);
 
     // Two accounts can have the same zone, so a name is only examined once.
@@ -124,7 +127,7 @@ fn examine(
     addresses: SearchedAddresses<'_>,
     settings: &Settings,
 ) -> Option<UnlistedHostname> {
-    let records = &listing.names[name];
+    let records = &listing.zone.hostnames()[name];
     let owner = &settings.owner.value;
     let has_other_owner = |record: &Record| owner.is_other_owner_named(comment_of(record));
     let has_mark = |record: &Record| {
@@ -146,7 +149,7 @@ fn examine(
     let is_marked = records.iter().any(|record| is_outdated(record) && has_mark(record));
     Some(UnlistedHostname {
         account: listing.account.clone(),
-        zone: listing.zone.clone(),
+        zone: listing.zone.name().clone(),
         zone_id: listing.zone_id.clone(),
         name: name.clone(),
         is_proxied: has_proxy(records),

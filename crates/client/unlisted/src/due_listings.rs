@@ -97,8 +97,9 @@ impl DueZones {
             listings.extend(further);
         }
 
-        listings
-            .sort_by(|one, other| (&one.zone, &one.account).cmp(&(&other.zone, &other.account)));
+        listings.sort_by(|one, other| {
+            (one.zone.name(), &one.account).cmp(&(other.zone.name(), &other.account))
+        });
         DueListings { listings, searches, started: self.started }
     }
 
@@ -134,7 +135,7 @@ impl DueZones {
         };
 
         let mut listing = zone.list().await.ok()?;
-        listing.names.retain(|_, records| records.iter().any(has_previous_address));
+        listing.zone.retain(|records| records.iter().any(has_previous_address));
         Some(listing)
     }
 }
@@ -155,7 +156,7 @@ impl DueListings {
 
         let mut news = Vec::new();
         for listing in self.listings {
-            let zone = ZoneQuery::new(&listing.account, &listing.zone);
+            let zone = ZoneQuery::new(&listing.account, listing.zone.name());
             let found = findings(hostnames.remove(&zone).unwrap_or_default(), listing, settings);
 
             // A further zone was not known when the listings began.

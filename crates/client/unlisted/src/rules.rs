@@ -229,7 +229,7 @@ pub(crate) fn plan_zone(
     config: &ConfigFacts<'_>,
     now: u64,
 ) -> ZonePlan {
-    let zone = ZoneQuery::new(&listing.account, &listing.zone);
+    let zone = ZoneQuery::new(&listing.account, listing.zone.name());
     let mut plan = ZonePlan::default();
 
     for &to in targets {
@@ -241,7 +241,7 @@ pub(crate) fn plan_zone(
 
         for from in stays::sources(unlisted, to, now) {
             plan.sources.push(from);
-            for records in listing.names.values() {
+            for records in listing.zone.hostnames().values() {
                 if let Some(record) = config.rule.following_record(records, &zone, from, unlisted) {
                     let key = record.key.clone();
                     let owner = owner_for(record, config.rule.owner);
@@ -299,7 +299,7 @@ fn unlisted_with<'l>(
             && record.content.parse() == Ok(address)
             && !config.listed.contains(&(listing.account.as_str(), &record.key))
     };
-    listing.names.values().flatten().filter(had_address).map(|record| &record.key.name)
+    listing.zone.hostnames().values().flatten().filter(had_address).map(|record| &record.key.name)
 }
 
 /// A round with a named owner would write its mark into the comment, or refuse the plain mark.

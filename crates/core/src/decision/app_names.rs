@@ -5,7 +5,8 @@
 //! would redirect its visitors, or reveal an address that a proxy has hidden so far.
 //!
 //! The first matching row applies. A wildcard only counts for a hostname without addresses, and a
-//! wildcard alias of a name that Dynflare updates counts as the records of that name.
+//! wildcard alias of a name that Dynflare updates counts as the addresses of that name.
+//! [`record::zone`](crate::record::zone) finds the wildcard, and the proxy behind its aliases.
 //!
 //! | | what exists | result |
 //! |---|---|---|
@@ -45,12 +46,13 @@ use crate::address::Family;
 use crate::desired::Ownership;
 use crate::desired::app_rules::ExistingNamePolicy;
 use crate::name::DomainName;
-use crate::record::{Record, RecordType, contains_content};
+use crate::record::zone::{find_alias, has_proxy};
+use crate::record::{Record, contains_content};
 use crate::saved_state::left_name::{LeftName, LeftReason};
 use alloc::borrow::ToOwned;
 use alloc::vec::Vec;
+use facts::find_local_address;
 pub use facts::{AppAddress, AppNameFacts, CoveringWildcard};
-use facts::{find_local_address, has_proxy};
 pub use outcome::{AppDecision, AppTreatment, NameConflict, WildcardProxy};
 
 /// Porkbun gives each new domain aliases of its parking page, which no user wants to keep.
@@ -204,8 +206,7 @@ fn create(
     wildcard: &CoveringWildcard,
     effect: fn(DomainName) -> WildcardProxy,
 ) -> AppDecision {
-    let is_proxied = has_proxy(&wildcard.records) || has_proxy(&wildcard.target);
-    if is_proxied && !facts.has_proxy_option && facts.is_public() == Some(true) {
+    if wildcard.is_proxied && !facts.has_proxy_option && facts.is_public() == Some(true) {
         AppDecision::Create(effect(wildcard.name().clone()))
     } else {
         AppDecision::Create(WildcardProxy::None)
@@ -218,7 +219,7 @@ fn leave(facts: &AppNameFacts, reason: LeftReason, record: &Record) -> AppDecisi
         reason,
         target: record.content.trim_end_matches('.').to_owned(),
         wildcard: wildcard.map(|wildcard| wildcard.name().clone()),
-        is_proxied: record.attributes.proxied == Some(true),
+        is_proxied: record.is_proxied(),
         is_target_updated: false,
     })
 }
@@ -278,10 +279,6 @@ fn compare(facts: &AppNameFacts, addresses: &[Record], agreement: Agreement) -> 
         None if has_match => Comparison::Same,
         None => Comparison::Different,
     }
-}
-
-fn find_alias(records: &[Record]) -> Option<&Record> {
-    records.iter().find(|record| record.key.rtype == RecordType::Cname)
 }
 
 fn of_family(records: &[Record], family: Family) -> Vec<Record> {

@@ -5,20 +5,18 @@
 
 use crate::address::Family;
 use crate::address::has_only_local_addresses;
-use crate::decision::{DecisionInput, UpdateDecision};
+use crate::decision::{DecisionInput, UpdateDecision, decide, decide_with_changed_options};
 use crate::plan::{ObservedRecords, PlanNote, PlannedChange, RecordChange, Steps};
+use crate::record::zone::has_proxy;
 use crate::record::{Record, RrSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// The result of `decide`, but a deleted value is created again as it was.
-pub(super) fn decide_and_restore(
-    input: &DecisionInput,
-    decide: fn(&DecisionInput) -> UpdateDecision,
-) -> UpdateDecision {
-    let mut decision = decide(input);
+/// Decides about a record, and creates a deleted value again as it was.
+pub(super) fn decide_and_restore(input: &DecisionInput, is_requested: bool) -> UpdateDecision {
+    let mut decision = decide_with_options(input, is_requested);
     if let Some(value) = adopted_value_of_others(input, &decision) {
-        decision = decide_without(value, input, decide);
+        decision = decide_without(value, input, is_requested);
     }
 
     // Without the proxy, DNS would show an address that the user wants to hide.
@@ -28,6 +26,11 @@ pub(super) fn decide_and_restore(
         proxy_new_records(change);
     }
     decision
+}
+
+/// Options that the user has changed only apply to configured records.
+fn decide_with_options(input: &DecisionInput, is_requested: bool) -> UpdateDecision {
+    if is_requested { decide(input) } else { decide_with_changed_options(input) }
 }
 
 /// Turns on the proxy for the records that a change creates, unless the user has set `proxied`.
@@ -40,9 +43,7 @@ pub(super) fn proxy_new_records(change: &mut PlannedChange) {
     }
 }
 
-/// Whether the proxy answers for the name, or did so before its records were deleted. One proxied
-/// address record is enough:
-/// <https://developers.cloudflare.com/dns/proxy-status/#mix-proxied-and-unproxied>.
+/// Whether the proxy answers for the name, or did so before its records were deleted.
 fn is_name_proxied(input: &DecisionInput) -> bool {
     let ObservedRecords::Records(records) = input.observed else { return false };
     let was_proxied = |rtype| {
@@ -65,7 +66,7 @@ fn is_name_proxied(input: &DecisionInput) -> bool {
         return !has_only_local_addresses(&input.desired.values)
             && Family::BOTH.into_iter().any(|family| was_proxied(family.into()));
     }
-    was_proxied(own.rtype) || addresses.iter().any(|record| record.attributes.proxied == Some(true))
+    was_proxied(own.rtype) || has_proxy(addresses)
 }
 
 fn adopted_value_of_others<'a>(
@@ -83,22 +84,20 @@ fn adopted_value_of_others<'a>(
 }
 
 /// Decides as if a value did not exist, and keeps it.
-fn decide_without(
-    value: &String,
-    input: &DecisionInput,
-    decide: fn(&DecisionInput) -> UpdateDecision,
-) -> UpdateDecision {
+fn decide_without(value: &String, input: &DecisionInput, is_requested: bool) -> UpdateDecision {
     match input.observed {
         ObservedRecords::Records(records) => {
             let others: Vec<_> =
                 records.iter().filter(|record| record.content != *value).cloned().collect();
-            decide(&DecisionInput { observed: ObservedRecords::Records(&others), ..*input })
+            let observed = ObservedRecords::Records(&others);
+            decide_with_options(&DecisionInput { observed, ..*input }, is_requested)
         }
         ObservedRecords::RrSet(set) => {
             let values = set.values.iter().filter(|other| *other != value).cloned().collect();
             let others = RrSet { values, ..set.clone() };
+            let observed = ObservedRecords::RrSet(&others);
             let mut decision =
-                decide(&DecisionInput { observed: ObservedRecords::RrSet(&others), ..*input });
+                decide_with_options(&DecisionInput { observed, ..*input }, is_requested);
 
             if let UpdateDecision::Change(PlannedChange { steps: Steps::RrSet(step), .. }) =
                 &mut decision
@@ -108,6 +107,6 @@ fn decide_without(
             }
             decision
         }
-        ObservedRecords::Accepted { .. } => decide(input),
+        ObservedRecords::Accepted { .. } => decide_with_options(input, is_requested),
     }
 }

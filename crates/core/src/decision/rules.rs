@@ -1,24 +1,16 @@
 //! Applies all rules about one name and type, in their order.
 
 use crate::decision::app_names::AppTreatment;
-use crate::decision::options::decide_with_changed_options;
 use crate::decision::restoration::{decide_and_restore, proxy_new_records};
-use crate::decision::takeover::{
-    ExistingAddress, covering_keys, find_foreign_wildcard, may_change_for_app, refuse_shared_name,
-};
+use crate::decision::takeover::{ExistingAddress, may_change_for_app, refuse_shared_name};
 use crate::decision::{DecisionInput, UpdateDecision, decide};
 use crate::desired::{DesiredRrSet, DriftPolicy, OwnerMark, TakeoverPolicy};
-use crate::name::DomainName;
 use crate::plan::{PlannedChange, Steps};
-use crate::record::{Record, RrSetKey};
 use crate::safety::{self, SafetyLimits};
 use crate::saved_state::PastChange;
-use alloc::collections::BTreeSet;
-use alloc::vec::Vec;
 
-/// Everything that [`decide_record`] depends on. Later versions may add fields.
+/// Everything that [`decide_record`] depends on.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct RecordFacts<'a> {
     /// The existing and the desired records, the saved state and the configured limits.
     pub input: DecisionInput<'a>,
@@ -36,10 +28,20 @@ pub struct RecordFacts<'a> {
     pub new_rrset_ttl: Option<u32>,
     /// Whether the record needs values, and the provider has listed none.
     pub is_missing: bool,
-    /// The zone of the record, if a service such as a container requests it.
-    pub service_zone: Option<&'a DomainName>,
-    /// The answer to [`RecordDecision::NeedsCoveringRecords`].
-    pub wildcard: Option<WildcardFacts<'a>>,
+    /// Why Dynflare updates the record.
+    pub role: RecordRole,
+}
+
+/// Why Dynflare updates a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RecordRole {
+    /// The user has listed it, or a client of `dynflare serve` requests it.
+    Listed,
+    /// The configuration does not list it, but it follows this machine's address.
+    Unlisted,
+    /// It belongs to an app, which
+    /// [`decide_app_name`](crate::decision::app_names::decide_app_name) has admitted.
+    App(AppTreatment),
 }
 
 impl<'a> RecordFacts<'a> {
@@ -53,47 +55,22 @@ impl<'a> RecordFacts<'a> {
             value_count: 1,
             new_rrset_ttl: None,
             is_missing: false,
-            service_zone: None,
-            wildcard: None,
+            role: RecordRole::Listed,
         }
     }
 }
 
-/// What shows whether a wildcard answers for a new name, and where it leads. Later versions may add
-/// fields.
-#[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-pub struct WildcardFacts<'a> {
-    /// The records with the keys from [`RecordDecision::NeedsCoveringRecords`], in their order.
-    pub covering: &'a [Record],
-    /// The names of the records in the configuration.
-    pub configured: &'a BTreeSet<&'a DomainName>,
-}
-
-impl<'a> WildcardFacts<'a> {
-    /// The facts from these records and configured names.
-    pub fn new(covering: &'a [Record], configured: &'a BTreeSet<&'a DomainName>) -> Self {
-        Self { covering, configured }
-    }
-}
-
-/// The result of [`decide_record`]. Later versions may add variants. Only [`Self::Update`] can
-/// permit a change.
+/// The result of [`decide_record`]. Only [`Self::Update`] can permit a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
+#[expect(clippy::large_enum_variant, reason = "nearly every decision is the large variant")]
 pub enum RecordDecision {
     /// What happens to the records.
     Update(UpdateDecision),
-    /// The caller must read the records with these keys, and ask again with
-    /// [`RecordFacts::wildcard`].
-    NeedsCoveringRecords(Vec<RrSetKey>),
     /// The record is not created again, because the provider has not listed it since its last
     /// creation.
     NeverListed,
-    /// The service is not known to run, and its record was deleted or changed elsewhere.
+    /// The record was deleted or changed elsewhere, and no running app is known to need it.
     UnconfirmedService,
-    /// The new name of a service would hide this record of a wildcard, which leads elsewhere.
-    HidesWildcard(Record),
 }
 
 /// Decides what happens to the records of one name and type, with all rules:
@@ -107,48 +84,35 @@ pub enum RecordDecision {
 /// 4. [`decide`] plans the changes and checks them. Options that the user has changed are applied,
 ///    unless the values are requested. A value that was deleted at the provider is created again as
 ///    it was, and a new address record gets the proxy of its name.
-/// 5. A service that is not known to run only replaces the values that the saved state knows.
-/// 6. The new name of a service must not hide a wildcard that leads elsewhere.
+/// 5. An app that is not known to run only replaces the values that the saved state knows, and so
+///    does an unlisted record.
+/// 6. The new record of an app gets the proxy of its wildcard, if its treatment says so.
+///
+/// A record that an app has adopted only follows the address, so it skips rules 1 and 2, and keeps
+/// its options.
 pub fn decide_record(facts: &RecordFacts) -> RecordDecision {
     let DecisionInput { key, desired, state, .. } = facts.input;
-    if facts.is_missing && state.is_never_listed(key) {
+    let mut update = if facts.role == RecordRole::App(AppTreatment::AddressOnly) {
+        plan_address_only(facts)
+    } else if facts.is_missing && state.is_never_listed(key) {
         return RecordDecision::NeverListed;
-    }
-    if let Some(refusal) = refuse_shared_name(&key.account, desired, facts.addresses_of_name, state)
+    } else if let Some(refusal) =
+        refuse_shared_name(&key.account, desired, facts.addresses_of_name, state)
     {
-        return RecordDecision::Update(UpdateDecision::Refuse(refusal));
-    }
+        UpdateDecision::Refuse(refusal)
+    } else {
+        plan_update(facts)
+    };
 
-    let update = plan_update(facts, &adjusted_limits(facts));
-    if let UpdateDecision::Change(change) = &update
-        && let Some(obstacle) = check_service(facts, change)
-    {
-        return obstacle;
+    if let UpdateDecision::Change(change) = &mut update {
+        if is_unconfirmed(facts, change) {
+            return RecordDecision::UnconfirmedService;
+        }
+        if facts.role == RecordRole::App(AppTreatment::InheritProxy) {
+            proxy_new_records(change);
+        }
     }
     RecordDecision::Update(update)
-}
-
-/// Like [`decide_record`], for a hostname that
-/// [`decide_app_name`](crate::decision::app_names::decide_app_name) has admitted. That takes the place of
-/// rule 6.
-pub fn decide_app_record(facts: &RecordFacts, treatment: AppTreatment) -> RecordDecision {
-    let mut decision = if treatment == AppTreatment::AddressOnly {
-        RecordDecision::Update(plan_address_only(facts))
-    } else {
-        decide_record(&RecordFacts { service_zone: None, ..*facts })
-    };
-    let RecordDecision::Update(UpdateDecision::Change(change)) = &mut decision else {
-        return decision;
-    };
-
-    let DecisionInput { key, desired, state, .. } = facts.input;
-    if !desired.values.is_empty() && !may_change_for_app(key, change, state) {
-        return RecordDecision::UnconfirmedService;
-    }
-    if treatment == AppTreatment::InheritProxy {
-        proxy_new_records(change);
-    }
-    decision
 }
 
 /// Plans for an adopted record. Options that differ only become notes.
@@ -218,11 +182,9 @@ fn uncounted_corrections(input: &DecisionInput) -> usize {
 }
 
 /// The result of [`decide`], with changed options, restored values and the TTL of a new RRset.
-fn plan_update(facts: &RecordFacts, limits: &SafetyLimits) -> UpdateDecision {
-    let input = DecisionInput { limits, ..facts.input };
-    // Options that the user has changed only apply to configured records.
-    let plan = if facts.is_requested { decide } else { decide_with_changed_options };
-    let mut update = decide_and_restore(&input, plan);
+fn plan_update(facts: &RecordFacts) -> UpdateDecision {
+    let input = DecisionInput { limits: &adjusted_limits(facts), ..facts.input };
+    let mut update = decide_and_restore(&input, facts.is_requested);
 
     if let UpdateDecision::Change(PlannedChange { steps: Steps::RrSet(step), .. }) = &mut update
         && step.expect.ttl.or(input.desired.attributes.ttl).is_none()
@@ -233,35 +195,11 @@ fn plan_update(facts: &RecordFacts, limits: &SafetyLimits) -> UpdateDecision {
     update
 }
 
-/// What prevents a change that a service requests. The service may have moved to another machine,
-/// and the user has not reviewed its name, which may already lead elsewhere.
-fn check_service(facts: &RecordFacts, change: &PlannedChange) -> Option<RecordDecision> {
+/// Whether rule 5 prevents a change. The app may have moved to another machine.
+fn is_unconfirmed(facts: &RecordFacts, change: &PlannedChange) -> bool {
     let DecisionInput { key, desired, state, .. } = facts.input;
-    let zone = facts.service_zone?;
+    let needs_confirmation = facts.role != RecordRole::Listed;
     // A deletion only removes values that this instance has created.
-    if desired.values.is_empty() {
-        return None;
-    }
-    if !may_change_for_app(key, change, state) {
-        return Some(RecordDecision::UnconfirmedService);
-    }
-
-    let is_new_name =
-        desired.takeover == TakeoverPolicy::Forbidden && facts.addresses_of_name.is_empty();
-    if is_new_name { check_wildcard(facts, zone) } else { None }
-}
-
-/// What prevents the first record of a name, which hides the wildcard that has answered for it.
-fn check_wildcard(facts: &RecordFacts, zone: &DomainName) -> Option<RecordDecision> {
-    let DecisionInput { key, desired, state, .. } = facts.input;
-    let keys = covering_keys(&desired.key.name, zone);
-    if keys.is_empty() {
-        return None;
-    }
-    let Some(WildcardFacts { covering, configured }) = facts.wildcard else {
-        return Some(RecordDecision::NeedsCoveringRecords(keys));
-    };
-
-    let wildcard = find_foreign_wildcard(&key.account, desired, covering, configured, state)?;
-    Some(RecordDecision::HidesWildcard(wildcard.clone()))
+    let is_deletion = desired.values.is_empty();
+    needs_confirmation && !is_deletion && !may_change_for_app(key, change, state)
 }

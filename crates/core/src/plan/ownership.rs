@@ -1,9 +1,9 @@
 //! Decides which existing values Dynflare manages, and what happens to each of them. The plans for
 //! single records and for whole sets only translate the result into steps.
 //!
-//! A value is managed if it has the mark of this instance, or if the saved state knows it. Dynflare
-//! has created it if the saved state says so and, where values can have marks, it has the mark too:
-//! a record that was taken over can have the mark, and another record can have the same value.
+//! `is_managed_value` says whether a value is managed. Dynflare has created it if the saved state
+//! says so and, where values can have marks, it has the mark too: a record that was taken over can
+//! have the mark, and another record can have the same value.
 
 use crate::desired::{DesiredRrSet, Ownership, TakeoverPolicy};
 use crate::plan::known::take;
@@ -11,6 +11,21 @@ use crate::plan::{KnownValues, ObservedValue, PlanNote, PlanRefusal, UnmanagedRe
 use crate::record::{RecordType, are_contents_exclusive, comparison_form, contains_content};
 use alloc::string::String;
 use alloc::vec::Vec;
+
+/// Whether a value is ours: it has the mark of this instance, or it has no mark and is among the
+/// `saved` values of its name and type. The mark of another instance overrules the saved state.
+pub(crate) fn is_managed_value(
+    mark: Ownership,
+    rtype: RecordType,
+    content: &str,
+    saved: &[String],
+) -> bool {
+    match mark {
+        Ownership::Ours => true,
+        Ownership::Others => false,
+        Ownership::None => contains_content(rtype, saved, content),
+    }
+}
 
 /// An existing value of the name and type.
 pub(super) struct MarkedValue {
@@ -213,19 +228,15 @@ fn sort<'v>(
             is_created,
             is_known,
         };
-        let is_saved = take(&mut unclaimed, desired.key.rtype, &value.content);
-        if *mark == Some(Ownership::Ours) {
-            sorted.owned.push(owned(
-                OwnershipEvidence::Mark,
-                is_in(&known.created),
-                is_in(&known.managed),
-            ));
-        } else if is_saved {
-            sorted.owned.push(owned(
-                OwnershipEvidence::SavedState,
-                mark.is_none() && is_in(&known.created),
-                true,
-            ));
+
+        let rtype = desired.key.rtype;
+        if is_managed_value(mark.unwrap_or(Ownership::None), rtype, &value.content, &unclaimed) {
+            take(&mut unclaimed, rtype, &value.content);
+            sorted.owned.push(if *mark == Some(Ownership::Ours) {
+                owned(OwnershipEvidence::Mark, is_in(&known.created), is_in(&known.managed))
+            } else {
+                owned(OwnershipEvidence::SavedState, mark.is_none() && is_in(&known.created), true)
+            });
         } else if desired.could_replace(&value.content) {
             sorted.unmarked.push(owned(OwnershipEvidence::Adoption, false, false));
         }

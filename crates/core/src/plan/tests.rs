@@ -15,6 +15,7 @@ use alloc::string::{String, ToString};
 use alloc::vec;
 use alloc::vec::Vec;
 
+mod applied;
 mod attributes;
 mod properties;
 mod push;

@@ -8,13 +8,13 @@
 use crate::EditError;
 use crate::dropped_families::{has_address_to_repeat, may_be_deleted};
 use crate::lookup::RecordPlace;
-use crate::name_answer::{ADDRESS_TYPES, ANSWERING_TYPES, NameAnswer};
+use crate::name_answer::{ADDRESS_TYPES, NameAnswer, contents};
 use crate::name_change::AnswerChange;
 use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_config::RecordSettings;
 use dynflare_core::address::Family;
-use dynflare_core::address::has_only_local_addresses;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::{ANSWERING_TYPES, has_proxy, reveals_address};
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey, contains_content};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
@@ -137,8 +137,10 @@ impl Facts<'_> {
         }
 
         let entry = keys.iter().find_map(|key| self.configured.get(key));
-        let becomes_public = match &change.after {
-            Some(after) if after.has_own_records() => !has_only_local_addresses(&after.values()),
+        let becomes_public = match (&change.before, &change.after) {
+            (Some(before), Some(after)) if after.has_own_records() => {
+                reveals_address(&before.records(), &after.records())
+            }
             // A later check creates the record.
             _ => entry.is_some_and(|record| record.attributes.proxied != Some(true)),
         };
@@ -189,7 +191,7 @@ impl Facts<'_> {
 
         let mut lost = before.clone();
         lost.sets.retain(|rtype, set| {
-            after.sets.get(rtype).is_none_or(|kept| kept.values != set.values)
+            after.sets.get(rtype).is_none_or(|kept| contents(kept) != contents(set))
         });
         let message =
             format!("once it is updated, {} will no longer point to {lost}", change.name());
@@ -266,7 +268,7 @@ impl Facts<'_> {
             return None;
         }
 
-        let target = change.after.as_ref()?.sets.get(&RecordType::Cname)?.values.first()?;
+        let target = &change.after.as_ref()?.sets.get(&RecordType::Cname)?.first()?.content;
         let message =
             format!("{} is an alias for {target}, so visitors may still go there", change.name());
         let configured_target = DomainName::parse(target)
@@ -316,7 +318,7 @@ impl Facts<'_> {
             let own =
                 [after.values(), self.state.managed_values(&change.place.with_type(*rtype).key)]
                     .concat();
-            set.values.iter().any(|value| !contains_content(*rtype, &own, value))
+            set.iter().any(|record| !contains_content(*rtype, &own, &record.content))
         })
     }
 
@@ -380,13 +382,13 @@ impl Facts<'_> {
 
         // The task says itself what happens to a record that it removes.
         let set = after.sets.get(&other.key.key.rtype)?;
-        if set.values.is_empty() || self.edit.removed.contains(&other.key) {
+        if set.is_empty() || self.edit.removed.contains(&other.key) {
             return None;
         }
 
         let provider = self.edit.draft.provider_name(&other.key.account);
         let RrSetKey { name, rtype } = &other.key.key;
-        let values = join_some(&set.values);
+        let values = join_some(&contents(set));
         let message =
             describe_other_family(name.as_str(), rtype.as_str(), &values, after.is_proxied());
         let hint = Some(format!(
@@ -394,10 +396,10 @@ impl Facts<'_> {
              the hostname with the type A+AAAA"
         ));
 
-        let hides_address = set.is_proxied && !after.sets.get(&updated.key.key.rtype)?.is_proxied;
+        let hides_address = has_proxy(set) && !has_proxy(after.sets.get(&updated.key.key.rtype)?);
         let can_delete = !other.is_write_only() && !hides_address;
         let deletable =
-            can_delete.then(|| DeletableRecords { place: other, values: set.values.clone() });
+            can_delete.then(|| DeletableRecords { place: other, values: contents(set) });
         Some(NameConcern { kind: ConcernKind::OtherFamily(deletable), message, hint })
     }
 }

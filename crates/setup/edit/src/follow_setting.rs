@@ -160,7 +160,7 @@ impl FollowPreview {
     ) {
         let mut records = Vec::new();
         for listing in listings {
-            for record in listing.names.values().flatten() {
+            for record in listing.zone.hostnames().values().flatten() {
                 let name = record.key.name.clone();
                 if let Ok(address) = record.content.parse()
                     && !claimed.contains(&listing.account, &name)

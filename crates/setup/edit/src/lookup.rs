@@ -47,6 +47,10 @@ pub struct RecordPlace {
 }
 
 impl RecordPlace {
+    pub(super) fn name(&self) -> &DomainName {
+        &self.key.key.name
+    }
+
     /// Another record set in the same zone.
     pub(super) fn with_key(&self, key: RrSetKey) -> Self {
         Self { key: AccountRrSetKey { account: self.key.account.clone(), key }, ..self.clone() }

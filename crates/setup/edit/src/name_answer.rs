@@ -1,17 +1,14 @@
 //! Reads what answers for a whole name: its addresses of both families, an alias or a wildcard, and
-//! the proxy.
-//!
-//! Other types are not read. A name that only has those hides a wildcard (RFC 4592 §2.2.1), but
-//! counts as covered here.
+//! the proxy. [`ZoneView`] decides which of these it is.
 
 use crate::draft::ConfigDraft;
 use crate::lookup::{self, PARALLEL_REQUESTS, RecordPlace};
 use dynflare_config::Settings;
 use dynflare_core::address::has_only_local_addresses;
-use dynflare_core::decision::covering_keys;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
+use dynflare_core::record::zone::{ZoneAnswer, ZoneView, answering_keys, has_proxy};
+use dynflare_core::record::{AccountRrSetKey, Record, RecordAttributes, RecordType, RrSetKey};
 use dynflare_engine::confirm::{Confirmer, DnsQuestion, NameServers as _};
 use dynflare_engine::event::ExistingValues;
 use dynflare_provider::Adapter;
@@ -20,15 +17,9 @@ use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::fmt;
+use std::slice;
 use std::time::Duration;
 use tokio::time::Instant;
-
-/// The most aliases in a row that are followed.
-pub(crate) const MAX_ALIAS_CHAIN: usize = 8;
-
-/// The types that lead visitors to a machine.
-pub(super) const ANSWERING_TYPES: [RecordType; 3] =
-    [RecordType::A, RecordType::Aaaa, RecordType::Cname];
 
 pub(super) const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];
 
@@ -38,18 +29,36 @@ const DNS_TIMEOUT: Duration = Duration::from_secs(3);
 /// What visitors get for a name.
 #[derive(Clone, Default)]
 pub(super) struct NameAnswer {
-    pub(super) sets: BTreeMap<RecordType, ExistingValues>,
+    /// The types that have been read. Some may have no records.
+    pub(super) sets: BTreeMap<RecordType, Vec<Record>>,
     /// The wildcard that has these records, if the name has none of its own.
     pub(super) wildcard: Option<DomainName>,
 }
 
 impl NameAnswer {
+    /// The records of the name, or else those of the closest wildcard. `None` if they are unknown.
+    pub(super) fn of(name: &DomainName, zone: &ZoneView) -> Option<Self> {
+        let wildcard = match zone.answer(name) {
+            ZoneAnswer::Own(_) | ZoneAnswer::Nothing => None,
+            ZoneAnswer::Wildcard(records) => Some(records[0].key.name.clone()),
+            ZoneAnswer::Unread(_) => return None,
+        };
+
+        let keys = answering_keys(wildcard.as_ref().unwrap_or(name));
+        let sets = keys.iter().filter_map(|key| Some((key.rtype, zone.rrset(key)?))).collect();
+        Some(Self { sets, wildcard })
+    }
+
+    pub(super) fn records(&self) -> Vec<Record> {
+        self.sets.values().flatten().cloned().collect()
+    }
+
     pub(super) fn values(&self) -> Vec<String> {
-        self.sets.values().flat_map(|set| set.values.clone()).collect()
+        self.sets.values().flat_map(|set| contents(set)).collect()
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.sets.values().all(|set| set.values.is_empty())
+        self.sets.values().all(Vec::is_empty)
     }
 
     /// Whether the name has records that do not come from a wildcard.
@@ -57,9 +66,8 @@ impl NameAnswer {
         !self.is_empty() && self.wildcard.is_none()
     }
 
-    /// One proxied record hides all of them.
     pub(super) fn is_proxied(&self) -> bool {
-        self.sets.values().any(|set| set.is_proxied && !set.values.is_empty())
+        has_proxy(self.sets.values().flatten())
     }
 }
 
@@ -79,17 +87,27 @@ impl fmt::Display for NameAnswer {
     }
 }
 
-pub(super) fn values_of(records: &[Record]) -> ExistingValues {
-    ExistingValues {
-        values: records.iter().map(|record| record.content.clone()).sorted().collect(),
-        is_proxied: records.iter().any(|record| record.attributes.proxied == Some(true)),
-        ttl: None,
-    }
+pub(super) fn contents(records: &[Record]) -> Vec<String> {
+    records.iter().map(|record| record.content.clone()).collect()
 }
 
-/// The record sets that a task has read so far. None of them is requested again, because providers
-/// limit requests.
-#[derive(Clone, Default)]
+pub(super) fn values_of(records: &[Record]) -> ExistingValues {
+    let values = contents(records).into_iter().sorted().collect();
+    ExistingValues { values, is_proxied: has_proxy(records), ttl: None }
+}
+
+/// The values as records. If one of them has the proxy, all of them get it.
+pub(super) fn to_records(key: &RrSetKey, set: &ExistingValues) -> Vec<Record> {
+    let attributes =
+        RecordAttributes { proxied: Some(set.is_proxied), ..RecordAttributes::default() };
+    let record =
+        |value: &String| Record { attributes: attributes.clone(), ..Record::plain(key, value) };
+    set.values.iter().map(record).collect()
+}
+
+/// The record sets that a task has read so far, in all accounts and zones. None of them is
+/// requested again, because providers limit requests.
+#[derive(Default)]
 pub(super) struct KnownRecords {
     pub(super) sets: BTreeMap<AccountRrSetKey, ExistingValues>,
     /// The answers of DNS that the local network may have made. They only lead to a question.
@@ -133,7 +151,9 @@ impl KnownRecords {
             place.key.key.rtype == RecordType::Cname && !place.may_be_proxied()
         });
         self.read(aliases, draft).await?;
-        others.retain(|place| self.own_answer(place).is_none() || place.may_be_proxied());
+        others.retain(|place| {
+            place.may_be_proxied() || self.zone_around(place).own_records(place.name()).is_err()
+        });
         self.read(others, draft).await
     }
 
@@ -164,43 +184,38 @@ impl KnownRecords {
         Ok(())
     }
 
-    /// The records of the name itself. `None` if they are unknown.
-    pub(super) fn own_answer(&self, place: &RecordPlace) -> Option<NameAnswer> {
-        let mut answer = NameAnswer::default();
-        for rtype in ANSWERING_TYPES {
-            if let Some(set) = self.sets.get(&place.with_type(rtype).key) {
-                answer.sets.insert(rtype, set.clone());
+    /// The known part of the zone that decides what answers for the name of a place.
+    pub(super) fn zone_around(&self, place: &RecordPlace) -> ZoneView {
+        let mut zone = unread_zone(place);
+        for name in deciding_names(place) {
+            let [alias, ipv4, ipv6] = answering_keys(&name);
+            for key in [&alias, &ipv4, &ipv6] {
+                if let Some(set) = self.sets.get(&place.with_key(key.clone()).key) {
+                    zone.note_read(slice::from_ref(key), to_records(key, set));
+                }
+            }
+
+            // Providers report an alias themselves, by refusing to read or to write its addresses.
+            if zone.own_records(&name).is_err_and(|unread| unread == slice::from_ref(&alias)) {
+                zone.note_read(&[alias], []);
             }
         }
-
-        let is_alias =
-            answer.sets.get(&RecordType::Cname).is_some_and(|set| !set.values.is_empty());
-        let has_both_families = ADDRESS_TYPES.iter().all(|rtype| answer.sets.contains_key(rtype));
-        (is_alias || has_both_families).then_some(answer)
+        zone
     }
+}
 
-    /// The records of the name, or else those of the closest wildcard. `None` if they are unknown.
-    pub(super) fn answer(&self, place: &RecordPlace) -> Option<NameAnswer> {
-        let own = self.own_answer(place)?;
-        if !own.is_empty() {
-            return Some(own);
-        }
+/// The zone of a place. If its wildcards cannot or need not be read, the name stands for the zone.
+/// Answers from DNS already include the wildcards of a write-only provider.
+fn unread_zone(place: &RecordPlace) -> ZoneView {
+    let zone = place.zone.as_ref().filter(|_| !place.is_write_only());
+    ZoneView::unread(zone.unwrap_or(place.name()).clone())
+}
 
-        for covering in covering_places(place) {
-            let answer = self.own_answer(&covering)?;
-            if answer.is_empty() {
-                continue;
-            }
-
-            let name = covering.key.key.name;
-            if name.is_wildcard() {
-                return Some(NameAnswer { wildcard: Some(name), ..answer });
-            }
-            // Another name hides the wildcards above it.
-            break;
-        }
-        Some(own)
-    }
+/// The name of a place, and the names above it that decide which wildcard answers.
+pub(super) fn deciding_names(place: &RecordPlace) -> Vec<DomainName> {
+    let mut names = vec![place.name().clone()];
+    names.extend(unread_zone(place).covering_names(place.name()));
+    names
 }
 
 fn identity(place: &RecordPlace) -> (String, RrSetKey) {
@@ -212,16 +227,10 @@ fn is_supported(AccountRrSetKey { account, key }: &AccountRrSetKey, draft: &Conf
     info.types.contains(&key.rtype) && (info.capabilities.wildcard || !key.name.is_wildcard())
 }
 
-/// The record sets above a name. A write-only provider needs none, because answers from DNS include
-/// the wildcards.
+/// The record sets above a name.
 fn covering_places(place: &RecordPlace) -> Vec<RecordPlace> {
-    match &place.zone {
-        Some(zone) if !place.is_write_only() => covering_keys(&place.key.key.name, zone)
-            .into_iter()
-            .map(|key| place.with_key(key))
-            .collect(),
-        _ => Vec::new(),
-    }
+    let names = unread_zone(place).covering_names(place.name());
+    names.iter().flat_map(answering_keys).map(|key| place.with_key(key)).collect()
 }
 
 /// What the name servers return for those of the places that are at write-only providers, as far as

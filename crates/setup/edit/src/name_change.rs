@@ -3,15 +3,17 @@
 use crate::EditError;
 use crate::deletion::RecordDeletion;
 use crate::lookup::{self, RecordPlace};
-use crate::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer, values_of};
+use crate::name_answer::{KnownRecords, NameAnswer, deciding_names, to_records, values_of};
 use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_core::name::DomainName;
-use dynflare_core::plan::{PlanNote, RecordChange, Steps};
-use dynflare_core::record::{AccountRrSetKey, contains_content};
+use dynflare_core::plan::{PlanNote, RecordChange};
+use dynflare_core::record::zone::{ANSWERING_TYPES, ZoneView, answering_keys};
+use dynflare_core::record::{AccountRrSetKey, Record, RrSetKey};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::slice;
 
 /// One name in one account. An answer is `None` if neither the provider nor DNS can tell.
 pub(super) struct AnswerChange {
@@ -25,7 +27,7 @@ pub(super) struct AnswerChange {
 
 impl AnswerChange {
     pub(super) fn name(&self) -> &DomainName {
-        &self.place.key.key.name
+        self.place.name()
     }
 
     /// Whether the proxy answers for the name now, and none of its own records has it afterwards.
@@ -93,41 +95,36 @@ pub(super) async fn find(
     before.read_names(&places, &edit.draft, &settings).await.map_err(error)?;
 
     // Wildcards only matter for a name that has no records, before the task or afterwards.
-    let after = with_steps(before.clone(), events, deletions);
-    let is_empty =
-        |records: &KnownRecords, place| records.own_answer(place).is_some_and(|own| own.is_empty());
-    let without_records = places
-        .iter()
-        .filter(|place| is_empty(&before, place) || is_empty(&after, place))
-        .collect_vec();
+    let steps = TaskSteps::new(events, deletions);
+    let is_ever_empty = |place: &&RecordPlace| {
+        let zones = steps.before_and_after(&before, place);
+        zones.iter().any(|zone| zone.own_records(place.name()).is_ok_and(<[Record]>::is_empty))
+    };
+    let without_records = places.iter().filter(is_ever_empty).collect_vec();
     before.read_wildcards(&without_records, &edit.draft).await.map_err(error)?;
 
-    let after = with_steps(before.clone(), events, deletions);
     let local = KnownRecords { sets: before.local_answers.clone(), ..KnownRecords::default() };
-    let local_after = with_steps(local.clone(), events, deletions);
-
     let mut changes = Vec::new();
     for place in places {
-        let previous_answer = match edit.moved.get(&place.key.key.name) {
+        let name = place.name();
+        let [now, after] = steps.before_and_after(&before, &place);
+        let previous_answer = match edit.moved.get(name) {
             Some(in_previous_account) => in_previous_account.clone(),
-            None => before.answer(&place),
+            None => NameAnswer::of(name, &now),
         };
         changes.push(AnswerChange {
             before: previous_answer,
-            after: after.answer(&place),
-            lost_local_addresses: lost_addresses(&place, &local, &local_after),
+            after: NameAnswer::of(name, &after),
+            lost_local_addresses: lost_addresses(name, &steps.before_and_after(&local, &place)),
             place,
         });
     }
     Ok(changes)
 }
 
-fn lost_addresses(place: &RecordPlace, before: &KnownRecords, after: &KnownRecords) -> Vec<IpAddr> {
-    let addresses = |records: &KnownRecords| -> Vec<IpAddr> {
-        let keys = ANSWERING_TYPES.map(|rtype| place.with_type(rtype).key);
-        let values =
-            keys.iter().filter_map(|key| records.sets.get(key)).flat_map(|set| &set.values);
-        values.filter_map(|value| value.parse().ok()).collect()
+fn lost_addresses(name: &DomainName, [before, after]: &[ZoneView; 2]) -> Vec<IpAddr> {
+    let addresses = |zone: &ZoneView| -> Vec<IpAddr> {
+        zone.hostnames().get(name).into_iter().flatten().filter_map(Record::address).collect()
     };
 
     let staying = addresses(after);
@@ -169,49 +166,57 @@ pub(super) fn events_by_key(events: &[RecordEvent]) -> BTreeMap<AccountRrSetKey,
     events.iter().map(|event| (event.account_rrset_key(), event)).collect()
 }
 
-/// The records after the task.
-fn with_steps(
-    mut records: KnownRecords,
-    events: &[RecordEvent],
-    deletions: &[RecordDeletion],
-) -> KnownRecords {
-    for event in events {
-        apply_event(&mut records, event);
-    }
-    for deletion in deletions {
-        records.sets.insert(deletion.place.key.clone(), values_of(&deletion.kept));
-    }
-    records
+/// What a task is going to do with each record set.
+struct TaskSteps<'t> {
+    events: BTreeMap<AccountRrSetKey, &'t RecordEvent>,
+    deletions: BTreeMap<&'t AccountRrSetKey, &'t RecordDeletion>,
 }
 
-fn apply_event(records: &mut KnownRecords, event: &RecordEvent) {
-    let RecordOutcome::Pending(steps, effect) = &event.outcome else { return };
-    let mut key = event.account_rrset_key();
-    let Some(set) = records.sets.get_mut(&key) else { return };
-
-    if let Steps::Push(step) = steps {
-        set.values.clone_from(&step.values);
-    } else {
-        set.values.retain(|value| !contains_content(event.key.rtype, &effect.removed, value));
-        set.values.extend(effect.added.iter().cloned());
+impl<'t> TaskSteps<'t> {
+    fn new(events: &'t [RecordEvent], deletions: &'t [RecordDeletion]) -> Self {
+        let deletions = deletions.iter().map(|deletion| (&deletion.place.key, deletion)).collect();
+        Self { events: events_by_key(events), deletions }
     }
 
+    /// The zone around a place, before the task and afterwards.
+    fn before_and_after(&self, known: &KnownRecords, place: &RecordPlace) -> [ZoneView; 2] {
+        let keys = deciding_names(place).into_iter().flat_map(|name| answering_keys(&name));
+        let keys = keys.map(|key| place.with_key(key).key).collect_vec();
+
+        let before = known.zone_around(place);
+        let mut after = before.clone();
+        for event in keys.iter().filter_map(|key| self.events.get(key)) {
+            apply_event(&mut after, event);
+        }
+        for deletion in keys.iter().filter_map(|key| self.deletions.get(key)) {
+            let key = &deletion.place.key.key;
+            after.note_read(slice::from_ref(key), to_records(key, &values_of(&deletion.kept)));
+        }
+        [before, after]
+    }
+}
+
+fn apply_event(zone: &mut ZoneView, event: &RecordEvent) {
+    let RecordOutcome::Pending(steps, _) = &event.outcome else { return };
+    if zone.rrset(&event.key).is_none() {
+        return;
+    }
+    steps.apply_to(zone);
+
+    // The plan does not show which other records of the set have the proxy. If they were assumed to
+    // keep it, a revealed address could go unnoticed.
     for change in steps.changes() {
-        match change {
-            RecordChange::Create { attributes, .. } => {
-                set.is_proxied |= attributes.proxied == Some(true);
-            }
-            RecordChange::Update { attributes, .. } => {
-                set.is_proxied = attributes.proxied.unwrap_or(set.is_proxied);
-            }
-            RecordChange::Delete { .. } => {}
+        if let RecordChange::Update { attributes, .. } = change
+            && let Some(is_on) = attributes.proxied
+        {
+            zone.set_proxy(&event.key, is_on);
         }
     }
 
     for note in &event.notes {
         if let PlanNote::Replaces(family) = note {
-            key.key.rtype = (*family).into();
-            records.sets.insert(key.clone(), values_of(&[]));
+            let replaced = RrSetKey { name: event.key.name.clone(), rtype: (*family).into() };
+            zone.note_read(&[replaced], []);
         }
     }
 }

@@ -2,10 +2,11 @@
 
 use crate::deletion::RecordDeletion;
 use crate::lookup::RecordPlace;
-use crate::name_answer::{ANSWERING_TYPES, NameAnswer};
+use crate::name_answer::NameAnswer;
 use crate::name_change::AnswerChange;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::record::zone::ANSWERING_TYPES;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::outcome_text::step_lines;
@@ -71,12 +72,15 @@ fn describe_answer(before: &NameAnswer, after: &NameAnswer) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use dynflare_core::record::RecordType;
+    use crate::name_answer::to_records;
+    use dynflare_core::record::{RecordType, RrSetKey};
     use dynflare_engine::event::ExistingValues;
 
     fn answer(address: &str, is_proxied: bool) -> NameAnswer {
         let values = ExistingValues { values: vec![address.to_owned()], is_proxied, ttl: None };
-        NameAnswer { sets: [(RecordType::A, values)].into(), wildcard: None }
+        let name = DomainName::parse("home.example.org").expect("a name");
+        let records = to_records(&RrSetKey { name, rtype: RecordType::A }, &values);
+        NameAnswer { sets: [(RecordType::A, records)].into(), wildcard: None }
     }
 
     #[test]

@@ -6,7 +6,7 @@
 //! keeps the old address from returning with the name.
 
 use crate::lookup::omitted_family;
-use crate::name_answer::{ADDRESS_TYPES, values_of};
+use crate::name_answer::{ADDRESS_TYPES, contents};
 use crate::name_change::{AnswerChange, events_by_key};
 use dynflare_core::record::{AccountRrSetKey, RrSet};
 use dynflare_core::saved_state::SavedState;
@@ -39,7 +39,7 @@ pub(super) fn leave_out_gone(
             if omitted_family(change.place.adapter.as_ref()) != OmittedFamily::Kept
                 && let Some(after) = &mut change.after
             {
-                after.sets.insert(key.key.rtype, values_of(&[]));
+                after.sets.insert(key.key.rtype, Vec::new());
             }
             gone.push(key);
         }
@@ -54,6 +54,6 @@ fn is_gone(key: &AccountRrSetKey, change: &AnswerChange, state: &SavedState) -> 
         return false;
     };
 
-    let answer = RrSet { key: key.key.clone(), ttl: None, values: in_dns.values.clone() };
+    let answer = RrSet { key: key.key.clone(), ttl: None, values: contents(in_dns) };
     is_gone_without_witness(key, &answer, adapter.as_ref(), state)
 }

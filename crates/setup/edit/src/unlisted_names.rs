@@ -101,7 +101,8 @@ async fn search(
     let claimed = ClaimedNames::new(Some(settings), state);
     let mut further_families = BTreeSet::new();
     for listing in listings {
-        let is_used = settings.all_records().any(|record| record.name().is_within(&listing.zone));
+        let is_used =
+            settings.all_records().any(|record| record.name().is_within(listing.zone.name()));
         for family in hostname_search::needed_families(slice::from_ref(listing), &claimed) {
             if is_used {
                 addresses.look_up(family, settings, state).await;

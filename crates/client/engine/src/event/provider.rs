@@ -4,6 +4,7 @@
 //! write-only provider shows nothing, but its requests have side effects and strict limits.
 
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::RevealedAddress;
 
 /// What the kind of provider adds to an event.
 #[derive(Clone, Debug, strum::EnumIs)]
@@ -12,15 +13,6 @@ pub enum ProviderFacts {
     Readable(ReadableFacts),
     /// The provider only accepts updates.
     WriteOnly(WriteOnlyFacts),
-}
-
-/// The facts for the warning about a new direct record.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RevealedAddress {
-    /// A proxied hostname or wildcard that has hidden the address.
-    pub proxied_name: DomainName,
-    /// Whether the record's hostname also has a LAN address, which Cloudflare cannot proxy.
-    pub has_local_address: bool,
 }
 
 /// What the listing of a provider has shown.

@@ -13,7 +13,8 @@ use super::{AddressFacts, ConfigFacts, Replacement, forecast, is_due, note_check
 use crate::rules::tests::{ACCOUNT, OFF, ON, name, record};
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::decision::{
-    DecisionInput, ExistingAddress, RecordDecision, RecordFacts, UpdateDecision, decide_record,
+    DecisionInput, ExistingAddress, RecordDecision, RecordFacts, RecordRole, UpdateDecision,
+    decide_record,
 };
 use dynflare_core::desired::{AgreedAddresses, DesiredRrSetOutcome};
 use dynflare_core::known_zones::ZoneQuery;
@@ -594,7 +595,7 @@ fn is_written(replacement: &Replacement, existing: &[Record], now: u64) -> bool 
     });
     facts.addresses_of_name = &addresses;
     facts.is_requested = true;
-    facts.service_zone = Some(&key.key.name);
+    facts.role = RecordRole::Unlisted;
     matches!(decide_record(&facts), RecordDecision::Update(UpdateDecision::Change(_)))
 }
 

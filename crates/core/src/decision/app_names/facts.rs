@@ -5,6 +5,7 @@ use crate::address::is_local_address;
 use crate::desired::app_rules::{AppRules, ExistingNamePolicy};
 use crate::desired::{OwnerMark, Ownership};
 use crate::name::DomainName;
+use crate::plan::is_managed_value;
 use crate::record::{AccountRrSetKey, Record, RrSetKey, contains_content};
 use crate::saved_state::SavedState;
 use alloc::borrow::ToOwned;
@@ -29,6 +30,8 @@ pub struct CoveringWildcard {
     pub records: Vec<Record>,
     /// The addresses of the alias's target, as far as they are known.
     pub target: Vec<Record>,
+    /// Whether the proxy answers for it, or for a hostname to which its aliases lead.
+    pub is_proxied: bool,
     /// Whether Dynflare updates the wildcard, or the target of its alias, at this account.
     pub is_updated: bool,
     /// Whether the provider cannot have other records below it.
@@ -111,18 +114,14 @@ impl AppNameFacts<'_> {
         self.owner.ownership_of(record.attributes.comment.as_deref().unwrap_or_default())
     }
 
-    /// Whether a record has this instance's mark, or a value from the saved state.
+    /// Whether a record is ours. The saved values no longer count once an adoption has ended.
     pub(super) fn is_managed(&self, record: &Record) -> bool {
-        match self.ownership_of(record) {
-            Ownership::Ours => true,
-            Ownership::Others => false,
-            Ownership::None => {
-                let key = self.key_of(record);
-                let saved = self.state.managed_values(&key);
-                contains_content(record.key.rtype, &saved, &record.content)
-                    && !self.state.has_ended_adoption(&key, self.rules)
-            }
+        let key = self.key_of(record);
+        let mut saved = self.state.managed_values(&key);
+        if self.state.has_ended_adoption(&key, self.rules) {
+            saved.clear();
         }
+        is_managed_value(self.ownership_of(record), record.key.rtype, &record.content, &saved)
     }
 
     /// Whether a record is only managed because an earlier round has adopted it.
@@ -165,9 +164,4 @@ fn is_local(value: &str) -> bool {
 
 pub(super) fn find_local_address(records: &[Record]) -> Option<&Record> {
     records.iter().find(|record| is_local(&record.content))
-}
-
-/// One proxied record is enough, because the proxy then answers for the whole name.
-pub(super) fn has_proxy(records: &[Record]) -> bool {
-    records.iter().any(|record| record.attributes.proxied == Some(true))
 }

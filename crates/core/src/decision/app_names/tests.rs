@@ -57,8 +57,13 @@ impl Case {
 
     fn below_wildcard(addresses: &[&str], is_updated: bool) -> Self {
         let records = records(WILDCARD, addresses);
-        let wildcard =
-            CoveringWildcard { records, target: Vec::new(), is_updated, excludes_hosts: false };
+        let wildcard = CoveringWildcard {
+            records,
+            target: Vec::new(),
+            is_proxied: false,
+            is_updated,
+            excludes_hosts: false,
+        };
         Self { wildcard: Some(wildcard), ..Self::with_records(&[]) }
     }
 

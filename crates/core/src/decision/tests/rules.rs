@@ -1,7 +1,8 @@
 //! The rules that `decide_record` adds to `decide`.
 
+use crate::decision::app_names::AppTreatment;
 use crate::decision::{
-    DecisionInput, ExistingAddress, RecordDecision, RecordFacts, UpdateDecision, WildcardFacts,
+    DecisionInput, ExistingAddress, RecordDecision, RecordFacts, RecordRole, UpdateDecision,
     decide_record,
 };
 use crate::desired::{DesiredRrSet, TakeoverPolicy};
@@ -15,7 +16,7 @@ use crate::record_policy::RecordPolicy;
 use crate::safety::{SafetyLimits, SafetyRefusal};
 use crate::saved_state::SavedState;
 use crate::service_names::{PlatformAnswer, RequestedName, ServiceNameList};
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec;
 use alloc::vec::Vec;
@@ -165,42 +166,16 @@ fn a_detected_address_may_return_once() {
 }
 
 #[test]
-fn only_a_running_service_gets_a_new_record() {
+fn only_a_running_app_gets_a_new_record() {
     let mut case = Case::new();
-    let zone = name("example.org");
-    let service_zone = Some(&zone);
-    assert_eq!(
-        decide_record(&RecordFacts { service_zone, ..case.facts() }),
-        RecordDecision::UnconfirmedService
-    );
+    let app = RecordRole::App(AppTreatment::Usual);
+    for role in [app, RecordRole::Unlisted] {
+        let decision = decide_record(&RecordFacts { role, ..case.facts() });
+        assert_eq!(decision, RecordDecision::UnconfirmedService);
+    }
 
     case.note_running_app();
-    assert!(is_changed(&RecordFacts { service_zone, ..case.facts() }));
-}
-
-#[test]
-fn the_new_name_of_a_service_does_not_hide_a_wildcard_that_leads_elsewhere() {
-    let mut case = Case::new();
-    case.desired.takeover = TakeoverPolicy::Forbidden;
-    case.note_running_app();
-    let zone = name("example.org");
-    let facts = RecordFacts { service_zone: Some(&zone), ..case.facts() };
-
-    let wildcard_key = RrSetKey { name: name("*.example.org"), rtype: RecordType::A };
-    let decision = decide_record(&facts);
-    assert!(matches!(
-        decision, RecordDecision::NeedsCoveringRecords(keys) if keys.contains(&wildcard_key)
-    ));
-
-    let configured = BTreeSet::new();
-    assert!(is_changed(&RecordFacts {
-        wildcard: Some(WildcardFacts::new(&[], &configured)),
-        ..facts
-    }));
-
-    let covering = [Record { key: wildcard_key, ..record("1", "192.0.2.1", "") }];
-    let facts = RecordFacts { wildcard: Some(WildcardFacts::new(&covering, &configured)), ..facts };
-    assert_eq!(decide_record(&facts), RecordDecision::HidesWildcard(covering[0].clone()));
+    assert!(is_changed(&RecordFacts { role: app, ..case.facts() }));
 }
 
 #[test]

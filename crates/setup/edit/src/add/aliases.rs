@@ -12,15 +12,14 @@ use crate::add::trial::AccountTrial;
 use crate::add::{AddAudience, NewEntry};
 use crate::entry_parts::EntryOptions;
 use crate::lookup::FoundRecords;
-use crate::name_answer::MAX_ALIAS_CHAIN;
 use crate::prepared::PreparedEdit;
 use crate::{EditError, lookup};
 use dynflare_config::record::{full_name, parse_typed};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::{MAX_ALIASES, has_proxy};
 use dynflare_core::record::{AccountRrSetKey, RecordType};
-use dynflare_engine::zone_listing::has_proxy;
 use dynflare_provider::Adapter;
 use dynflare_provider::registry::ProviderInfo;
 use itertools::Itertools as _;
@@ -169,7 +168,7 @@ impl AccountTrial<'_> {
         adapter: Option<&Adapter>,
     ) -> Result<ChainEnd, Fault> {
         let mut name = first_target.clone();
-        for _ in 0..MAX_ALIAS_CHAIN {
+        for _ in 0..MAX_ALIASES {
             if updated.contains(name.as_str()) {
                 return Ok(ChainEnd::Updated);
             }

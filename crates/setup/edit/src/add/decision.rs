@@ -21,7 +21,7 @@ use crate::add::www::RemainingWww;
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_engine::event::RevealedAddress;
+use dynflare_core::record::zone::RevealedAddress;
 use dynflare_report::nat::NatReport;
 use std::collections::{BTreeMap, BTreeSet};
 pub(super) use types::TypeLimit;
@@ -155,7 +155,8 @@ impl<'f> AddDecision<'f> {
         for entry in &mut self.entries {
             let name = &entry.hostname.name;
             let Some(zone) = facts.zone_of(entry.hostname) else { continue };
-            let before = zone.listing.wildcard_addresses(name);
+            let Some(wildcard) = zone.wildcard_for(name) else { continue };
+            let before = zone.listing.zone.follow(wildcard).addresses();
             entry.has_matching_wildcard = !before.is_empty() && before.is_subset(&desired[name]);
         }
     }

@@ -9,9 +9,9 @@ use crate::further_zones::FurtherZones;
 use crate::own_addresses::OwnAddresses;
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-use dynflare_engine::exposure::PlannedAddresses;
-use dynflare_engine::zone_listing::{ZoneListing, has_proxy};
+use dynflare_core::record::zone::{PlannedAddresses, has_proxy};
+use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
+use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_report::nat::{NatReport, Reachability};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -113,7 +113,8 @@ impl AddFacts {
     /// The zone of a hostname, if it was listed.
     pub(super) fn zone_of(&self, hostname: &NewHostname) -> Option<&ZoneFacts> {
         self.zones.iter().find(|ZoneFacts { listing, .. }| {
-            listing.account == hostname.account && hostname.zone.as_ref() == Some(&listing.zone)
+            listing.account == hostname.account
+                && hostname.zone.as_ref() == Some(listing.zone.name())
         })
     }
 
@@ -168,21 +169,27 @@ impl TypeRequest {
 
 impl From<ZoneListing> for ZoneFacts {
     fn from(listing: ZoneListing) -> Self {
+        let zone = &listing.zone;
         let mut proxied_without_ipv4 = BTreeSet::new();
-        for records in listing.names.values().filter(|records| has_proxy(records)) {
-            let addresses = listing.final_addresses(records);
+        for records in zone.hostnames().values().filter(|records| has_proxy(*records)) {
+            let addresses = zone.follow(records).addresses();
             if addresses.iter().all(IpAddr::is_ipv6) {
                 proxied_without_ipv4.extend(addresses);
             }
         }
 
-        let proxied = listing.addresses(true);
-        let direct = listing.addresses(false);
+        let proxied = zone.addresses(true);
+        let direct = zone.addresses(false);
         Self { listing, proxied, direct, proxied_without_ipv4 }
     }
 }
 
 impl ZoneFacts {
+    /// The records of the wildcard that would answer for a hostname without its own records.
+    pub(super) fn wildcard_for(&self, name: &DomainName) -> Option<&[Record]> {
+        self.listing.zone.answer_without_records(name).wildcard()
+    }
+
     /// Whether any hostname has one of these addresses.
     pub(super) fn has_any(&self, addresses: &BTreeSet<IpAddr>) -> bool {
         !addresses.is_disjoint(&self.proxied) || !addresses.is_disjoint(&self.direct)

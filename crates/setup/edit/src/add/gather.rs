@@ -19,10 +19,10 @@ use crate::{EditError, lookup, unlisted_names};
 use dynflare_command::detection::has_public_ipv6_interface;
 use dynflare_config::{Origin, RecordSelector, Settings};
 use dynflare_core::address::Family;
+use dynflare_core::address::parse_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
 use dynflare_engine::event::{ExistingValues, RecordEvent};
-use dynflare_engine::exposure::{PlannedAddresses, parse_addresses};
 use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_messages::explanation::fault_cause;
 use itertools::Itertools as _;
@@ -59,7 +59,7 @@ impl FactSources<'_> {
         // The user has already decided about the other hostnames of a zone that is in use.
         let (in_use, searched): (Vec<_>, Vec<_>) = listings
             .into_iter()
-            .partition(|listing| used_domains.contains(&listing.account, &listing.zone));
+            .partition(|listing| used_domains.contains(&listing.account, listing.zone.name()));
 
         // This also looks up an IP version that only those other hostnames have.
         let state = self.edit.saved_state()?;
@@ -254,7 +254,7 @@ fn record_facts(event: &RecordEvent, in_dns: &DnsAnswers) -> NewRecordFacts {
         desired: parse_addresses(event.desired_values()),
         has_public_address: has_public_address(event),
         finds_no_address: event.outcome.is_not_agreed(),
-        first_update: PlannedAddresses::of(event),
+        first_update: event.planned_addresses(),
     }
 }
 

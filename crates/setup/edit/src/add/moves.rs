@@ -6,10 +6,11 @@ use crate::add::NewEntry;
 use crate::entries::{entry_texts, list_names};
 use crate::entry_parts::{EntryEdit, EntryHead, EntryOptions};
 use crate::file_edit::FileEdit;
-use crate::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer};
+use crate::name_answer::{KnownRecords, NameAnswer, to_records};
 use crate::prepared::PreparedEdit;
 use crate::{EditError, lookup};
 use dynflare_config::{AUTOMATIC_TTL, RecordSettings, supports_option};
+use dynflare_core::record::zone::ANSWERING_TYPES;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::ExistingValues;
 use dynflare_messages::shell::quote;
@@ -162,7 +163,8 @@ pub(super) async fn read_previous_answers(
         let mut known = KnownRecords::default();
         known.read_names(&places, &edit.draft, &settings).await.ok();
         for place in places {
-            if let Some(answer) = known.own_answer(&place).filter(|answer| !answer.is_empty()) {
+            let answer = NameAnswer::of(place.name(), &known.zone_around(&place));
+            if let Some(answer) = answer.filter(NameAnswer::has_own_records) {
                 edit.moved.insert(place.key.key.name, Some(answer));
             }
         }
@@ -175,10 +177,8 @@ fn saved_answer(records: &[&RecordSettings], state: &SavedState) -> Option<NameA
     let mut answer = NameAnswer::default();
     for key in records.iter().map(|record| record.account_rrset_key()) {
         let is_proxied = state.details(&key).is_some_and(|details| details.proxied);
-        answer.sets.insert(
-            key.key.rtype,
-            ExistingValues { values: state.managed_values(&key), is_proxied, ttl: None },
-        );
+        let saved = ExistingValues { values: state.managed_values(&key), is_proxied, ttl: None };
+        answer.sets.insert(key.key.rtype, to_records(&key.key, &saved));
     }
     (!answer.is_empty()).then_some(answer)
 }

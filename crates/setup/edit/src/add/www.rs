@@ -8,12 +8,12 @@ use crate::add::aliases::{alias_target, can_read_aliases};
 use crate::add::facts::{AddFacts, NewHostname, RecordContent};
 use crate::draft::ConfigDraft;
 use crate::lookup::{self, FoundRecords, RecordPlace};
-use crate::name_answer::{ADDRESS_TYPES, MAX_ALIAS_CHAIN, read_from_dns};
+use crate::name_answer::{ADDRESS_TYPES, contents, read_from_dns, to_records};
 use crate::planned_zones::TIME_FOR_NOTES;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_engine::zone_listing::has_proxy;
+use dynflare_core::record::zone::{self, AliasEnd, ZoneAnswer, ZoneView, has_proxy};
+use dynflare_core::record::{Record, RecordType, RrSetKey};
 use futures_util::future::join_all;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -33,6 +33,12 @@ pub(super) enum WwwTarget {
     Alias(DomainName),
     /// Those of its A and AAAA records, or of the wildcard that answers for it.
     Values(Vec<String>),
+}
+
+impl WwwTarget {
+    fn of(records: &[Record]) -> Self {
+        zone::alias_target(records).map_or_else(|| Self::Values(contents(records)), Self::Alias)
+    }
 }
 
 /// The search in one domain.
@@ -87,23 +93,18 @@ impl WwwSearch<'_> {
         let domain = &self.domain.name;
         let name = DomainName::parse_in("www", domain).ok()?;
         let wildcard = DomainName::parse_in("*", domain).ok()?;
-        if self.known.contains(&name) {
-            return None;
-        }
 
-        let mut target = self.read(&name).await?;
-        let has_no_records = target == WwwTarget::Values(Vec::new());
-        if has_no_records {
-            target = self.read(&wildcard).await?;
-        }
+        let mut zone = ZoneView::unread(domain.clone());
+        let records = self.answer(&name, &mut zone).await?;
+        let mut target = WwwTarget::of(&records);
         if self.place.is_write_only() && self.may_change_with_domain(&target, &wildcard).await {
             return None;
         }
 
-        let values = self.final_values(&target).await?;
-        if has_no_records && let WwwTarget::Alias(alias) = &target {
+        let values = self.final_values(&records, &mut zone).await?;
+        if records[0].key.name == wildcard {
             // The user cannot change an alias that only the wildcard has.
-            target = WwwTarget::Values(vec![alias.to_string()]);
+            target = WwwTarget::Values(contents(&records));
         }
         let leads_elsewhere = !values.is_empty() && !values.iter().any(|value| self.is_own(value));
         leads_elsewhere.then(|| RemainingWww { name, domain: domain.clone(), target })
@@ -112,40 +113,49 @@ impl WwwSearch<'_> {
     /// Some write-only providers update a wildcard together with its hostname. DNS then also cannot
     /// tell whether the domain already has our address.
     async fn may_change_with_domain(&self, target: &WwwTarget, wildcard: &DomainName) -> bool {
-        let Some(WwwTarget::Values(values)) = self.read_from_dns(&self.domain.name).await else {
+        let in_dns = self.read_from_dns(&self.domain.name).await;
+        let Some(WwwTarget::Values(values)) = in_dns.as_deref().map(WwwTarget::of) else {
             return true;
         };
         if values.iter().any(|value| self.is_own(value)) {
             return true;
         }
 
-        let is_from_wildcard = self.read_from_dns(wildcard).await.as_ref() == Some(target);
+        let in_dns = self.read_from_dns(wildcard).await;
+        let is_from_wildcard = in_dns.is_some_and(|records| WwwTarget::of(&records) == *target);
         is_from_wildcard && (self.known.contains(wildcard) || *target == WwwTarget::Values(values))
+    }
+
+    /// The records that answer for a hostname. `None` if there are none, or they need no note.
+    async fn answer(&self, name: &DomainName, zone: &mut ZoneView) -> Option<Vec<Record>> {
+        loop {
+            match zone.answer(name) {
+                ZoneAnswer::Own(found) | ZoneAnswer::Wildcard(found) => {
+                    return Some(found.to_vec());
+                }
+                ZoneAnswer::Nothing => return None,
+                ZoneAnswer::Unread(keys) => zone.note_read(&keys, self.read(&keys[0].name).await?),
+            }
+        }
     }
 
     /// The values at the end of the aliases, or the first target outside of the domain. `None` if
     /// one of these hostnames needs no note.
-    async fn final_values(&self, start: &WwwTarget) -> Option<Vec<String>> {
-        let mut name = match start {
-            WwwTarget::Alias(name) => name.clone(),
-            WwwTarget::Values(values) => return Some(values.clone()),
-        };
-
-        for _ in 0..MAX_ALIAS_CHAIN {
-            if !name.is_within(&self.domain.name) && !self.known.contains(&name) {
-                return Some(vec![name.to_string()]);
-            }
-            match self.read(&name).await? {
-                WwwTarget::Alias(next) => name = next,
-                WwwTarget::Values(values) => return Some(values),
+    async fn final_values(&self, start: &[Record], zone: &mut ZoneView) -> Option<Vec<String>> {
+        loop {
+            match zone.follow(start).end {
+                AliasEnd::Addresses(records) => return Some(contents(records)),
+                AliasEnd::OtherZone(name) if self.known.contains(&name) => return None,
+                AliasEnd::OtherZone(name) => return Some(vec![name.to_string()]),
+                AliasEnd::Broken => return None,
+                AliasEnd::Unread(keys) => zone.note_read(&keys, self.read(&keys[0].name).await?),
             }
         }
-        None
     }
 
     /// The records of a hostname in the domain. `None` if they are unknown, or need no note: the
     /// hostname is known, or uses the proxy, which can redirect visitors by itself.
-    async fn read(&self, name: &DomainName) -> Option<WwwTarget> {
+    async fn read(&self, name: &DomainName) -> Option<Vec<Record>> {
         if self.known.contains(name) {
             return None;
         }
@@ -158,15 +168,14 @@ impl WwwSearch<'_> {
         if can_read_aliases(info, self.place.adapter.as_ref()) {
             let aliases = self.read_unproxied(name, &[RecordType::Cname]).await?;
             if let Some(target) = aliases.iter().find_map(alias_target) {
-                return Some(WwwTarget::Alias(target));
+                return Some(vec![alias(name, &target)]);
             }
         }
 
         let mut types = ADDRESS_TYPES.to_vec();
         types.retain(|rtype| info.types.contains(rtype));
         let sets = self.read_unproxied(name, &types).await?;
-        let records = sets.into_iter().flat_map(|set| set.records);
-        Some(WwwTarget::Values(records.map(|record| record.content).collect()))
+        Some(sets.into_iter().flat_map(|set| set.records).collect())
     }
 
     async fn read_unproxied(
@@ -180,17 +189,18 @@ impl WwwSearch<'_> {
     }
 
     /// The addresses of an alias would have to be asked from the name servers of its target.
-    async fn read_from_dns(&self, name: &DomainName) -> Option<WwwTarget> {
-        if let Some(target) = self.values_in_dns(name, &[RecordType::Cname]).await?.first() {
-            return DomainName::parse(target).ok().map(WwwTarget::Alias);
+    async fn read_from_dns(&self, name: &DomainName) -> Option<Vec<Record>> {
+        if let Some(record) = self.records_in_dns(name, &[RecordType::Cname]).await?.first() {
+            return Some(vec![alias(name, &DomainName::parse(&record.content).ok()?)]);
         }
-        self.values_in_dns(name, &ADDRESS_TYPES).await.map(WwwTarget::Values)
+        self.records_in_dns(name, &ADDRESS_TYPES).await
     }
 
-    async fn values_in_dns(&self, name: &DomainName, types: &[RecordType]) -> Option<Vec<String>> {
+    async fn records_in_dns(&self, name: &DomainName, types: &[RecordType]) -> Option<Vec<Record>> {
         let answers = read_from_dns(&self.places(name, types), self.settings).await;
-        let is_complete = answers.len() == types.len();
-        is_complete.then(|| answers.into_values().flat_map(|set| set.values).sorted().collect())
+        let records = answers.iter().flat_map(|(key, set)| to_records(&key.key, set));
+        let sorted = records.sorted_by(|one, other| one.content.cmp(&other.content));
+        (answers.len() == types.len()).then(|| sorted.collect())
     }
 
     fn places(&self, name: &DomainName, types: &[RecordType]) -> Vec<RecordPlace> {
@@ -202,4 +212,9 @@ impl WwwSearch<'_> {
         let mut desired = self.domain.records.values().flat_map(|record| &record.desired);
         value.parse::<IpAddr>().is_ok_and(|address| desired.any(|own| *own == address))
     }
+}
+
+/// An alias with the complete name of its target, which not every provider returns.
+fn alias(name: &DomainName, target: &DomainName) -> Record {
+    Record::plain(&RrSetKey { name: name.clone(), rtype: RecordType::Cname }, target.as_str())
 }

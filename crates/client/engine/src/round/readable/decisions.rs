@@ -7,7 +7,7 @@ use crate::round::readable::zone::ReadableZone;
 use crate::round::readable::{non_addresses, read_back};
 use crate::round::shared::decision::DecisionBasis;
 use dynflare_core::decision::app_names::AppTreatment;
-use dynflare_core::decision::{RecordDecision, decide_app_record, decide_record};
+use dynflare_core::decision::{RecordDecision, decide_record};
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::PlannedChange;
 
@@ -44,8 +44,5 @@ pub(super) fn decide(
     facts.is_missing =
         purpose == DecisionPurpose::Write && read_back::is_missing(listing, basis.target);
 
-    Ok(match basis.target.treatment {
-        Some(treatment) => decide_app_record(&facts, treatment),
-        None => decide_record(&facts),
-    })
+    Ok(decide_record(&facts))
 }

@@ -39,7 +39,7 @@ impl ExistingRecords {
             ObservedRecords::Records(records) => {
                 for record in records.iter().filter(|record| record.key == *template.key()) {
                     existing.values.push(record.content.clone());
-                    existing.is_proxied |= record.attributes.proxied == Some(true);
+                    existing.is_proxied |= record.is_proxied();
                     existing.ttl = existing.ttl.max(record.attributes.ttl);
                 }
             }

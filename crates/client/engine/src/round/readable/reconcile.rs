@@ -90,7 +90,7 @@ impl<'a> ListedZone<'a> {
 
         self.update_postponed_apps(apps, postponed, &mut events).await;
 
-        proxied_names::note_proxied_names(&self.listing, &mut events);
+        proxied_names::note_proxied_names(&self.zone, &self.listing, &mut events);
         revealed_addresses::note_revealed_addresses(&self.zone, &mut events).await;
         events
     }

@@ -1,17 +1,14 @@
-//! Finds the new records of a round that [reveal an address](crate::exposure).
+//! Finds the new records of a round that [reveal an address](ZoneView::exposures).
 //!
 //! This is only a warning. The zone is listed after the writes and only for such a new record, and
 //! a failure is ignored. The wildcards of apps are read earlier, in `apps.rs`.
 
 use crate::event::{ProviderFacts, RecordEvent};
-use crate::exposure::{Exposure, PlannedAddresses, find_exposures};
-use crate::round::isolation::isolate;
-use crate::round::readable::zone::{ReadableAdapter, ReadableZone, plain_record};
+use crate::round::readable::zone::ReadableZone;
 use crate::round::record::{RecordEvents, RoundRecord};
-use crate::zone_listing::ZoneListing;
 use dynflare_core::address::Family;
+use dynflare_core::record::zone::{Exposure, PlannedAddresses, ZoneView};
 use dynflare_core::record::{Record, RrSetKey};
-use dynflare_provider::RecordFilter;
 use dynflare_provider::registry::AttributeKind;
 use std::collections::BTreeSet;
 
@@ -29,8 +26,8 @@ pub(super) async fn note_revealed_addresses(
     }
 
     let records: Vec<_> = events.iter().map(|(record, event)| planned(*record, event)).collect();
-    let Some(listing) = list_before_new_records(zone, &records).await else { return };
-    let exposures = find_exposures(&listing, &records);
+    let Some(before) = list_before_new_records(zone, &records).await else { return };
+    let exposures = before.exposures(&records);
 
     for ((record, event), planned) in events.iter_mut().zip(&records) {
         let revealed = match exposures.get(&planned.name) {
@@ -48,7 +45,7 @@ pub(super) async fn note_revealed_addresses(
 
 /// A record that only returns, such as an AAAA record after an outage of IPv6, is not new.
 fn planned(record: RoundRecord, event: &RecordEvent) -> PlannedAddresses {
-    let mut planned = PlannedAddresses::of(event);
+    let mut planned = event.planned_addresses();
     planned.is_new = planned.is_new && !was_just_deleted(record);
     planned
 }
@@ -63,23 +60,21 @@ fn was_just_deleted(record: RoundRecord) -> bool {
 async fn list_before_new_records(
     zone: &ReadableZone<'_>,
     planned: &[PlannedAddresses],
-) -> Option<ZoneListing> {
-    let ReadableAdapter::Records(adapter) = zone.adapter else { return None };
-    let request = async { adapter.list_records(&zone.identity, RecordFilter::All).await };
-    let mut records = isolate(request).await.flatten().ok()?;
+) -> Option<ZoneView> {
+    let mut records = zone.read_if_proxying().await?.ok()?;
 
     let mut written = BTreeSet::new();
     for new in planned.iter().filter(|record| record.is_new) {
         written.extend(new.addresses.iter().map(|address| (&new.name, *address)));
         for address in &new.replaced {
             let key = RrSetKey { name: new.name.clone(), rtype: Family::of(*address).into() };
-            records.push(plain_record(&key, &address.to_string()));
+            records.push(Record::plain(&key, &address.to_string()));
         }
     }
 
     let is_written = |record: &Record| {
-        record.content.parse().is_ok_and(|address| written.contains(&(&record.key.name, address)))
+        record.address().is_some_and(|address| written.contains(&(&record.key.name, address)))
     };
     records.retain(|record| !is_written(record));
-    Some(ZoneListing::new(&zone.account, &zone.identity.name, records))
+    Some(ZoneView::complete(zone.identity.name.clone(), records))
 }

@@ -6,7 +6,7 @@ use crate::round::readable::existing_records::ExistingRecords;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::plan::ObservedRecords;
-use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
+use dynflare_core::record::{Record, RecordType, RrSetKey};
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::{
     AccountPlan, ProviderZone, RecordAdapter, RecordFilter, RrSetAdapter, ServedNames,
@@ -98,6 +98,18 @@ impl<'a> ReadableZone<'a> {
         }
     }
 
+    /// Reads all records of the zone. `None` if the provider has no proxy, because only that can
+    /// make the decision about one hostname depend on any other.
+    pub(super) async fn read_if_proxying(&self) -> Option<Result<Vec<Record>, Fault>> {
+        let ReadableAdapter::Records(adapter) = self.adapter else { return None };
+        if !self.has_attribute(AttributeKind::Proxied) {
+            return None;
+        }
+
+        let list = async { adapter.list_records(&self.identity, RecordFilter::All).await };
+        Some(isolate(list).await.flatten())
+    }
+
     /// The records with these names and types in a listing of this zone, in this order. A read that
     /// has failed because of an alias results in that alias.
     pub(super) fn records_in(
@@ -112,7 +124,7 @@ impl<'a> ReadableZone<'a> {
                     found.extend(records.iter().filter(|record| record.key == *key).cloned());
                 }
                 Ok(ObservedRecords::RrSet(set)) => {
-                    found.extend(set.values.iter().map(|value| plain_record(key, value)));
+                    found.extend(set.values.iter().map(|value| Record::plain(key, value)));
                 }
                 Ok(ObservedRecords::Accepted { .. }) => {}
                 Err(fault) if is_unsupported(key, &fault) => {
@@ -131,17 +143,7 @@ impl<'a> ReadableZone<'a> {
         }
 
         let target = self.rrset_adapter()?.blocking_alias(key)?;
-        Some(plain_record(&RrSetKey { name: key.name.clone(), rtype: RecordType::Cname }, &target))
-    }
-}
-
-/// A record without an identifier and attributes.
-pub(super) fn plain_record(key: &RrSetKey, content: &str) -> Record {
-    Record {
-        id: String::new(),
-        key: key.clone(),
-        content: content.to_owned(),
-        attributes: RecordAttributes::default(),
+        Some(Record::plain(&RrSetKey { name: key.name.clone(), rtype: RecordType::Cname }, &target))
     }
 }
 

@@ -6,7 +6,7 @@ use crate::round::address::named_source::accepted_blocks;
 use crate::round::desired::target::RecordTarget;
 use crate::round::managed_record::AddressInput;
 use dynflare_core::decision::{
-    DecisionInput, RecordDecision, RecordFacts, RemovalCause, UpdateDecision,
+    DecisionInput, RecordDecision, RecordFacts, RecordRole, RemovalCause, UpdateDecision,
 };
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{KnownValues, ObservedRecords};
@@ -76,10 +76,11 @@ impl<'a> DecisionBasis<'a> {
             matches!(&record.uplink_selection, UplinkSelection::InTurn(names) if names.len() > 1);
         facts.value_count = record.value_count();
         facts.new_rrset_ttl = Some(NEW_RECORD_TTL);
-        if record.round().state.only_replaces {
-            // The rule for an app that is not known to run only replaces the known values, too.
-            facts.service_zone = Some(record.settings().zone.as_ref().unwrap_or(record.name()));
-        }
+        facts.role = match self.target.treatment {
+            Some(treatment) => RecordRole::App(treatment),
+            None if record.round().state.only_replaces => RecordRole::Unlisted,
+            None => RecordRole::Listed,
+        };
         facts
     }
 }
@@ -123,7 +124,6 @@ pub(crate) fn update_or_fault(decision: RecordDecision) -> Result<UpdateDecision
         RecordDecision::Update(update) => Ok(update),
         RecordDecision::NeverListed => Err(unlisted_fault()),
         RecordDecision::UnconfirmedService => Err(unconfirmed_app_fault()),
-        _ => Err(Fault::unexpected("the checks of this change are incomplete")),
     }
 }
 

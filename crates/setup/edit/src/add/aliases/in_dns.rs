@@ -4,12 +4,13 @@
 use crate::add::aliases::note_left_out;
 use crate::add::candidates::EntryCandidate;
 use crate::add::{AddAudience, AddOptions, NewEntry};
-use crate::name_answer::{MAX_ALIAS_CHAIN, look_up};
+use crate::name_answer::look_up;
 use crate::prepared::PreparedEdit;
 use crate::{EditError, lookup};
 use dynflare_config::Settings;
 use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::MAX_ALIASES;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_engine::confirm::Confirmer;
 use dynflare_provider::alias_hint;
@@ -91,7 +92,7 @@ fn note_needless(
 
     let mut needless = BTreeSet::new();
     for (name, target) in aliases {
-        let mut chain = successors(Some(target), |link| aliases.get(*link)).take(MAX_ALIAS_CHAIN);
+        let mut chain = successors(Some(target), |link| aliases.get(*link)).take(MAX_ALIASES);
         let end = chain.find(|link| !aliases.contains_key(*link));
         if end.is_some_and(|end| typed.contains(end.as_str())) {
             note_left_out(name, target, edit);

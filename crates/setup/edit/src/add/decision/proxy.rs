@@ -2,7 +2,7 @@
 //! The new record would make the address public, which cannot be undone.
 //!
 //! A person is therefore asked whether the new hostname should use the proxy too, and a script gets
-//! a warning. [`find_exposures`] decides which hostnames this concerns, as it does for each update.
+//! a warning. [`ZoneView::exposures`] finds these hostnames, as it does for each update.
 
 use crate::add::decision::{AddDecision, AddNote, DecidedEntry, ProxyDecision, TypeLimit, types};
 use crate::add::facts::{AddFacts, TypeRequest};
@@ -10,14 +10,12 @@ use crate::add::questions::{AddAnswers, ProxyQuestion};
 use dynflare_core::address::is_local_address;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_engine::event::RevealedAddress;
-use dynflare_engine::exposure::{Exposure, find_exposures};
-use dynflare_engine::zone_listing::ZoneListing;
+use dynflare_core::record::zone::{Exposure, RevealedAddress, ZoneView, has_proxy};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// The revealing hostnames, each with its zone.
-type RevealingNames<'f> = BTreeMap<&'f DomainName, (RevealedAddress, &'f ZoneListing)>;
+type RevealingNames<'f> = BTreeMap<&'f DomainName, (RevealedAddress, &'f ZoneView)>;
 
 /// Adds a question for each revealing hostname. It gets the proxy unless the user has declined.
 pub(super) fn ask<'f>(
@@ -32,8 +30,8 @@ pub(super) fn ask<'f>(
     // The proxy applies to a whole hostname, which can have one entry for each type.
     for entry in decision.entries.iter_mut().filter(|one| facts.zone_of(one.hostname).is_some()) {
         let name = &entry.hostname.name;
-        let Some((revealed, listing)) = revealing.get(name) else { continue };
-        let mut existing = listing.names.get(name).into_iter().flatten();
+        let Some((revealed, zone)) = revealing.get(name) else { continue };
+        let mut existing = zone.hostnames().get(name).into_iter().flatten();
         let keeps_other_record = existing.any(|record| !entry.types.contains(&record.key.rtype));
 
         if revealed.has_local_address || keeps_other_record {
@@ -43,7 +41,7 @@ pub(super) fn ask<'f>(
             let is_declined = answers.is_some_and(|answers| answers.without_proxy.contains(name));
             entry.proxy = if is_declined { ProxyDecision::Declined } else { ProxyDecision::On };
             decision.questions.proxies.push(ProxyQuestion {
-                zone: listing.zone.clone(),
+                zone: zone.name().clone(),
                 name: name.clone(),
                 decides_ipv4: types::choose_for_proxy(entry.hostname, facts).is_some(),
             });
@@ -89,9 +87,9 @@ pub(super) fn warn<'f>(decision: &mut AddDecision<'f>, facts: &'f AddFacts) {
 
 fn add_warnings<'f>(decision: &mut AddDecision<'f>, revealing: RevealingNames<'f>) {
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for (name, (revealed, listing)) in revealing {
+    for (name, (revealed, zone)) in revealing {
         // The plan has its own warning for a hostname that loses the proxy of a wildcard.
-        if listing.names.contains_key(name) || !listing.has_proxied_wildcard_for(name) {
+        if !zone.answer(name).wildcard().is_some_and(has_proxy) {
             groups.entry(revealed).or_default().push(name);
         }
     }
@@ -105,8 +103,9 @@ fn find_revealing<'f>(entries: &[DecidedEntry<'f>], facts: &'f AddFacts) -> Reve
     let planned = records.map(|record| record.first_update.clone()).collect_vec();
 
     let listings = facts.zones.iter().map(|zone| &zone.listing);
-    let by_zone: BTreeMap<_, _> =
-        listings.map(|one| ((&one.account, &one.zone), find_exposures(one, &planned))).collect();
+    let by_zone: BTreeMap<_, _> = listings
+        .map(|one| ((&one.account, one.zone.name()), one.zone.exposures(&planned)))
+        .collect();
 
     let mut revealing = RevealingNames::new();
     for (entry, zone) in listed() {
@@ -114,14 +113,14 @@ fn find_revealing<'f>(entries: &[DecidedEntry<'f>], facts: &'f AddFacts) -> Reve
         let listing = &zone.listing;
         let mut all = by_zone.values().filter_map(|exposures| exposures.get(name));
 
-        let exposure = match by_zone[&(&listing.account, &listing.zone)].get(name) {
+        let exposure = match by_zone[&(&listing.account, listing.zone.name())].get(name) {
             Some(Exposure::Absent) if !all.clone().contains(&Exposure::Public) => {
                 all.find(|exposure| **exposure != Exposure::Absent)
             }
             own => own,
         };
         if let Some(Exposure::Hidden(revealed) | Exposure::BehindWildcard(revealed)) = exposure {
-            revealing.insert(name, (revealed.clone(), listing));
+            revealing.insert(name, (revealed.clone(), &listing.zone));
         }
     }
     revealing

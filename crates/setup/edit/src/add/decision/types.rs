@@ -81,7 +81,7 @@ pub(super) fn choose(
 /// The limit for a hostname that a person adds with the proxy. It replaces that of [`choose`].
 pub(super) fn choose_for_proxy(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimit> {
     let zone = facts.zone_of(hostname)?;
-    let is_new = !zone.listing.names.contains_key(&hostname.name);
+    let is_new = !zone.listing.zone.hostnames().contains_key(&hostname.name);
     if !is_new || !hostname.type_request.allows_only_ipv6() {
         return None;
     }

@@ -1,12 +1,13 @@
 //! Stores the decision about an app's record in the saved state and in its event.
 
-use crate::event::{AppFinding, ProviderFacts, RecordEvent, RevealedAddress};
+use crate::event::{AppFinding, ProviderFacts, RecordEvent};
 use crate::round::readable::saved_results;
 use crate::round::record::RoundRecord;
 use dynflare_core::decision::app_names::{AppAddress, AppDecision, AppTreatment, WildcardProxy};
 use dynflare_core::desired::app_rules::AppRules;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::KnownValues;
+use dynflare_core::record::zone::RevealedAddress;
 
 /// A record of an app that may be written.
 pub(crate) struct AdmittedApp {

@@ -12,6 +12,7 @@ use dynflare_core::address::Family;
 use dynflare_core::decision::app_names::{AppAddress, NameConflict};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{ObservedValue, PlanRefusal};
+use dynflare_core::record::zone::has_proxy;
 use dynflare_core::record::{Record, RecordType};
 use itertools::Itertools;
 
@@ -89,8 +90,7 @@ fn adoption_step(
         values = known(addresses.family).join(" and ");
     }
 
-    let is_proxied = conflict.records.iter().any(|record| record.attributes.proxied == Some(true));
-    let proxy = if is_proxied { ", with the proxy on" } else { "" };
+    let proxy = if has_proxy(&conflict.records) { ", with the proxy on" } else { "" };
     let has_record = conflict.records[0].key.name == *record.name();
     let step = if has_record { "set it" } else { "create a record for it, and set it" };
     format!(

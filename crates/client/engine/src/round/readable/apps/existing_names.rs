@@ -4,7 +4,7 @@
 //! the apps have their records, a check needs nothing but the usual listing.
 
 use crate::round::readable::apps::admission::rules;
-use crate::round::readable::apps::wildcards::{self, alias_and_address_keys, alias_key};
+use crate::round::readable::apps::wildcards;
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
@@ -12,7 +12,8 @@ use dynflare_core::decision::app_names::CoveringWildcard;
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::Record;
+use dynflare_core::record::zone::answering_keys;
+use dynflare_core::record::{Record, RecordType, RrSetKey};
 use dynflare_provider::RrSetAdapter;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -98,7 +99,7 @@ pub(super) fn listed_records(
 
     let of_own_family =
         zone.records_in(listing, &[alias_key(record.name()), record.key().clone()])?;
-    let of_both_families = zone.records_in(listing, &alias_and_address_keys(record.name()));
+    let of_both_families = zone.records_in(listing, &answering_keys(record.name()));
 
     // A failure of the other family must not keep an existing record from its update.
     let needs_other_family =
@@ -108,6 +109,10 @@ pub(super) fn listed_records(
     } else {
         Ok(of_both_families.unwrap_or(of_own_family))
     }
+}
+
+fn alias_key(name: &DomainName) -> RrSetKey {
+    RrSetKey { name: name.clone(), rtype: RecordType::Cname }
 }
 
 fn names_without_records<'a>(own_records: &OwnRecords<'a>) -> BTreeSet<&'a DomainName> {

@@ -5,12 +5,12 @@
 //! would keep it.
 
 use crate::round::desired::waiting_records::WaitingRecords;
-use crate::round::readable::zone::{ReadableZone, plain_record};
+use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
 use dynflare_core::desired::DesiredRrSetOutcome;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::{ZoneView, has_proxy};
 use dynflare_core::record::{Record, RrSetKey};
-use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The address records that the configuration wants for some names.
@@ -31,31 +31,28 @@ impl PlannedRecords {
         for record in configured {
             let attributes = record.template.empty_rrset().attributes;
             for value in planned_values(record).await {
-                let new =
-                    Record { attributes: attributes.clone(), ..plain_record(record.key(), &value) };
+                let new = Record {
+                    attributes: attributes.clone(),
+                    ..Record::plain(record.key(), &value)
+                };
                 planned.entry(record.name().clone()).or_default().push(new);
             }
         }
         Self(planned)
     }
 
-    /// The records with these keys after the round, given those that exist now.
-    pub(super) fn apply(&self, keys: &[RrSetKey], existing: &[Record]) -> Vec<Record> {
-        let mut all = Vec::new();
-        for name in keys.iter().map(|key| &key.name).dedup() {
-            let planned = self.0.get(name).map_or(&[][..], Vec::as_slice);
-            let gets_proxy = planned.iter().any(|record| record.attributes.proxied == Some(true));
-
-            let mut records = existing.to_vec();
-            records.retain(|record| record.key.name == *name);
-            match records.first_mut() {
-                Some(first) if gets_proxy => first.attributes.proxied = Some(true),
+    /// Adds them to a zone. A name that already has records keeps them, and only gains the proxy.
+    pub(super) fn add_to(self, zone: &mut ZoneView) {
+        for (name, planned) in self.0 {
+            match zone.hostnames().get(&name) {
+                Some(existing) if has_proxy(&planned) => {
+                    let key = existing[0].key.clone();
+                    zone.set_proxy(&key, true);
+                }
                 Some(_) => {}
-                None => records = planned.to_vec(),
+                None => planned.into_iter().for_each(|record| zone.add(record)),
             }
-            all.extend(records);
         }
-        all
     }
 }
 

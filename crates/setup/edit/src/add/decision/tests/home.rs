@@ -12,9 +12,9 @@ use crate::unlisted_names;
 use dynflare_config::Settings;
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::PlannedAddresses;
 use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
-use dynflare_engine::exposure::PlannedAddresses;
 use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_report::nat::{NatObservation, NatReport};
 use dynflare_testkit::cloudflare::FakeRecord;
@@ -22,7 +22,7 @@ use dynflare_testkit::home_zones::{self, ZONES, full_name, value, zone_of};
 use dynflare_testkit::ordinary_homes::LAN_LABEL;
 use futures_util::FutureExt as _;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
@@ -166,7 +166,7 @@ impl Home {
     }
 
     fn listing(&self, zone: &str) -> ZoneListing {
-        let mut names: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let mut records = Vec::new();
         for fake in self.records.iter().filter(|record| zone_of(&record.name) == Some(zone)) {
             let name = parse_name(&fake.name);
             let rtype = fake.rtype.parse().expect("a type");
@@ -176,12 +176,10 @@ impl Home {
                 ..RecordAttributes::default()
             };
 
-            let key = RrSetKey { name: name.clone(), rtype };
-            let record =
-                Record { id: String::new(), key, content: fake.content.clone(), attributes };
-            names.entry(name).or_default().push(record);
+            let key = RrSetKey { name, rtype };
+            records.push(Record { attributes, ..Record::plain(&key, &fake.content) });
         }
-        ZoneListing { account: ACCOUNT.to_owned(), zone: parse_name(zone), zone_id: None, names }
+        ZoneListing::new(ACCOUNT, &parse_name(zone), records)
     }
 }
 

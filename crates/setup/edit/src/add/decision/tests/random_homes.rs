@@ -6,7 +6,7 @@ use crate::add::decision::{AddDecision, AddNote, ProxyDecision, decide};
 use crate::add::facts::AddFacts;
 use crate::add::questions::{AddAnswers, OfferDefault};
 use dynflare_core::random::Random;
-use dynflare_engine::exposure::{Exposure, PlannedAddresses, find_exposures};
+use dynflare_core::record::zone::{Exposure, PlannedAddresses, has_proxy};
 use dynflare_testkit::home_zones::{describe, full_name};
 use dynflare_testkit::ordinary_homes::{LAN_LABEL, OrdinaryHome};
 use std::collections::BTreeSet;
@@ -35,9 +35,10 @@ fn facts_for(label: &str, ordinary: &OrdinaryHome, home: &Home) -> AddFacts {
 /// The hostnames about which the first update check warns, once the decided entries are saved.
 fn warned_by_update(decision: &AddDecision<'_>, facts: &AddFacts) -> BTreeSet<String> {
     let mut warned = BTreeSet::new();
-    for zone in facts.zones.iter().map(|zone| &zone.listing) {
+    for zone in facts.zones.iter().map(|zone| &zone.listing.zone) {
         let mut planned = Vec::new();
-        for entry in decision.entries.iter().filter(|one| one.hostname.name.is_within(&zone.zone)) {
+        for entry in decision.entries.iter().filter(|one| one.hostname.name.is_within(zone.name()))
+        {
             let is_saved = entry.proxy != ProxyDecision::AsTyped;
             let option = is_saved.then_some(entry.proxy == ProxyDecision::On);
             for update in entry.records().map(|record| &record.first_update) {
@@ -45,7 +46,7 @@ fn warned_by_update(decision: &AddDecision<'_>, facts: &AddFacts) -> BTreeSet<St
             }
         }
 
-        for (name, exposure) in find_exposures(zone, &planned) {
+        for (name, exposure) in zone.exposures(&planned) {
             if matches!(exposure, Exposure::Hidden(_) | Exposure::BehindWildcard(_)) {
                 warned.insert(name.to_string());
             }
@@ -65,8 +66,9 @@ fn warned_by_add(decision: &AddDecision<'_>, facts: &AddFacts) -> BTreeSet<Strin
     }
 
     for entry in decision.entries.iter().filter(|entry| entry.may_reveal_address()) {
-        let zone = &facts.zone_of(entry.hostname).expect("it is listed").listing;
-        if entry.hostname.is_new() && zone.has_proxied_wildcard_for(&entry.hostname.name) {
+        let zone = facts.zone_of(entry.hostname).expect("it is listed");
+        if entry.hostname.is_new() && zone.wildcard_for(&entry.hostname.name).is_some_and(has_proxy)
+        {
             warned.insert(entry.hostname.name.to_string());
         }
     }

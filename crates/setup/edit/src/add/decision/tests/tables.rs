@@ -216,7 +216,7 @@ fn a_public_ipv6_address_does_not_count_for_a_hostname_with_only_ipv4() {
 #[test]
 fn a_hostname_gains_no_ipv6_if_the_zone_may_hide_that_address() {
     let mut facts = Home { is_behind_cgnat: true, ..Home::new("nas=4") }.facts("nas");
-    facts.unread_zones.insert(facts.zones.remove(0).listing.zone, String::new());
+    facts.unread_zones.insert(facts.zones.remove(0).listing.zone.name().clone(), String::new());
 
     let decision = decide(&facts, AddAudience::Person, None).expect("accepted");
     assert_eq!(decision.entries[0].types, [RecordType::A]);

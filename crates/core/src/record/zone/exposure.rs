@@ -1,7 +1,7 @@
 //! A user's websites are behind Cloudflare's proxy, and they add `vpn.example.org`. The new record
 //! does not get the proxy by itself, so DNS shows the address that was hidden so far.
 //!
-//! [`find_exposures`] decides this for the setup and for every round. A new record reveals an
+//! [`ZoneView::exposures`] decides this for the setup and for every round. A new record reveals an
 //! address in two cases:
 //!
 //! * The zone has the hostname's connection behind the proxy, and no direct record has its IPv4 or
@@ -10,13 +10,14 @@
 //! * A wildcard has led the hostname to the proxy so far. The first record of a name hides the
 //!   wildcard (RFC 4592 §2.2.1).
 
-use crate::event::{RecordEvent, RecordOutcome, RevealedAddress};
-use crate::zone_listing::{ZoneListing, has_proxy};
-use dynflare_core::address::is_local_address;
-use dynflare_core::name::DomainName;
-use dynflare_core::plan::RecordChange;
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
+use crate::address::{is_local_address, parse_addresses};
+use crate::name::DomainName;
+use crate::record::Record;
+use crate::record::zone::{Coverage, ZoneView, has_proxy};
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::net::IpAddr;
 
 /// What an update does with the A or AAAA record of a hostname.
 #[derive(Clone, Debug)]
@@ -46,66 +47,88 @@ pub enum Exposure {
     Absent,
 }
 
+/// The facts for the warning about a new direct record.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RevealedAddress {
+    /// A proxied hostname or wildcard that has hidden the address.
+    pub proxied_name: DomainName,
+    /// Whether the record's hostname also has a LAN address, which Cloudflare cannot proxy.
+    pub has_local_address: bool,
+}
+
 impl PlannedAddresses {
-    /// The planned or completed update of a record. Those of other types have no addresses.
-    pub fn of(event: &RecordEvent) -> Self {
-        let (addresses, changes, removed): (&[String], &[RecordChange], &[String]) =
-            match &event.outcome {
-                _ if !event.is_address() => (&[], &[], &[]),
-                RecordOutcome::Changed(steps, effect) | RecordOutcome::Pending(steps, effect) => {
-                    (event.desired_values(), steps.changes(), &effect.removed)
-                }
-                RecordOutcome::Unchanged(_) => (event.desired_values(), &[], &[]),
-                _ => (&[], &[], &[]),
-            };
-        let replaced = parse_addresses(removed);
-
-        let mut is_new = !changes.is_empty() && !replaced.is_empty() && !has_public(&replaced);
-        let mut proxy = event.desired.as_ref().and_then(|desired| desired.attributes.proxied);
-        for change in changes {
-            if let RecordChange::Create { attributes, .. } = change {
-                is_new = true;
-                proxy = attributes.proxied.filter(|is_on| *is_on).or(proxy);
-            }
+    /// A record that keeps these values. For one that changes, see
+    /// [`Steps::planned_addresses`](crate::plan::Steps::planned_addresses).
+    pub fn unchanged(name: &DomainName, values: &[String], proxy: Option<bool>) -> Self {
+        Self {
+            name: name.clone(),
+            addresses: parse_addresses(values),
+            replaced: BTreeSet::new(),
+            is_new: false,
+            proxy,
         }
-
-        let name = event.key.name.clone();
-        Self { name, addresses: parse_addresses(addresses), replaced, is_new, proxy }
     }
 
     /// Whether it publishes a public address without the proxy, although the user has not asked for
     /// that. Only such a record needs the listing of its zone.
     pub fn may_reveal_address(&self) -> bool {
-        self.is_new && self.proxy.is_none() && has_public(&self.addresses)
+        self.is_new && self.proxy.is_none() && public(&self.addresses).next().is_some()
     }
 }
 
-/// The exposure of each planned hostname that may reveal an address. `listing` must not contain the
-/// new records yet. If it is that of another zone, the result says what that zone has shown.
-pub fn find_exposures<'p>(
-    listing: &ZoneListing,
-    planned: &'p [PlannedAddresses],
-) -> BTreeMap<&'p DomainName, Exposure> {
-    let mut hostnames: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for record in planned.iter().filter(|record| !record.addresses.is_empty()) {
-        hostnames.entry(&record.name).or_default().push(record);
-    }
-    let zone = ZoneAddresses::new(listing, &hostnames);
+/// Whether a hostname leaves the proxy, and then shows more than local addresses. `before` are the
+/// records that have answered for it, and `after` its own new ones.
+pub fn reveals_address(before: &[Record], after: &[Record]) -> bool {
+    let is_local = |record: &Record| record.address().is_some_and(is_local_address);
+    has_proxy(before) && !has_proxy(after) && !after.iter().all(is_local)
+}
 
-    let mut exposures = BTreeMap::new();
-    for (name, records) in &hostnames {
-        let has_choice = records.iter().any(|record| record.proxy.is_some());
-        let is_direct = !has_choice && !listing.is_proxied(name);
-        if is_direct && records.iter().any(|record| record.may_reveal_address()) {
-            exposures.insert(*name, zone.exposure(name, records));
+impl ZoneView {
+    /// The exposure of each planned hostname that may reveal an address. The zone must not contain
+    /// the new records yet. For a hostname in another zone, the result says what this zone has
+    /// shown.
+    ///
+    /// # Panics
+    ///
+    /// Panics unless the zone is [complete](Self::complete), because any hostname can hide or show
+    /// the address.
+    pub fn exposures<'p>(
+        &self,
+        planned: &'p [PlannedAddresses],
+    ) -> BTreeMap<&'p DomainName, Exposure> {
+        assert!(matches!(self.coverage, Coverage::WholeZone), "invariant: the zone is complete");
+
+        let mut hostnames: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for record in planned.iter().filter(|record| !record.addresses.is_empty()) {
+            hostnames.entry(&record.name).or_default().push(record);
         }
+        let addresses = ZoneAddresses::new(self, &hostnames);
+
+        let mut exposures = BTreeMap::new();
+        for (name, records) in &hostnames {
+            let has_choice = records.iter().any(|record| record.proxy.is_some());
+            let is_direct = !has_choice && !has_proxy(self.known_records(name));
+            if is_direct && records.iter().any(|record| record.may_reveal_address()) {
+                exposures.insert(*name, addresses.exposure(name, records));
+            }
+        }
+        exposures
     }
-    exposures
+
+    fn own_addresses(&self, name: &DomainName) -> impl Iterator<Item = IpAddr> {
+        self.known_records(name).iter().filter_map(Record::address)
+    }
+
+    /// The proxied name that answers for a hostname without records: its wildcard, or a hostname to
+    /// which the aliases of that wildcard lead.
+    fn proxy_behind_wildcard(&self, name: &DomainName) -> Option<&DomainName> {
+        self.follow(self.answer(name).wildcard()?).proxied_name()
+    }
 }
 
 /// The addresses that a zone has after the update, apart from those of the records in question.
 struct ZoneAddresses<'z> {
-    listing: &'z ZoneListing,
+    known: &'z ZoneView,
     /// The addresses behind the proxy, each with its first hostname.
     proxied: BTreeMap<IpAddr, &'z DomainName>,
     direct: BTreeSet<IpAddr>,
@@ -115,11 +138,11 @@ struct ZoneAddresses<'z> {
 
 impl<'z> ZoneAddresses<'z> {
     fn new(
-        listing: &'z ZoneListing,
+        known: &'z ZoneView,
         planned: &BTreeMap<&'z DomainName, Vec<&PlannedAddresses>>,
     ) -> Self {
         let mut zone = Self {
-            listing,
+            known,
             proxied: BTreeMap::new(),
             direct: BTreeSet::new(),
             previous: BTreeMap::new(),
@@ -127,14 +150,14 @@ impl<'z> ZoneAddresses<'z> {
         let gets_proxy =
             |name| planned.get(name).into_iter().flatten().any(|one| one.proxy == Some(true));
 
-        for (name, records) in &listing.names {
-            zone.insert(name, listing.own_addresses(name), has_proxy(records) || gets_proxy(name));
+        for (name, records) in &known.hostnames {
+            zone.insert(name, known.own_addresses(name), has_proxy(records) || gets_proxy(name));
         }
 
         for (&name, records) in planned {
-            let is_proxied = listing.is_proxied(name) || gets_proxy(name);
+            let is_proxied = has_proxy(known.known_records(name)) || gets_proxy(name);
             for record in records {
-                if name.is_within(&listing.zone) && (is_proxied || !record.may_reveal_address()) {
+                if name.is_within(&known.name) && (is_proxied || !record.may_reveal_address()) {
                     zone.insert(name, record.addresses.iter().copied(), is_proxied);
                 }
                 for address in &record.addresses {
@@ -167,7 +190,7 @@ impl<'z> ZoneAddresses<'z> {
             connection.extend(&self.previous[&address]);
         }
 
-        let mut kept: BTreeSet<_> = self.listing.own_addresses(name).collect();
+        let mut kept: BTreeSet<_> = self.known.own_addresses(name).collect();
         kept.retain(|address| records.iter().all(|record| !record.replaced.contains(address)));
         let mut all = kept.iter().chain(records.iter().flat_map(|record| &record.addresses));
         let has_local_address = all.any(|address| is_local_address(*address));
@@ -178,11 +201,11 @@ impl<'z> ZoneAddresses<'z> {
 
         // The update may only know one IP version, but a proxied hostname can show the other one.
         let proxied_name = connection.iter().find_map(|address| self.proxied.get(address).copied());
-        let mut siblings = proxied_name.into_iter().flat_map(|one| self.listing.own_addresses(one));
+        let mut siblings = proxied_name.into_iter().flat_map(|one| self.known.own_addresses(one));
         let is_public =
             !connection.is_disjoint(&self.direct) || siblings.any(|one| kept.contains(&one));
 
-        match (proxied_name, self.listing.proxy_behind_wildcard(name)) {
+        match (proxied_name, self.known.proxy_behind_wildcard(name)) {
             (Some(proxied_name), _) if !is_public => Exposure::Hidden(revealed(proxied_name)),
             (_, Some(wildcard)) => Exposure::BehindWildcard(revealed(wildcard)),
             _ if is_public => Exposure::Public,
@@ -193,13 +216,4 @@ impl<'z> ZoneAddresses<'z> {
 
 fn public(addresses: &BTreeSet<IpAddr>) -> impl Iterator<Item = IpAddr> {
     addresses.iter().copied().filter(|address| !is_local_address(*address))
-}
-
-fn has_public(addresses: &BTreeSet<IpAddr>) -> bool {
-    public(addresses).next().is_some()
-}
-
-/// The addresses among the values of a record.
-pub fn parse_addresses(values: &[String]) -> BTreeSet<IpAddr> {
-    values.iter().filter_map(|value| value.parse().ok()).collect()
 }
