@@ -8,8 +8,8 @@
 //!
 //! If a token was revoked, the sites still work at the first alarm, so the user may put off the
 //! repair. They break days later, when the IP address changes, although the error is the same.
-//! [`impact`] decides whether a failing record is outdated, and [`ImpactTracker::is_alarm_due`] whether
-//! that deserves one further alarm.
+//! [`impact`] decides whether a failing record is outdated, and [`ImpactTracker::is_alarm_due`]
+//! whether that deserves one further alarm.
 
 use crate::incident::impact::{FailureImpact, ImpactTracker};
 use crate::record::AccountRrSetKey;

@@ -1,36 +1,59 @@
 //! The decisions of Dynflare, without any side effects. `examples/minimal` in the repository is a
 //! small client that uses them.
 //!
-//! The modules in the order in which a round uses them:
+//! A *round* detects this machine's IP address, compares it with the DNS records, and updates those
+//! that differ. The modules belong to its steps.
 //!
-//! * [`name`], [`address`], [`record`]: the basic types. Input is parsed once into types that
-//!   cannot contain invalid values.
-//! * [`quorum`]: which sources are asked, and which address is accepted. A state machine without
-//!   I/O, and the function that counts votes.
-//! * [`breaker`]: which sources are asked last because of earlier failures.
-//! * [`uplink`]: which uplink is used if there are several.
-//! * `detour`: whether an address from behind a VPN or a transparent proxy is published.
-//! * [`desired`]: the values that a name should have, derived from the accepted addresses.
-//! * [`record_policy`]: optional behaviour, such as deleting records without an address.
-//! * [`plan`]: the changes from the current to the desired records, for each of the three kinds of
-//!   provider APIs.
-//! * [`safety`]: limits that are checked before a change is made.
-//! * [`decision`]: what happens to the records of one name and type. All commands use it.
-//! * [`fault`]: external failures in nine classes, and the reaction to each.
-//! * `waits`: whether values may be sent after a failure, and if not, why and until when.
-//! * [`incident`]: failing records, from the first failure to the recovery, across processes.
-//! * [`notice`]: hints about the configuration that have already been shown.
-//! * [`pacing`]: delays, jitter, rates and request budgets. [`random`] provides their random
-//!   numbers.
-//! * [`scheduler`]: what the daemon does next after each event.
-//! * [`lease`]: which of several replicas may write.
-//! * [`service_names`]: the names that containers and other services request, and when their
-//!   records are deleted.
-//! * [`known_zones`]: the zones of records, as the providers identify them.
-//! * [`suspension`]: requests that stay suspended after a permanent error.
-//! * [`saved_state`]: what is stored between rounds and processes.
+//! **The basic types.** Input is parsed once, into types that cannot contain invalid values.
+//!
+//! * [`name`], [`address`], [`record`]: domain names, IP addresses and DNS records.
 //! * [`account_field`]: which settings of an account are required, and which are secret.
-//! * [`quantity`]: formats counts and durations.
+//! * [`quantity`]: counts, sizes and durations as text.
+//!
+//! **1. When does a round start?**
+//!
+//! * [`scheduler`]: what the daemon does next after each event.
+//! * [`pacing`]: delays, jitter and request budgets. [`random`] provides their random numbers.
+//! * [`lease`]: which of several replicas may write.
+//!
+//! **2. What is the address?**
+//!
+//! * [`quorum`]: which sources are asked, and which address is accepted.
+//! * [`breaker`]: which sources are asked last because of earlier failures.
+//! * [`uplink`]: which Internet connection counts if there are several, and whether the address of
+//!   a VPN is published.
+//!
+//! **3. What should the records contain?**
+//!
+//! * [`service_names`]: the hostnames that apps, such as containers, request.
+//! * [`desired`]: the values of a record, derived from the accepted addresses.
+//! * [`record_policy`]: optional behaviour, such as deleting a record without an address.
+//!
+//! **4. What do they contain now?**
+//!
+//! * [`known_zones`]: the zone of each record, as its provider identifies it.
+//! * [`record::zone`] **decides what a zone answers** for a hostname, through wildcards, aliases and
+//!   the proxy, and whether a change reveals a hidden address.
+//!
+//! **5. What changes?**
+//!
+//! * [`decision`]: what happens to the records of one name and type. All commands use it.
+//! * [`plan`]: the steps from the current to the desired records, for each kind of provider API.
+//! * [`safety`]: limits that are checked before a change is made.
+//!
+//! **6. What if that fails?**
+//!
+//! * [`fault`]: external failures in nine classes, and the reaction to each.
+//! * [`suspension`]: requests that a provider has forbidden. [`suspension::waits`] **decides each
+//!   wait:** whether an update may be sent after a failure, and if not, until when.
+//! * [`incident`]: a failing record, from the first failure to the recovery. The [`scheduler`]
+//!   **starts and ends each incident,** and [`incident::impact`] decides whether the record is
+//!   outdated meanwhile.
+//!
+//! **7. What is kept for the next round?**
+//!
+//! * [`saved_state`]: everything that is stored between rounds and processes.
+//! * [`notice`]: the hints about the configuration that have already been shown.
 //!
 //! The crate only needs `alloc`: it has no I/O, no clock, no source of randomness and no required
 //! dependencies. The caller passes the time and a random seed, so every decision can be reproduced.

@@ -1,5 +1,13 @@
-//! What the saved state says about the hostnames that follow this machine's addresses. The crate
-//! `dynflare-unlisted` has the rules that change it, with an example.
+//! What is stored for the setting `update_unlisted`, with which hostnames that the configuration
+//! does not list follow this machine's address.
+//!
+//! When the address changes from A to B, the hostnames that have A should get B. But a hostname can
+//! also have had A for another reason: A is the address of the user's VPS, through which this
+//! machine has briefly connected. So for each *stay* at an address, the state *lists* the hostnames
+//! that already had it when the stay began, and holds them back. A zone is *open* if its other
+//! hostnames may follow. No hostname follows an address that is in [doubt](AddressDoubt).
+//!
+//! This file only stores and reads these facts. `rules.rs` in the crate `dynflare-unlisted` decides.
 
 use crate::address::Family;
 use crate::known_zones::ZoneQuery;
