@@ -4,11 +4,19 @@ mod changes;
 mod crontab;
 mod first_run;
 #[cfg(unix)]
+mod hand_made;
+#[cfg(unix)]
+mod hidden_address;
+#[cfg(unix)]
+mod home;
+#[cfg(unix)]
 mod left_behind;
 #[cfg(unix)]
 mod name_only;
 mod options;
 mod original_program;
+#[cfg(unix)]
+mod other_owner;
 mod outdated_hints;
 mod ownership;
 #[cfg(unix)]
@@ -20,7 +28,6 @@ mod record_policies;
 #[cfg(unix)]
 mod refusals;
 mod resilience;
-mod revealed_address;
 mod sessions;
 #[cfg(unix)]
 mod unlisted;

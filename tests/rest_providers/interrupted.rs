@@ -307,6 +307,8 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         addresses: AddressInput::Given(AgreedAddresses::new(address, DetectedAddress::NoAddress)),
         up_to_date_rrset: None,
         is_compared_with_dns: false,
+        has_automatic_types: false,
+        is_exposure_settled: false,
         policy: RecordPolicy {
             on_no_address: CleanupPolicy::Delete,
             grace: 0,

@@ -33,7 +33,9 @@ use alloc::vec::Vec;
 
 pub mod app_names;
 pub mod dns_rule;
+pub mod hand_made;
 mod options;
+mod other_owner;
 mod restoration;
 mod rules;
 mod takeover;

@@ -286,6 +286,11 @@ impl RecordTemplate {
         &self.owner
     }
 
+    /// Whether a new record gets the proxy because of the user's options.
+    pub fn asks_for_proxy(&self) -> bool {
+        self.empty_rrset().attributes.proxied == Some(true)
+    }
+
     /// The families whose address the content needs, IPv4 first.
     pub fn families(&self) -> Vec<Family> {
         let needed = |family: &Family| {

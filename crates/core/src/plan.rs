@@ -14,6 +14,7 @@
 
 use crate::address::Family;
 use crate::name::DomainName;
+use crate::record::zone::RevealedAddress;
 use crate::record::{Record, RecordAttributes, RrSet, RrSetKey};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -172,4 +173,9 @@ pub enum PlanRefusal {
     /// The name can have only one text of this kind (SPF, DMARC), and the existing one is not
     /// managed by Dynflare.
     OnlyOne(ObservedValue),
+    /// The user has marked these records of the name with `dynflare:other`.
+    OtherOwner(Vec<ObservedValue>),
+    /// The new record would show an address that the proxy has hidden so far, and the user has not
+    /// decided about its proxy.
+    RevealsAddress(RevealedAddress),
 }

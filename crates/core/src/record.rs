@@ -144,6 +144,14 @@ pub struct AccountRrSetKey {
     pub key: RrSetKey,
 }
 
+impl AccountRrSetKey {
+    /// The key of another type, with the same account and name.
+    #[must_use]
+    pub fn with_type(&self, rtype: RecordType) -> Self {
+        Self { account: self.account.clone(), key: RrSetKey { name: self.key.name.clone(), rtype } }
+    }
+}
+
 /// A record at a provider whose records have identifiers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {

@@ -30,6 +30,7 @@ mod details;
 mod dns;
 pub mod dns_finding;
 pub mod dns_state;
+mod exposure;
 mod following;
 mod groups;
 mod large_zones;
@@ -208,6 +209,11 @@ impl SavedState {
     /// When the values were last written, in seconds since 1970-01-01 UTC.
     pub fn last_written(&self, key: &AccountRrSetKey) -> Option<u64> {
         self.places.get(key)?.written
+    }
+
+    /// Whether Dynflare has ever managed a value of this record set, even if it is deleted now.
+    pub fn was_published(&self, key: &AccountRrSetKey) -> bool {
+        self.last_written(key).is_some() || !self.managed_values(key).is_empty()
     }
 
     /// The recent changes, oldest first.

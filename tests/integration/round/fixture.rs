@@ -469,6 +469,8 @@ impl Play {
             addresses: self.addresses.clone(),
             policy: self.conditions,
             is_compared_with_dns: !self.not_compared.contains(key),
+            has_automatic_types: false,
+            is_exposure_settled: false,
         };
         let allow = ["203.0.113.0/24", "198.51.100.0/24", "2001:db8::/32"];
         let allow = allow.map(|block| block.parse().expect("a prefix")).to_vec();

@@ -119,7 +119,7 @@ async fn the_entry_has_both_types_if_ipv6_has_changed_later() {
     let update = async |ipv4: &str, ipv6: &str| {
         let source = format!("static:{ipv4},{ipv6}");
         let options = ["--source", &source, "--panel", "1", "--quorum", "1"];
-        lab.update(&["cloudflare:home.example.org"], &options).await.exits(0)
+        lab.update(&["cloudflare:auto:A+AAAA:home.example.org"], &options).await.exits(0)
     };
 
     update(OLD, "2001:db8:1::7").await;

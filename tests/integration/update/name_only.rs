@@ -41,8 +41,8 @@ fn addresses(lab: &Lab, name: &str) -> [Vec<String>; 2] {
 #[dynflare_testkit::test]
 async fn a_name_updates_both_address_types_if_the_machine_has_both() {
     let lab = world().await;
-    lab.cloudflare
-        .add_record("example.org", FakeRecord::new("A", "home.example.org", "198.51.100.4"));
+    let created = FakeRecord::new("A", "home.example.org", "198.51.100.4").comment("dynflare");
+    lab.cloudflare.add_record("example.org", created);
     let ran = run_with(&lab, "203.0.113.7\n2001:db8::7\n", &["home.example.org"])
         .await
         .exits(0)

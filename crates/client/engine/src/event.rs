@@ -254,7 +254,7 @@ pub enum RecordOutcome {
     /// The machine certainly has no address of this family. The managed values are deleted after
     /// this many seconds unless an address reappears.
     Grace(Family, u64),
-    /// It belongs to an app whose hostname already works without it, so nothing is written.
+    /// Its hostname already works without it, so nothing is written.
     LeftAlone(LeftName),
     /// There was no agreement on an address.
     NotAgreed(Family),

@@ -132,6 +132,9 @@ pub fn absence_reason(record: &RecordEvent, family: Family) -> String {
         dead_line.cause
     } else if let Some(report) = of_family.find(|report| report.detection.has_no_route()) {
         no_connection(report)
+    } else if record.outcome.is_absent() && record.detections.iter().any(|one| !one.is_absent()) {
+        // The failed vote is no error, because the hostname keeps only the other IP version.
+        format!("the hostname has no {} record, and does not get one", record.key.rtype)
     } else {
         no_address(None, family)
     }

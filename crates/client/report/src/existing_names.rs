@@ -1,4 +1,4 @@
-//! Says which hostnames of apps are adopted or left alone.
+//! Says which hostnames of apps are adopted or left alone, and which hostnames keep one IP version.
 //!
 //! A homelab can have dozens of aliases with the same target. The texts therefore do not contain
 //! the hostname, so that all of them share one line, which lists each hostname once.
@@ -6,6 +6,7 @@
 use crate::event::{AppFinding, RecordEvent, RecordOutcome};
 use crate::record_problem::ListLength;
 use crate::words::{group, values};
+use dynflare_core::address::Family;
 use dynflare_core::saved_state::left_name::{LeftName, LeftReason};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
@@ -19,6 +20,10 @@ pub fn left_reason(left: &LeftName, cleaner: &Cleaner) -> String {
     match (left.reason, &left.wildcard) {
         (LeftReason::OmittedFamily, _) => {
             "the hostname already existed without this record, so Dynflare does not add it"
+                .to_owned()
+        }
+        (LeftReason::HiddenAddress, _) => {
+            "the hostname has a LAN address, and this record would reveal what the proxy hides"
                 .to_owned()
         }
         (LeftReason::Alias, None) => format!("alias of {target}, which Dynflare {updates}"),
@@ -38,14 +43,17 @@ pub fn left_reason(left: &LeftName, cleaner: &Cleaner) -> String {
     }
 }
 
-/// The same if it concerns the whole hostname, and not just the family that an adopted one lacks.
+/// The same if it concerns the whole hostname, and not just one IP version.
 pub fn reason_of_hostname(left: &LeftName, cleaner: &Cleaner) -> Option<String> {
-    (left.reason != LeftReason::OmittedFamily).then(|| left_reason(left, cleaner))
+    (!left.is_single_family()).then(|| left_reason(left, cleaner))
 }
 
 /// What happens to the hostname of this record, if it is left alone or newly adopted.
 pub fn hostname_text(event: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     let verb = match (&event.outcome, event.provider.app_finding()) {
+        (RecordOutcome::LeftAlone(left), _) if left.is_single_family() => {
+            return single_family_text(event, left);
+        }
         (RecordOutcome::LeftAlone(left), _) => {
             return Some(format!("left alone ({})", reason_of_hostname(left, cleaner)?));
         }
@@ -59,7 +67,33 @@ pub fn hostname_text(event: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     ))
 }
 
-/// The same if the user has not seen it yet. The log and runs from cron only say it once.
+/// Why a hostname only gets one IP version, and how to get both. The text about an adoption
+/// already covers an app.
+fn single_family_text(event: &RecordEvent, left: &LeftName) -> Option<String> {
+    if left.reason == LeftReason::HiddenAddress {
+        let text = "gets no AAAA record, because that would reveal the IP address that \
+                    Cloudflare's proxy hides; to publish IPv6 anyway, set `proxied=false`";
+        return Some(text.to_owned());
+    }
+    if event.entry.app.is_some() {
+        return None;
+    }
+
+    let step = format!("write it as `{}:auto:A+AAAA:HOSTNAME`", event.account);
+    Some(match event.key.rtype.family()? {
+        Family::V6 => format!(
+            "gets no AAAA record, because it only had an A record; to publish IPv6 too, which \
+             visitors need if you are behind CGNAT, {step}"
+        ),
+        Family::V4 => format!(
+            "gets no A record, because it only had an AAAA record; to publish IPv4 too, {step}, \
+             unless you are behind CGNAT, where an A record leads nowhere"
+        ),
+    })
+}
+
+/// The text about a hostname if the user has not seen it yet. The log and runs from cron only say
+/// it once.
 pub fn new_hostname_text(event: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     match event.provider.app_finding()? {
         AppFinding::NewlyAdopted | AppFinding::NewlyLeft => hostname_text(event, cleaner),

@@ -32,6 +32,7 @@ pub mod nat;
 pub mod network_state;
 pub mod outcome_text;
 pub mod record_problem;
+pub mod revealed_address;
 pub mod round_text;
 pub mod status;
 pub mod style;

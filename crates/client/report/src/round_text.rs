@@ -132,7 +132,7 @@ enum OutcomeKind {
     /// The provider has the current address, and there is a warning about DNS.
     NotConfirmed,
     UpToDate,
-    /// The hostname of an app already works without the record.
+    /// The hostname already works without the record.
     LeftAlone,
     Paused,
     /// The machine has no address for the record.
@@ -228,7 +228,7 @@ impl<'a> RoundWriter<'a> {
         !self.is_plan && self.detail < DetailLevel::All
     }
 
-    /// The hostnames of apps that are adopted or left alone.
+    /// The hostnames that are adopted, left alone, or keep one IP version.
     fn existing_names(&self) -> Vec<Block> {
         let text = if self.is_unattended() { new_hostname_text } else { hostname_text };
         let records = self.report.records.iter();

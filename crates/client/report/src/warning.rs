@@ -4,13 +4,13 @@
 use crate::cause::{absence_reason, address_warning, outdated_hint};
 use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::event::{RecordEvent, RecordOutcome};
-use crate::words::{join_and, options_cause};
+use crate::revealed_address::{OptionPlace, explain_revealed};
+use crate::words::{join_and, option_step_for_app, options_cause};
 use dynflare_core::address::Family;
 use dynflare_core::desired::Ownership;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::RecordAttributes;
 use dynflare_core::record::notation::split_options;
-use dynflare_core::record::zone::RevealedAddress;
 use dynflare_core::safety;
 use dynflare_core::saved_state::{PastChange, RecordWarning};
 use dynflare_messages::clean::Cleaner;
@@ -73,58 +73,9 @@ fn address_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> 
     }
 
     let warnings = event.detections.iter().filter_map(|detection| address_warning(detection));
-    let place = if event.entry.app.is_some() { OptionPlace::App } else { OptionPlace::Entry };
+    let place = OptionPlace::of(event);
     let revealed = event.provider.revealed_address().map(|one| explain_revealed(one, place));
     warnings.chain(revealed).map(|warning| warning.cleaned(cleaner)).collect()
-}
-
-/// Where the user decides about the proxy of a hostname.
-#[derive(Clone, Copy)]
-pub enum OptionPlace {
-    /// In its entry in the configuration.
-    Entry,
-    /// In `domains`, or in the labels of its app.
-    App,
-    /// At Cloudflare, because a router that sends updates cannot ask for the proxy.
-    Dashboard,
-}
-
-/// The warning about a new record that publishes an address which the proxy has hidden. The proxy
-/// would cut off everything but websites, so the hint names both choices.
-pub fn explain_revealed(revealed: &RevealedAddress, place: OptionPlace) -> Explanation {
-    let cause = format!(
-        "unlike {}, this hostname does not use Cloudflare's proxy, so its IP address becomes \
-         public",
-        revealed.proxied_name
-    );
-    if revealed.has_local_address {
-        let hint = "the proxy does not work with this hostname's LAN address; to keep the public \
-                    address hidden, only publish the LAN address, usually with the type A";
-        return Explanation::new(cause, hint);
-    }
-
-    let (turn_on, leave_off) = match place {
-        OptionPlace::Entry => {
-            ("give it the option `proxied=true`".to_owned(), "give it `proxied=false`")
-        }
-        OptionPlace::App => (option_step_for_app("proxied"), "use `proxied=false` instead"),
-        OptionPlace::Dashboard => {
-            ("turn on the proxy for this record at Cloudflare".to_owned(), "leave the proxy off")
-        }
-    };
-    let hint = format!(
-        "if the hostname is a website, {turn_on}; if it is direct on purpose, such as for a VPN, \
-         SSH or games, {leave_off}"
-    );
-    Explanation::new(cause, hint)
-}
-
-/// How to turn on an option for the name of an app. The sites of a reverse proxy have no labels.
-fn option_step_for_app(key: &str) -> String {
-    format!(
-        "write `?{key}=true` after the domain in `domains`, or give the app's container the \
-         labels `dynflare.name` and `dynflare.{key}=true`"
-    )
 }
 
 /// The notification about a record that keeps an address of a family that is gone. Its cause does

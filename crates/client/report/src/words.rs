@@ -1,5 +1,6 @@
 //! Formats lists, counts and durations, and the values from `dynflare_core` as sentences.
 
+use crate::revealed_address::{self, OptionPlace};
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
 pub use dynflare_core::quantity::pluralize;
 use dynflare_core::record::RecordAttributes;
@@ -213,6 +214,14 @@ pub(super) fn options_cause(
     )
 }
 
+/// How to turn on an option for the name of an app. The sites of a reverse proxy have no labels.
+pub(crate) fn option_step_for_app(key: &str) -> String {
+    format!(
+        "write `?{key}=true` after the domain in `domains`, or give the app's container the \
+         labels `dynflare.name` and `dynflare.{key}=true`"
+    )
+}
+
 /// Explains why the existing records do not allow an update.
 pub fn refusal_cause(refusal: &PlanRefusal, cleaner: &Cleaner) -> String {
     let content = |observed: &ObservedValue| cleaner.excerpt(&observed.content);
@@ -224,6 +233,11 @@ pub fn refusal_cause(refusal: &PlanRefusal, cleaner: &Cleaner) -> String {
         PlanRefusal::NotManaged(observed) => {
             format!("the record exists, and Dynflare did not create it: {}", list(observed))
         }
+        PlanRefusal::OtherOwner(observed) => format!(
+            "the hostname is marked `dynflare:other` at the provider, and leads to {}",
+            list(observed)
+        ),
+        PlanRefusal::RevealsAddress(revealed) => revealed_address::refusal_cause(revealed),
         PlanRefusal::Cname(observed) => {
             format!("the hostname is an alias (CNAME) of {}", content(observed))
         }
@@ -254,6 +268,14 @@ pub fn refusal_hint(refusal: &PlanRefusal, event: &RecordEvent) -> String {
         PlanRefusal::NoneOurs(_) => "delete all records but one at the provider".to_owned(),
         PlanRefusal::NotManaged(_) => {
             "check whether another program updates this hostname, and try again".to_owned()
+        }
+        PlanRefusal::OtherOwner(_) => {
+            "if the hostname belongs to another server, remove it from Dynflare; otherwise, delete \
+             the mark from the record's comment"
+                .to_owned()
+        }
+        PlanRefusal::RevealsAddress(revealed) => {
+            revealed_address::choices(revealed, OptionPlace::of(event))
         }
         PlanRefusal::Cname(alias) => {
             let is_address = desired.is_none_or(|desired| desired.key.rtype.is_address());

@@ -150,6 +150,8 @@ pub fn managed_record(settings: &Settings, record: &RecordSettings) -> ManagedRe
         template: template_with_supported_ttl(settings, record),
         text: Some(record.text.as_str().into()),
         family_requirement: record.family_requirement,
+        has_automatic_types: record.app.is_none() && record.is_name_only(),
+        is_exposure_settled: false,
         is_compared_with_dns: record.is_compared_with_dns,
     }
 }

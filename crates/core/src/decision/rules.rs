@@ -3,7 +3,7 @@
 use crate::decision::app_names::AppTreatment;
 use crate::decision::restoration::{decide_and_restore, proxy_new_records};
 use crate::decision::takeover::{ExistingAddress, may_change_for_app, refuse_shared_name};
-use crate::decision::{DecisionInput, UpdateDecision, decide};
+use crate::decision::{DecisionInput, UpdateDecision, decide, other_owner};
 use crate::desired::{DesiredRrSet, DriftPolicy, OwnerMark, TakeoverPolicy};
 use crate::plan::{PlannedChange, Steps};
 use crate::safety::{self, SafetyLimits};
@@ -11,11 +11,14 @@ use crate::saved_state::PastChange;
 
 /// Everything that [`decide_record`] depends on.
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "these facts are independent of each other")]
 pub struct RecordFacts<'a> {
     /// The existing and the desired records, the saved state and the configured limits.
     pub input: DecisionInput<'a>,
     /// The known address records of the name, of both types.
     pub addresses_of_name: &'a [ExistingAddress<'a>],
+    /// Whether the configuration has both an A and an AAAA record for the name.
+    pub lists_both_families: bool,
     /// Whether the values are requested, for example by a client of `dynflare serve`, and not
     /// detected.
     pub is_requested: bool,
@@ -50,6 +53,7 @@ impl<'a> RecordFacts<'a> {
         Self {
             input,
             addresses_of_name: &[],
+            lists_both_families: false,
             is_requested: false,
             switches_uplinks: false,
             value_count: 1,
@@ -84,9 +88,11 @@ pub enum RecordDecision {
 /// 4. [`decide`] plans the changes and checks them. Options that the user has changed are applied,
 ///    unless the values are requested. A value that was deleted at the provider is created again as
 ///    it was, and a new address record gets the proxy of its name.
-/// 5. An app that is not known to run only replaces the values that the saved state knows, and so
+/// 5. A listed hostname that is marked `dynflare:other` is refused, unless Dynflare has published
+///    the record before.
+/// 6. An app that is not known to run only replaces the values that the saved state knows, and so
 ///    does an unlisted record.
-/// 6. The new record of an app gets the proxy of its wildcard, if its treatment says so.
+/// 7. The new record of an app gets the proxy of its wildcard, if its treatment says so.
 ///
 /// A record that an app has adopted only follows the address, so it skips rules 1 and 2, and keeps
 /// its options.
@@ -104,6 +110,9 @@ pub fn decide_record(facts: &RecordFacts) -> RecordDecision {
         plan_update(facts)
     };
 
+    if let Some(refusal) = other_owner::refuse(facts, &update) {
+        update = UpdateDecision::Refuse(refusal);
+    }
     if let UpdateDecision::Change(change) = &mut update {
         if is_unconfirmed(facts, change) {
             return RecordDecision::UnconfirmedService;
@@ -195,7 +204,7 @@ fn plan_update(facts: &RecordFacts) -> UpdateDecision {
     update
 }
 
-/// Whether rule 5 prevents a change. The app may have moved to another machine.
+/// Whether rule 6 prevents a change. The app may have moved to another machine.
 fn is_unconfirmed(facts: &RecordFacts, change: &PlannedChange) -> bool {
     let DecisionInput { key, desired, state, .. } = facts.input;
     let needs_confirmation = facts.role != RecordRole::Listed;

@@ -80,10 +80,15 @@ impl OwnerMark {
     /// cannot come from an earlier installation of this instance.
     pub fn is_other_owner_named(&self, comment: &str) -> bool {
         let own = self.0.as_deref();
-        let is_called_other = own.is_some_and(|own| own.eq_ignore_ascii_case(OTHER));
-
         owners_in(comment).flatten().any(|owner| Some(owner) != own)
-            || (!is_called_other && has_typed_other_mark(comment))
+            || self.is_marked_as_other(comment)
+    }
+
+    /// Whether a comment has the mark `dynflare:other` in any spelling, and this instance has
+    /// another name.
+    pub fn is_marked_as_other(&self, comment: &str) -> bool {
+        let is_called_other = self.0.as_deref().is_some_and(|own| own.eq_ignore_ascii_case(OTHER));
+        !is_called_other && has_typed_other_mark(comment)
     }
 }
 

@@ -193,6 +193,7 @@ impl SavedState {
     /// is forgotten. Its failures and notifications stay, because they have still happened.
     pub fn reset_record(&mut self, key: &AccountRrSetKey, other: &Self) {
         copy_entry(&mut self.places, &other.places, key);
+        copy_entry(&mut self.left_alone, &other.left_alone, key);
         self.shared.copy_record(key, &other.shared);
         self.local.copy_record(key, &other.local);
     }

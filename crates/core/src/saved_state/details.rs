@@ -25,6 +25,9 @@ pub struct RecordDetails {
     /// Whether the record needs no value, because this machine has no address for it.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub skipped: bool,
+    /// Whether the record is left out, because its hostname keeps only the other IP version.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub omitted: bool,
     /// While the record fails: the values that were last read at the provider.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub values: Option<Vec<String>>,
@@ -37,6 +40,13 @@ pub struct RecordDetails {
     /// When the user was last notified that a change must wait, in seconds since 1970-01-01 UTC.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub delay_notified: Option<u64>,
+}
+
+impl RecordDetails {
+    /// Whether the last round has skipped the record, or left it out.
+    pub fn needs_no_value(&self) -> bool {
+        self.skipped || self.omitted
+    }
 }
 
 /// Something that the user should know about a record, although its update did not fail.

@@ -1,4 +1,5 @@
-//! Why the hostname of an app is left alone. This is saved, so that the user only reads it once.
+//! Why the hostname of an app, or one IP version of any hostname, is left alone. This is saved, so
+//! that the user only reads it once.
 
 use crate::name::DomainName;
 #[cfg(feature = "serde")]
@@ -26,7 +27,7 @@ pub struct LeftName {
 }
 
 impl LeftName {
-    /// The result for the family that an adopted hostname does not have.
+    /// The result for the family that a hand-made hostname does not have.
     pub const OMITTED_FAMILY: Self = Self {
         reason: LeftReason::OmittedFamily,
         target: String::new(),
@@ -34,6 +35,16 @@ impl LeftName {
         is_proxied: false,
         is_target_updated: false,
     };
+
+    /// The result for the public address of a hostname that is meant for the LAN.
+    pub fn hidden_address() -> Self {
+        Self { reason: LeftReason::HiddenAddress, ..Self::OMITTED_FAMILY }
+    }
+
+    /// Whether only one IP version is left out, and the other one is updated.
+    pub fn is_single_family(&self) -> bool {
+        matches!(self.reason, LeftReason::OmittedFamily | LeftReason::HiddenAddress)
+    }
 
     /// The other name whose addresses visitors get.
     pub fn followed_name(&self) -> Option<DomainName> {
@@ -44,7 +55,7 @@ impl LeftName {
     }
 }
 
-/// Why Dynflare writes no record for an app.
+/// Why Dynflare writes no record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(
     feature = "serde",
@@ -58,6 +69,8 @@ pub enum LeftReason {
     LocalAddress,
     /// The provider cannot have a record below the wildcard.
     ExclusiveWildcard,
-    /// The hostname is adopted, and only has the other family.
+    /// The hostname was made by hand, and only has the other family.
     OmittedFamily,
+    /// The other family has a LAN address, and this one would reveal what the proxy hides.
+    HiddenAddress,
 }

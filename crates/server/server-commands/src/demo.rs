@@ -181,6 +181,8 @@ impl DemoEnvironment {
                 addresses: AddressInput::Pool,
                 policy: RecordPolicy::default(),
                 is_compared_with_dns: false,
+                has_automatic_types: false,
+                is_exposure_settled: false,
             }],
             accounts: Arc::new(BTreeMap::from([(
                 ACCOUNT.to_owned(),

@@ -16,7 +16,7 @@ use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::{ANSWERING_TYPES, has_proxy, reveals_address};
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey, contains_content};
-use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::{RecordDetails, SavedState};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_net::interfaces::interface_with;
 use dynflare_provider::alias_hint;
@@ -95,7 +95,10 @@ pub(super) fn find(
 ) -> Result<Vec<NameConcern>, EditError> {
     let settings = edit.draft.settings_without_secrets()?;
     let is_skipped = |event: &&RecordEvent| {
-        matches!(event.outcome, RecordOutcome::Absent(_) | RecordOutcome::NotAgreed(_))
+        matches!(
+            event.outcome,
+            RecordOutcome::Absent(_) | RecordOutcome::NotAgreed(_) | RecordOutcome::LeftAlone(_)
+        )
     };
     let facts = Facts {
         edit,
@@ -355,7 +358,7 @@ impl Facts<'_> {
         }
 
         // A machine without IPv6 has no AAAA record to give up.
-        let was_skipped = self.state.details(key).is_some_and(|details| details.skipped);
+        let was_skipped = self.state.details(key).is_some_and(RecordDetails::needs_no_value);
         if was_skipped && self.state.managed_values(key).is_empty() {
             return None;
         }

@@ -166,7 +166,7 @@ impl RecordSettings {
     }
 
     /// Whether the record is written without zone and type, such as `home.example.org`.
-    pub(crate) fn is_name_only(&self) -> bool {
+    pub fn is_name_only(&self) -> bool {
         RecordNotation::parse(&self.text).is_some_and(|record| record.zone_and_types.is_none())
     }
 

@@ -26,7 +26,8 @@ pub struct ReadableFacts {
     /// Whether the name servers return the addresses of the provider's CDN instead of the record's.
     /// Cloudflare's proxy does not count.
     pub is_behind_cdn: bool,
-    /// Set if this new record reveals its address, although the user has not asked for that.
+    /// Set if this new record is written without the proxy that has answered for its hostname or
+    /// its address so far.
     pub revealed_address: Option<RevealedAddress>,
     /// What has happened to an app because its hostname existed before.
     pub app_finding: Option<AppFinding>,

@@ -2,13 +2,16 @@
 
 use crate::round::address::detections::RunningDetections;
 use crate::round::input::Round;
+use crate::round::managed_record::ManagedRecord;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::dns_finding::DnsAnswers;
 use dynflare_core::uplink::UplinkHistory;
 use dynflare_provider::Adapter;
-use parking_lot::MutexGuard;
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
@@ -32,6 +35,11 @@ pub(super) struct RoundContext {
     pub(super) uplink_history: UplinkHistory,
     /// The index of the first record with each account and name.
     pub(super) first_records: BTreeMap<(String, DomainName), usize>,
+    /// The index of each record. Few rounds need it, so it is built on demand.
+    indices: OnceLock<BTreeMap<AccountRrSetKey, usize>>,
+    /// Whether a record is left out, for those that this round has read. A plan saves nothing, so
+    /// the state does not show this.
+    pub(super) omissions: Mutex<BTreeMap<AccountRrSetKey, bool>>,
     /// Limits how many zones of an account are updated at the same time.
     pub(super) zone_permits: BTreeMap<String, Semaphore>,
     /// How many searches for the correct zone of a record had no result.
@@ -66,6 +74,8 @@ impl RoundContext {
             groups_asking_dns: AtomicUsize::default(),
             uplink_history,
             first_records,
+            indices: OnceLock::new(),
+            omissions: Mutex::default(),
             failed_zone_searches: tokio::sync::Mutex::default(),
         }
     }
@@ -80,6 +90,14 @@ impl RoundContext {
         if self.round.mode.writes() {
             change(&mut self.state());
         }
+    }
+
+    /// The index of a record, if this round has it.
+    pub(super) fn index_of(&self, key: &AccountRrSetKey) -> Option<usize> {
+        let indices = self.indices.get_or_init(|| {
+            self.round.records.iter().map(ManagedRecord::account_rrset_key).zip(0..).collect()
+        });
+        indices.get(key).copied()
     }
 
     /// The adapter for requests to an account.

@@ -6,7 +6,9 @@
 //!    zone, it is looked up again.
 //! 3. [`reconcile`] lists the records while their addresses are still being detected. Each record
 //!    whose addresses are known gets an [`attempt`], which asks [`decisions`] and sends [`writes`].
-//!    Before that, [`apps`] takes out the hostnames of apps that already lead elsewhere.
+//!    Before that, [`omitted_families`] takes out the IP version that a hand-made hostname lacks,
+//!    [`apps`] the hostnames of apps that already lead elsewhere, and [`revealed_addresses`] the
+//!    new records that would show a hidden address.
 //! 4. The unchanged records are compared with DNS.
 
 mod apps;
@@ -16,6 +18,8 @@ mod existing_records;
 mod failed_writes;
 mod new_names;
 mod non_addresses;
+mod omitted_families;
+mod other_family;
 mod proxied_names;
 mod publication;
 mod read_back;

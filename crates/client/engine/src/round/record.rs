@@ -7,7 +7,7 @@ use crate::round::input::Round;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
+use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_provider::Adapter;
@@ -86,9 +86,46 @@ impl<'a> RoundRecord<'a> {
         matches!(self.addresses, AddressInput::Given(_))
     }
 
-    /// Why this record of an app was left alone when it was last read.
+    /// Whether its values follow a detection, and are neither requested nor withdrawn.
+    pub(super) fn is_detected(self) -> bool {
+        matches!(self.addresses, AddressInput::Pool | AddressInput::Source(_))
+    }
+
+    /// The key of its hostname's record of the other IP version, if the configuration has that.
+    pub(super) fn other_family_key(self) -> Option<AccountRrSetKey> {
+        let family = self.key().rtype.family()?;
+        let key = self.account_rrset_key().with_type(family.other().into());
+        self.round().listed_records.contains(&key).then_some(key)
+    }
+
+    /// Whether it is left out, because its hostname keeps only the other IP version.
+    pub(super) fn is_omitted(self) -> bool {
+        self.has_automatic_types && self.has_omitted(&self.account_rrset_key())
+    }
+
+    /// Whether its hostname keeps only this IP version.
+    pub(super) fn is_only_family(self) -> bool {
+        self.has_automatic_types
+            && self.other_family_key().is_some_and(|key| self.has_omitted(&key))
+    }
+
+    /// What this round has read counts, or else what an earlier one has saved.
+    fn has_omitted(self, key: &AccountRrSetKey) -> bool {
+        let read = self.context.omissions.lock().get(key).copied();
+        read.unwrap_or_else(|| self.state().details(key).is_some_and(|details| details.omitted))
+    }
+
+    /// The values that Dynflare has created in a record set of its account.
+    pub(super) fn created_values(self, key: &AccountRrSetKey) -> Vec<String> {
+        match self.adapter() {
+            Adapter::RrSets(_) => self.state().known_rrset_values(key).created,
+            Adapter::Records(_) | Adapter::Push(_) => self.state().known_values(key).created,
+        }
+    }
+
+    /// Why this record was left alone when it was last read.
     pub(super) fn left_name(self) -> Option<LeftName> {
-        if !self.template.is_for_app() {
+        if !self.template.is_for_app() && !self.is_omitted() {
             return None;
         }
         self.state().left_name(&self.account_rrset_key()).cloned()

@@ -147,7 +147,9 @@ impl LastRunRecords {
     /// Whether a record had no address when it left the configuration.
     pub fn was_skipped_and_removed(&self, record: &RecordIdentity) -> bool {
         let known = self.0.get(record);
-        known.is_some_and(|known| known.usage == RecordUsage::Removed && known.details.skipped)
+        known.is_some_and(|known| {
+            known.usage == RecordUsage::Removed && known.details.needs_no_value()
+        })
     }
 
     /// The included records for `--json`.

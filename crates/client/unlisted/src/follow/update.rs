@@ -287,6 +287,8 @@ fn managed_record(zone: &ListableZone, replacement: &Replacement) -> ManagedReco
         up_to_date_rrset: None,
         policy: RecordPolicy::default(),
         is_compared_with_dns: false,
+        has_automatic_types: false,
+        is_exposure_settled: false,
     }
 }
 

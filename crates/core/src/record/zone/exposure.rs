@@ -37,9 +37,10 @@ pub struct PlannedAddresses {
 /// What a zone has shown so far about the connection of a new direct record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Exposure {
-    /// Only proxied hostnames have its addresses.
+    /// No direct record has its addresses, and a proxied hostname has them, or a wildcard has led
+    /// its hostname to the proxy. Without the user's consent, such a record is refused.
     Hidden(RevealedAddress),
-    /// That is not the case, but a wildcard has led its hostname to the proxy.
+    /// A direct record has one of its addresses, but a wildcard has led its hostname to the proxy.
     BehindWildcard(RevealedAddress),
     /// A direct record has one of its addresses.
     Public,
@@ -47,7 +48,7 @@ pub enum Exposure {
     Absent,
 }
 
-/// The facts for the warning about a new direct record.
+/// The facts for the message about a new direct record.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RevealedAddress {
     /// A proxied hostname or wildcard that has hidden the address.
@@ -86,7 +87,8 @@ pub fn reveals_address(before: &[Record], after: &[Record]) -> bool {
 impl ZoneView {
     /// The exposure of each planned hostname that may reveal an address. The zone must not contain
     /// the new records yet. For a hostname in another zone, the result says what this zone has
-    /// shown.
+    /// shown. `earlier` are the addresses that this machine has had, which the proxied sites may
+    /// still have.
     ///
     /// # Panics
     ///
@@ -95,6 +97,7 @@ impl ZoneView {
     pub fn exposures<'p>(
         &self,
         planned: &'p [PlannedAddresses],
+        earlier: &BTreeSet<IpAddr>,
     ) -> BTreeMap<&'p DomainName, Exposure> {
         assert!(matches!(self.coverage, Coverage::WholeZone), "invariant: the zone is complete");
 
@@ -103,13 +106,14 @@ impl ZoneView {
             hostnames.entry(&record.name).or_default().push(record);
         }
         let addresses = ZoneAddresses::new(self, &hostnames);
+        let outdated = addresses.hidden_by(earlier);
 
         let mut exposures = BTreeMap::new();
         for (name, records) in &hostnames {
             let has_choice = records.iter().any(|record| record.proxy.is_some());
             let is_direct = !has_choice && !has_proxy(self.known_records(name));
             if is_direct && records.iter().any(|record| record.may_reveal_address()) {
-                exposures.insert(*name, addresses.exposure(name, records));
+                exposures.insert(*name, addresses.exposure(name, records, outdated));
             }
         }
         exposures
@@ -183,7 +187,21 @@ impl<'z> ZoneAddresses<'z> {
         }
     }
 
-    fn exposure(&self, name: &DomainName, records: &[&PlannedAddresses]) -> Exposure {
+    /// A proxied hostname with one of these addresses, unless a direct record shows one of them.
+    fn hidden_by(&self, addresses: &BTreeSet<IpAddr>) -> Option<&'z DomainName> {
+        if !addresses.is_disjoint(&self.direct) {
+            return None;
+        }
+        addresses.iter().find_map(|address| self.proxied.get(address).copied())
+    }
+
+    /// `outdated` is a proxied hostname that still has an earlier address of this machine.
+    fn exposure(
+        &self,
+        name: &DomainName,
+        records: &[&PlannedAddresses],
+        outdated: Option<&DomainName>,
+    ) -> Exposure {
         let mut connection = BTreeSet::new();
         for address in records.iter().flat_map(|record| public(&record.addresses)) {
             connection.insert(address);
@@ -205,12 +223,14 @@ impl<'z> ZoneAddresses<'z> {
         let is_public =
             !connection.is_disjoint(&self.direct) || siblings.any(|one| kept.contains(&one));
 
-        match (proxied_name, self.known.proxy_behind_wildcard(name)) {
-            (Some(proxied_name), _) if !is_public => Exposure::Hidden(revealed(proxied_name)),
-            (_, Some(wildcard)) => Exposure::BehindWildcard(revealed(wildcard)),
-            _ if is_public => Exposure::Public,
-            _ => Exposure::Absent,
+        let wildcard = self.known.proxy_behind_wildcard(name);
+        if is_public {
+            return wildcard
+                .map_or(Exposure::Public, |one| Exposure::BehindWildcard(revealed(one)));
         }
+
+        let hiding_name = proxied_name.or(wildcard).or(outdated);
+        hiding_name.map_or(Exposure::Absent, |one| Exposure::Hidden(revealed(one)))
     }
 }
 

@@ -172,7 +172,7 @@ fn all_zones_of_four_names_answer_like_the_model() {
         }
 
         if model.0[HOST] == Entry::Absent && !model.0.contains(&Entry::Unread) {
-            let hiding_name = match &zone.exposures(&new_host)[&names[HOST]] {
+            let hiding_name = match &zone.exposures(&new_host, &BTreeSet::new())[&names[HOST]] {
                 Exposure::Hidden(revealed) | Exposure::BehindWildcard(revealed) => {
                     Some(position(&revealed.proxied_name))
                 }

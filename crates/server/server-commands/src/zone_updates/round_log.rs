@@ -7,7 +7,7 @@ use dynflare_core::quantity::pluralize;
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::cause::undeleted_values;
 use dynflare_report::event::{LogEvent, RecordEvent};
-use dynflare_report::warning::{OptionPlace, explain_revealed};
+use dynflare_report::revealed_address::{OptionPlace, explain_revealed};
 
 /// The maximum number of failed records that are logged for each round, because they usually have
 /// the same cause.

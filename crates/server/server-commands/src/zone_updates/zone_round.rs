@@ -214,6 +214,8 @@ impl ZoneRound<'_> {
             text: None,
             up_to_date_rrset: None,
             is_compared_with_dns: false,
+            has_automatic_types: false,
+            is_exposure_settled: false,
             // A client that reports "offline" is reliable, so the record is deleted without a grace
             // period.
             policy: RecordPolicy {

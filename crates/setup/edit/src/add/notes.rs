@@ -18,7 +18,8 @@ use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::quote;
 use dynflare_provider::NEW_RECORD_TTL;
-use dynflare_report::warning::{OptionPlace, explain_revealed, record_warning};
+use dynflare_report::revealed_address::{OptionPlace, explain_revealed};
+use dynflare_report::warning::record_warning;
 use dynflare_report::words::join_some;
 use itertools::Itertools as _;
 

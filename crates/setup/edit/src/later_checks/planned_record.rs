@@ -29,7 +29,9 @@ pub(super) fn planned_records<'p>(
         given.records.iter().map(|record| (record.account_rrset_key(), record)).collect();
 
     let mut records = Vec::new();
-    for event in planned.events.iter().filter(|event| !event.outcome.is_absent()) {
+    let is_skipped =
+        |event: &RecordEvent| event.outcome.is_absent() || event.outcome.is_left_alone();
+    for event in planned.events.iter().filter(|event| !is_skipped(event)) {
         let key = event.account_rrset_key();
         let Some(settings) = by_key.get(&key) else { continue };
 

@@ -5,7 +5,7 @@ use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_config::Settings;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
-use dynflare_engine::round::{Interrupt, RoundMode};
+use dynflare_engine::round::{Interrupt, ManagedRecord, RoundMode};
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
@@ -63,8 +63,9 @@ impl PreparedEdit {
         );
         let records =
             setup.records.iter().filter(|record| self.is_updated(&record.account_rrset_key()));
-        let mut round =
-            setup.round(settings, records.cloned().collect(), state.clone().for_task(), mode);
+        let records =
+            records.map(|record| self.with_own_decisions(record.clone(), state)).collect();
+        let mut round = setup.round(settings, records, state.clone().for_task(), mode);
         round.skip_waiting_times();
         round.interrupt = interrupt.clone();
 
@@ -80,6 +81,18 @@ impl PreparedEdit {
         let mut events = round.run_reusing(self.silent_ipv6.recent()).await.records;
         replace_retries_with_hints(&mut events);
         events
+    }
+
+    /// `add` chooses the types and the proxy of its new entries itself, and with a new `source`,
+    /// the user has asked for another address. All other records get the defaults of any round.
+    fn with_own_decisions(&self, mut record: ManagedRecord, state: &StateHandle) -> ManagedRecord {
+        let key = record.account_rrset_key();
+        let Some(named) = self.named.get(&key) else { return record };
+
+        let has_new_source = !named.keeps_values && state.lock().was_published(&key);
+        record.is_exposure_settled = named.is_new_entry || has_new_source;
+        record.has_automatic_types &= !named.is_new_entry;
+        record
     }
 
     /// Lets the provider judge new credentials and added names again. Its waiting times stay.

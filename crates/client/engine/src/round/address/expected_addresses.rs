@@ -88,5 +88,7 @@ fn with_public_address(key: &RrSetKey) -> Option<ManagedRecord> {
         up_to_date_rrset: None,
         policy: RecordPolicy::default(),
         is_compared_with_dns: false,
+        has_automatic_types: false,
+        is_exposure_settled: false,
     })
 }

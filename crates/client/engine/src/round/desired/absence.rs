@@ -2,7 +2,8 @@
 //!
 //! | the record is | the address is | outcome |
 //! |---|---|---|
-//! | required | unknown or absent | `NotAgreed`, which is a failure |
+//! | left out of a hand-made hostname | unknown or absent | `Absent` |
+//! | required, or the one that such a hostname keeps | unknown or absent | `NotAgreed`, a failure |
 //! | optional | absent | `Absent`, or `LeftOver` if it still has managed values |
 //! | optional | unknown | `NotAgreed` |
 //! | optional | of a family that no source can detect | `Absent` |
@@ -37,7 +38,9 @@ pub(crate) fn missing_address_event(
 ) -> RecordEvent {
     cancel_deletion(record);
 
-    let outcome = if !is_optional(record) {
+    let outcome = if record.is_omitted() {
+        RecordOutcome::Absent(family)
+    } else if !is_optional(record) {
         RecordOutcome::NotAgreed(family)
     } else if is_absent(&detections, family) {
         skipped_outcome(record, family, left_values())
@@ -87,6 +90,11 @@ pub(crate) async fn skip_unneeded(events: &mut RecordEvents<'_>) {
         let Some(family) = event.key.rtype.family() else { continue };
         let has_failed = matches!(event.outcome, RecordOutcome::Failed(_, ApplyProgress::Nothing));
         if !is_optional(record) || !has_failed || has_values(record, family) {
+            continue;
+        }
+
+        if let Some(left) = record.left_name().filter(|_| record.is_omitted()) {
+            event.outcome = RecordOutcome::LeftAlone(left);
             continue;
         }
 
@@ -141,7 +149,7 @@ fn must_report_offline(
     event: &RecordEvent,
     reports: &Reports,
 ) -> bool {
-    if !is_offline(record, family, reports) {
+    if record.is_omitted() || !is_offline(record, family, reports) {
         return false;
     }
 
@@ -219,7 +227,7 @@ fn is_ipv4_in_other_round(record: RoundRecord, reports: &Reports) -> bool {
 
 /// Whether it is no failure if the machine lacks the record's address.
 fn is_optional(record: RoundRecord) -> bool {
-    record.family_requirement == FamilyRequirement::IfPresent
+    record.family_requirement == FamilyRequirement::IfPresent && !record.is_only_family()
 }
 
 /// Whether the name of a record has managed addresses of this family.

@@ -23,12 +23,12 @@ mod wildcards;
 use crate::event::RecordEvent;
 use crate::round::desired::evidence::KnownAddresses;
 use crate::round::desired::waiting_records::ReadyRecords;
-use crate::round::managed_record::AddressInput;
 use crate::round::readable::existing_records::ExistingRecords;
+use crate::round::readable::other_family::wait_for_other_family;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
 use addresses::NameAddresses;
-use admission::AdmittedApp;
+pub(super) use admission::AdmittedApp;
 use dynflare_core::decision::app_names::{AppAddress, AppDecision, AppNameFacts, decide_app_name};
 use dynflare_core::fault::Fault;
 use dynflare_core::record::RecordType;
@@ -121,7 +121,7 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
                 continue;
             }
 
-            addresses::wait_for_other_family(record).await;
+            wait_for_other_family(record).await;
             match self.judge_postponed(record, &known) {
                 Verdict::Write(app) => {
                     admitted.apps.insert(record, app);
@@ -221,6 +221,5 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
 
 /// Whether a record belongs to an app, and is not being deleted.
 fn is_running_app(record: RoundRecord) -> bool {
-    record.template.is_for_app()
-        && matches!(record.addresses, AddressInput::Pool | AddressInput::Source(_))
+    record.template.is_for_app() && record.is_detected()
 }

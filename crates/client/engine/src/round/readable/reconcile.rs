@@ -7,16 +7,17 @@
 use crate::event::WriteFacts;
 use crate::event::{OtherAddresses, RecordEvent};
 use crate::round::desired::target::RecordTarget;
-use crate::round::desired::waiting_records::{ReadyRecords, WaitingRecords};
+use crate::round::desired::waiting_records::WaitingRecords;
 use crate::round::managed_record::ManagedRecord;
 use crate::round::readable::apps::{AdmittedRecords, ZoneApps};
 use crate::round::readable::attempt::{PendingRecord, UpdateAttempt};
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::restrictions::{find_facts, is_in_doubt};
+use crate::round::readable::revealed_addresses::{JudgedRecords, NewRecords};
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone, RestrictionFacts};
 use crate::round::readable::{
-    non_addresses, proxied_names, read_back, revealed_addresses, saved_results,
+    non_addresses, omitted_families, proxied_names, read_back, saved_results,
 };
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::batch::UpdateBatch;
@@ -59,6 +60,7 @@ impl<'a> ListedZone<'a> {
 
         let listing = list(&zone, records).await;
         read_back::note_listed(&listing, records);
+        omitted_families::note_listed(&listing, records);
         Self { zone, listing, _permit: permit }
     }
 
@@ -79,33 +81,40 @@ impl<'a> ListedZone<'a> {
             |record: &ManagedRecord| Some(self.listing.values(&record.template)?.values);
 
         let apps = ZoneApps::read(&self.zone, &self.listing, records).await;
+        let mut new_records = NewRecords::new(&self.zone, &self.listing, records);
         let mut events = RecordEvents::new();
         let mut postponed = Vec::new();
         let mut waiting = WaitingRecords::new(records);
-        while let Some(ready) = waiting.next_listed(listed_values).await {
+        while let Some(mut ready) = waiting.next_listed(listed_values).await {
+            self.add_unwritten(omitted_families::set_aside(&mut ready), &mut events);
+
             let (admitted, undecided) = apps.admit(ready);
             postponed.extend(undecided);
-            events.extend(self.update_ready(admitted).await);
+            events.extend(self.update_ready(new_records.hold(admitted).await).await);
         }
 
-        self.update_postponed_apps(apps, postponed, &mut events).await;
+        // The decisions about these apps have needed both families.
+        let (admitted, unwritten_apps) = apps.admit_postponed(postponed).await;
+        events.extend(self.update_ready(new_records.hold(admitted).await).await);
+
+        self.update_new_records(new_records, &mut events).await;
+        self.add_unwritten(unwritten_apps.into_events(&events), &mut events);
 
         proxied_names::note_proxied_names(&self.zone, &self.listing, &mut events);
-        revealed_addresses::note_revealed_addresses(&self.zone, &mut events).await;
         events
     }
 
-    /// Updates the apps whose decision needed both families, and reports those without an update.
-    async fn update_postponed_apps(
-        &self,
-        apps: ZoneApps<'a, '_>,
-        postponed: ReadyRecords<'a>,
-        events: &mut RecordEvents<'a>,
-    ) {
-        let (admitted, unwritten) = apps.admit_postponed(postponed).await;
-        events.extend(self.update_ready(admitted).await);
+    /// Updates the new records of a zone with a proxy, unless they would reveal an address.
+    async fn update_new_records(&self, new: NewRecords<'a, '_>, events: &mut RecordEvents<'a>) {
+        let JudgedRecords { admitted, unwritten, warnings } = new.judge(events).await;
 
-        let mut unwritten = unwritten.into_events(events);
+        events.extend(self.update_ready(admitted).await);
+        warnings.add_to(events);
+        self.add_unwritten(unwritten, events);
+    }
+
+    /// Adds the events of records that have got no attempt.
+    fn add_unwritten(&self, mut unwritten: RecordEvents<'a>, events: &mut RecordEvents<'a>) {
         self.add_listed_facts(&mut unwritten);
         events.extend(unwritten);
     }
@@ -248,7 +257,9 @@ fn keys_to_read(zone: &ReadableZone, records: &[RoundRecord]) -> Vec<RrSetKey> {
         // Cloudflare returns them in one response.
         let may_be_proxied =
             zone.has_attribute(AttributeKind::Proxied) && record.key().rtype.is_address();
-        if may_be_proxied || record.template.takeover() == TakeoverPolicy::Forbidden {
+        let may_belong_to_others = record.template.takeover() == TakeoverPolicy::Forbidden
+            || omitted_families::may_be_omitted(*record);
+        if may_be_proxied || may_belong_to_others {
             for family in Family::BOTH {
                 keys.insert(RrSetKey { name: record.name().clone(), rtype: family.into() });
             }

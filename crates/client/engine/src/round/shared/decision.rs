@@ -71,6 +71,7 @@ impl<'a> DecisionBasis<'a> {
             last_attempt: None,
             now: record.now(),
         });
+        facts.lists_both_families = record.other_family_key().is_some();
         facts.is_requested = record.is_requested();
         facts.switches_uplinks =
             matches!(&record.uplink_selection, UplinkSelection::InTurn(names) if names.len() > 1);

@@ -12,7 +12,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_core::record::zone::{Exposure, RevealedAddress, ZoneView, has_proxy};
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The revealing hostnames, each with its zone.
 type RevealingNames<'f> = BTreeMap<&'f DomainName, (RevealedAddress, &'f ZoneView)>;
@@ -104,7 +104,9 @@ fn find_revealing<'f>(entries: &[DecidedEntry<'f>], facts: &'f AddFacts) -> Reve
 
     let listings = facts.zones.iter().map(|zone| &zone.listing);
     let by_zone: BTreeMap<_, _> = listings
-        .map(|one| ((&one.account, one.zone.name()), one.zone.exposures(&planned)))
+        .map(|one| {
+            ((&one.account, one.zone.name()), one.zone.exposures(&planned, &BTreeSet::new()))
+        })
         .collect();
 
     let mut revealing = RevealingNames::new();

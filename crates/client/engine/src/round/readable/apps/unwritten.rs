@@ -1,11 +1,12 @@
 //! Collects the events of the records of apps that a round does not write.
 
-use crate::event::{AppFinding, ProviderFacts, RecordEvent, RecordOutcome};
+use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::context::RoundContext;
 use crate::round::desired::evidence::KnownAddresses;
 use crate::round::desired::target::{RecordTarget, add_evidence};
 use crate::round::readable::apps::admission;
 use crate::round::readable::apps::updated_names::UpdatedNames;
+use crate::round::readable::omitted_families::left_event;
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::saved_state::left_name::LeftName;
 
@@ -51,15 +52,7 @@ impl<'a> UnwrittenApps<'a> {
         for (record, event) in &mut self.events {
             let RecordOutcome::LeftAlone(left) = &mut event.outcome else { continue };
             left.is_target_updated = updated.has_target_of(&record.account, left);
-
-            // Without a state file, each run from cron would report the hostname again.
-            let is_new = record.left_name().as_ref() != Some(left);
-            if is_new
-                && record.round().state.is_usable()
-                && let ProviderFacts::Readable(facts) = &mut event.provider
-            {
-                facts.app_finding = Some(AppFinding::NewlyLeft);
-            }
+            *event = left_event(*record, left.clone());
         }
         self.events
     }

@@ -46,7 +46,7 @@ fn warned_by_update(decision: &AddDecision<'_>, facts: &AddFacts) -> BTreeSet<St
             }
         }
 
-        for (name, exposure) in zone.exposures(&planned) {
+        for (name, exposure) in zone.exposures(&planned, &BTreeSet::new()) {
             if matches!(exposure, Exposure::Hidden(_) | Exposure::BehindWildcard(_)) {
                 warned.insert(name.to_string());
             }

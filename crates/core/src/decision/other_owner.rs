@@ -1,0 +1,68 @@
+//! Keeps Dynflare away from a hostname that the user has marked with `dynflare:other`.
+//!
+//! The user has written that mark into the record of a server elsewhere, and later lists the
+//! hostname by mistake. A second address would send half of the visitors to this machine. Instances
+//! with a named owner do share a hostname, so their marks refuse nothing.
+
+use crate::address::Family;
+use crate::decision::{ExistingAddress, RecordFacts, RecordRole, UpdateDecision};
+use crate::plan::{ObservedValue, PlanRefusal, RecordChange};
+use alloc::borrow::ToOwned;
+use alloc::vec::Vec;
+
+/// The refusal of an update that would write or take over a record of a marked hostname.
+pub(super) fn refuse(facts: &RecordFacts, update: &UpdateDecision) -> Option<PlanRefusal> {
+    let desired = facts.input.desired;
+    let family = desired.key.rtype.family()?;
+    let is_listed = !facts.is_requested && facts.role == RecordRole::Listed;
+    if !is_listed || desired.values.is_empty() || was_published(facts, family) {
+        return None;
+    }
+
+    let changes = match update {
+        UpdateDecision::Change(change) => change.steps.changes(),
+        UpdateDecision::Keep(kept) if !kept.current.managed.is_empty() => &[],
+        _ => return None,
+    };
+
+    let mut marked = marked_rrset(facts, family);
+    if facts.lists_both_families && !was_published(facts, family.other()) {
+        marked.extend(marked_rrset(facts, family.other()));
+    }
+    if marked.is_empty() {
+        marked.extend(changes.iter().filter_map(|change| replaced_marked_value(facts, change)));
+    }
+
+    marked.sort();
+    (!marked.is_empty()).then_some(PlanRefusal::OtherOwner(marked))
+}
+
+/// The values of one type, if all of them have the mark.
+fn marked_rrset(facts: &RecordFacts, family: Family) -> Vec<ObservedValue> {
+    let is_of_family = |address: &&ExistingAddress| address.key.rtype == family.into();
+    let addresses = facts.addresses_of_name.iter().filter(is_of_family);
+    if !addresses.clone().all(|address| has_mark(facts, address.comment)) {
+        return Vec::new();
+    }
+
+    addresses
+        .map(|address| ObservedValue { content: address.content.to_owned(), id: None })
+        .collect()
+}
+
+/// For a plan, a loosely typed mark such as `dynflare: other` looks like that of this instance.
+fn replaced_marked_value(facts: &RecordFacts, change: &RecordChange) -> Option<ObservedValue> {
+    let (RecordChange::Update { record, .. } | RecordChange::Delete { record }) = change else {
+        return None;
+    };
+    has_mark(facts, record.attributes.comment.as_deref())
+        .then(|| ObservedValue { content: record.content.clone(), id: None })
+}
+
+fn has_mark(facts: &RecordFacts, comment: Option<&str>) -> bool {
+    facts.input.desired.owner.is_marked_as_other(comment.unwrap_or_default())
+}
+
+fn was_published(facts: &RecordFacts, family: Family) -> bool {
+    facts.input.state.was_published(&facts.input.key.with_type(family.into()))
+}

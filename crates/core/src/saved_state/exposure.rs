@@ -1,0 +1,47 @@
+//! What the saved state adds to a zone's listing when a new record may reveal an address.
+
+use crate::address::{Family, has_only_local_addresses, is_local_address};
+use crate::record::AccountRrSetKey;
+use crate::saved_state::SavedState;
+use alloc::collections::BTreeSet;
+use core::net::IpAddr;
+
+impl SavedState {
+    /// Whether the hostname of this record has shown a public address without the proxy, with
+    /// either IP version. Its records then reveal nothing new, for example if they return after an
+    /// outage.
+    pub fn was_direct(&self, key: &AccountRrSetKey) -> bool {
+        let keys = Family::BOTH.map(|family| key.with_type(family.into()));
+        let was_proxied = |key| self.details(key).is_some_and(|details| details.proxied);
+        !keys.iter().any(was_proxied) && keys.iter().any(|key| self.had_public_address(key))
+    }
+
+    /// The public addresses that this machine has had, as far as they are saved. The proxied sites
+    /// of a zone may still have one of them.
+    pub fn earlier_addresses(&self) -> BTreeSet<IpAddr> {
+        let mut addresses = self.unlisted.current_addresses();
+        addresses.extend(self.unlisted.previous_addresses());
+
+        for (key, entry) in &self.places {
+            let has_own_source = self.details(key).is_some_and(|details| details.source.is_some());
+            if key.key.rtype.is_address() && !has_own_source {
+                let written = entry.changes.iter().flat_map(|change| &change.to);
+                let values = entry.published.iter().chain(written);
+                addresses.extend(values.filter_map(|value| value.parse::<IpAddr>().ok()));
+            }
+        }
+
+        addresses.retain(|address| !is_local_address(*address));
+        addresses
+    }
+
+    /// The values of a deleted record are only saved for a day. Afterwards, they count as public.
+    fn had_public_address(&self, key: &AccountRrSetKey) -> bool {
+        let Some(published) = self.published(key) else { return false };
+        let last_values = match self.changes(key).last() {
+            Some(deletion) if published.is_empty() => &deletion.from,
+            _ => published,
+        };
+        last_values.is_empty() || !has_only_local_addresses(last_values)
+    }
+}
