@@ -1,13 +1,14 @@
-//! Files in the state directory that version 0.1.0 has written. Later versions must read every
-//! value in them.
+//! Files that earlier versions have written, unchanged. Later versions must read every value in
+//! them.
 //!
-//! They are unchanged, and come from several runs and a daemon with test servers as providers:
-//! Cloudflare, Gandi and two that support dyndns2. They contain created and taken-over records,
-//! updates that were refused or not confirmed, an account with a wrong password, and an IPv6
-//! address that has disappeared.
+//! Those without a version in their name are from several runs and a daemon of 0.1.0, with test
+//! servers as providers: Cloudflare, Gandi and two that support dyndns2. They contain created and
+//! taken-over records, updates that were refused or not confirmed, an account with a wrong
+//! password, and an IPv6 address that has disappeared.
 
 use crate::support::program::dynflare;
 use crate::support::state::{move_times, pass_time};
+use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state_file::StateFile;
 use dynflare_report::history;
 use dynflare_testkit::folder::Folder;
@@ -22,32 +23,39 @@ fn json(text: &str) -> Value {
     serde_json::from_str(text).expect("the file contains JSON")
 }
 
-#[test]
-fn reads_every_value_of_the_saved_state() {
+fn assert_state_opens_whole(text: &str) -> SavedState {
     let folder = Folder::new();
-    folder.file("memory.json", STATE);
+    folder.file("memory.json", text);
     let loaded = StateFile::open(folder.path());
     assert!(loaded.warning.is_none(), "{:?}", loaded.warning);
-    let mut stored = json(STATE);
-    stored
-        .as_object_mut()
-        .and_then(|fields| fields.remove("version"))
-        .expect("the file has a version");
-    let read = serde_json::to_value(&loaded.saved_state).expect("the state can be serialized");
-    assert_eq!(read, stored);
+
+    let mut read = serde_json::to_value(&loaded.saved_state).expect("the state can be serialized");
+    read["version"] = 1.into();
+    assert_eq!(read, json(text));
+    loaded.saved_state
 }
 
-#[test]
-fn reads_every_value_of_the_history() {
+fn assert_history_opens_whole(text: &str) {
     let folder = Folder::new();
-    folder.file("history.jsonl", HISTORY);
+    folder.file("history.jsonl", text);
     let read = history::read(folder.path()).expect("the file can be read");
+
     let events: Vec<Value> = read
         .events
         .iter()
         .map(|event| serde_json::to_value(event).expect("strings and numbers"))
         .collect();
-    assert_eq!((events, read.skipped), (HISTORY.lines().map(json).collect(), 0));
+    assert_eq!((events, read.skipped), (text.lines().map(json).collect(), 0));
+}
+
+#[test]
+fn reads_every_value_of_the_saved_state() {
+    assert_state_opens_whole(STATE);
+}
+
+#[test]
+fn reads_every_value_of_the_history() {
+    assert_history_opens_whole(HISTORY);
 }
 
 /// Write-only providers block clients that repeat unchanged addresses.
@@ -168,11 +176,9 @@ async fn a_state_with_paused_kept_and_removed_records_opens_whole_and_causes_no_
     let config = folder.file("dynflare.toml", include_str!("released/families.toml"));
     folder.file("memory.json", text);
 
-    let mut read = serde_json::to_value(StateFile::open(folder.path()).saved_state).expect("JSON");
-    read["version"] = json(text)["version"].clone();
-    assert_eq!(read, json(text));
+    assert_state_opens_whole(text);
 
-    let written = read["places"][0]["written"].as_i64().expect("a time");
+    let written = json(text)["places"][0]["written"].as_i64().expect("a time");
     move_times(folder.path(), jiff::Timestamp::now().as_second() - written - 60);
     let [config, state] = [&config, folder.path()].map(|path| path.display().to_string());
     let report = json(
@@ -185,4 +191,47 @@ async fn a_state_with_paused_kept_and_removed_records_opens_whole_and_causes_no_
 
     let records = report["records"].as_array().expect("records");
     assert_eq!(records.iter().filter(|record| record["outcome"] == "unchanged").count(), 4);
+}
+
+/// Version 0.13.0 has written these on simulated days, with tasks, refused updates and outages.
+#[test]
+fn the_states_and_histories_of_version_0_13_open_whole() {
+    for (state, events) in [
+        (include_str!("released/failures-0.13.json"), include_str!("released/failures-0.13.jsonl")),
+        (include_str!("released/kept-0.13.json"), include_str!("released/kept-0.13.jsonl")),
+        (include_str!("released/options-0.13.json"), include_str!("released/options-0.13.jsonl")),
+        (include_str!("released/paused-0.13.json"), include_str!("released/paused-0.13.jsonl")),
+    ] {
+        assert_state_opens_whole(state);
+        assert_history_opens_whole(events);
+    }
+}
+
+/// The commands `import` and `set` of version 0.13.0 have written this file.
+#[dynflare_testkit::test]
+async fn a_configuration_of_version_0_13_keeps_its_records() {
+    let folder = Folder::new();
+    let config = folder.file("dynflare.toml", include_str!("released/imported-0.13.toml"));
+
+    let [config, state] = [&config, folder.path()].map(|path| path.display().to_string());
+    let run = async |command: &[&str]| {
+        let places = ["--config", &config, "--state-dir", &state];
+        dynflare(command.iter().chain(&places)).run().await
+    };
+    run(&["check"]).await.exits(0);
+
+    let report = json(&run(&["status", "--json"]).await.stdout);
+    let records = report["records"].as_array().expect("records").iter();
+    let names: Vec<_> = records.map(|record| &record["name"]).collect();
+    assert_eq!(names, ["home.example.org", "vpn.example.org", "box.duckdns.org"]);
+}
+
+#[test]
+fn the_largest_count_of_repeats_stands_for_a_record_that_was_never_listed() {
+    let mut state = json(STATE);
+    state["places"][0]["repeats"] = serde_json::json!({ "without_effect": u32::MAX });
+
+    let read = assert_state_opens_whole(&state.to_string());
+    let never_listed = read.entries().map(|(key, _)| read.is_never_listed(key));
+    assert_eq!(never_listed.filter(|is_never_listed| *is_never_listed).count(), 1);
 }
