@@ -183,14 +183,12 @@ impl RecordAdapter for Account {
             "planted in the list of {}",
             zone.id
         );
-        let RecordFilter::Keys(keys) = scope else { unreachable!("a round asks for keys") };
-        Ok(self
-            .held()
-            .records
-            .iter()
-            .filter(|record| keys.contains(&record.key))
-            .cloned()
-            .collect())
+
+        let mut records = self.held().records.clone();
+        if let RecordFilter::Keys(keys) = scope {
+            records.retain(|record| keys.contains(&record.key));
+        }
+        Ok(records)
     }
 
     async fn apply(&self, zone: &ProviderZone, changes: &[RecordChange]) -> Vec<Result<(), Fault>> {

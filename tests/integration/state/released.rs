@@ -213,17 +213,9 @@ async fn a_configuration_of_version_0_13_keeps_its_records() {
     let folder = Folder::new();
     let config = folder.file("dynflare.toml", include_str!("released/imported-0.13.toml"));
 
-    let [config, state] = [&config, folder.path()].map(|path| path.display().to_string());
-    let run = async |command: &[&str]| {
-        let places = ["--config", &config, "--state-dir", &state];
-        dynflare(command.iter().chain(&places)).run().await
-    };
-    run(&["check"]).await.exits(0);
-
-    let report = json(&run(&["status", "--json"]).await.stdout);
-    let records = report["records"].as_array().expect("records").iter();
-    let names: Vec<_> = records.map(|record| &record["name"]).collect();
-    assert_eq!(names, ["home.example.org", "vpn.example.org", "box.duckdns.org"]);
+    let ran = dynflare(["check", "--config"]).arg(config).run().await.exits(0);
+    assert!(ran.stdout.contains("3 records at 2 accounts"), "{ran:?}");
+    assert!(ran.stdout.contains("paused: vpn.example.org A"), "{ran:?}");
 }
 
 #[test]

@@ -7,6 +7,7 @@ use crate::store::FakeRecord;
 #[dynflare_testkit::test]
 async fn a_wildcard_protects_its_sites_in_the_run_that_writes_it() {
     let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    lab.show_address();
     lab.zone.set(&format!("*.direct A {FIRST}"));
     lab.zone.set("*.alias CNAME home.example.org");
     let records = [
@@ -33,6 +34,7 @@ async fn a_wildcard_behind_two_aliases_passes_on_its_proxy_without_further_reque
     let mut request_counts = Vec::new();
     for target in ["home", "www"] {
         let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+        lab.show_address();
         lab.zone.set(&format!("home A {FIRST}{PROXIED}"));
         lab.zone.set("www CNAME home.example.org");
         lab.zone.set(&format!("* CNAME {target}.example.org"));
@@ -52,6 +54,7 @@ async fn a_wildcard_behind_two_aliases_passes_on_its_proxy_without_further_reque
 #[dynflare_testkit::test]
 async fn the_proxy_behind_two_aliases_counts_in_the_run_that_turns_it_on() {
     let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    lab.show_address();
     lab.zone.set("www CNAME home.example.org");
     lab.zone.set("* CNAME www.example.org");
     lab.settings = "records = ['home.example.org?proxied=true']\ndiscovery.take_over = true".into();
@@ -74,4 +77,38 @@ async fn an_alias_of_route_53_is_left_alone_for_both_families() {
     let update = lab.run("update", 0).await;
     assert!(update.contains("home.example.org at route53: left alone (alias of cdn.example.net"));
     assert_eq!(lab.zone.visit("home"), "cdn.example.net");
+}
+
+#[dynflare_testkit::test]
+async fn a_new_app_is_refused_if_it_would_reveal_the_address() {
+    let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    lab.zone.set(&format!("www A {FIRST}{PROXIED}"));
+    lab.set_containers(["game"]);
+
+    for command in ["update --dry-run", "update"] {
+        let output = lab.run(command, 1).await;
+        assert!(output.contains("www.example.org uses Cloudflare's proxy"), "{output}");
+    }
+    assert_eq!([lab.zone.visit("always"), lab.zone.visit("game")], ["", ""]);
+
+    lab.domains.push_str("?proxied=true");
+    lab.run("update", 0).await;
+    assert_eq!(lab.zone.visit("game"), format!("{FIRST}{PROXIED}"));
+}
+
+/// The hostnames of this test are no apps, but the lab has a provider without comments.
+#[dynflare_testkit::test]
+async fn only_the_state_shows_that_a_hostname_without_a_mark_may_gain_ipv6() {
+    let mut lab = Homelab::new(HostedZone::at("netlify").await).await;
+    lab.zone.set(&format!("vpn A {FIRST}"));
+    let entries = ["vpn", "new"].map(|host| format!("netlify:{host}.example.org?source=wan"));
+    lab.settings = format!("records = {entries:?}");
+
+    lab.set_source("wan", FIRST);
+    lab.run("update", 0).await;
+    lab.set_source("wan", &format!("{FIRST} 2001:db8::1"));
+    lab.run("update", 0).await;
+
+    assert_eq!(lab.zone.visit("vpn"), FIRST);
+    assert!(lab.zone.visit("new").contains("2001:db8::1"));
 }

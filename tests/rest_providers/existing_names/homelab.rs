@@ -68,6 +68,11 @@ impl Homelab {
         self.folder.file("nginx/sites.conf", &text);
     }
 
+    /// Gives the site `always` a direct record, so that new direct records reveal no address.
+    pub(super) fn show_address(&self) {
+        self.zone.set(&format!("always A {FIRST}"));
+    }
+
     /// Replaces the containers, each of which is a host with its labels: `web source=vpn`.
     pub(super) fn set_containers(&self, apps: impl IntoIterator<Item: AsRef<str>>) {
         let container = |name: &str, labels| json!({ "Id": name, "Names": [name], "State": "running", "Labels": labels });

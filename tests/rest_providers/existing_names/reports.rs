@@ -96,6 +96,7 @@ async fn a_check_of_200_apps_needs_no_request_for_each() {
 #[dynflare_testkit::test]
 async fn the_note_about_https_records_counts_every_kind_of_proxy() {
     let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    lab.show_address();
     let pihole = HostedZone::at("pihole").await;
     lab.domains.push_str(",pihole:example.org?source=192.168.1.2");
     lab.settings = pihole.settings();

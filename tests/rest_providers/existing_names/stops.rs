@@ -32,6 +32,7 @@ async fn an_app_returns_with_the_proxy_that_the_user_has_chosen() {
     let proxied = format!("{SECOND}{PROXIED}");
     for (seconds, git) in [(HOUR, SECOND), (WEEK, &proxied)] {
         let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+        lab.show_address();
         lab.settings = "records = ['*.apps.example.org?proxied=true']".to_owned();
         lab.set_sites(["git.apps", "shop", "off", "on.apps", "moved"]);
         lab.set_containers(["private.apps source=vpn"]);

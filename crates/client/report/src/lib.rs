@@ -30,6 +30,7 @@ pub mod json;
 pub mod left_behind;
 pub mod nat;
 pub mod network_state;
+mod option_place;
 pub mod outcome_text;
 pub mod record_problem;
 pub mod revealed_address;

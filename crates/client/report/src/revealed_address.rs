@@ -1,28 +1,10 @@
 //! The messages about a new record without Cloudflare's proxy, in a zone that uses it. The proxy
 //! would cut off everything but websites, so each hint names both choices.
 
-use crate::event::RecordEvent;
-use crate::words::option_step_for_app;
+pub use crate::option_place::OptionPlace;
+use crate::option_place::option_step_for_app;
 use dynflare_core::record::zone::RevealedAddress;
 use dynflare_messages::explanation::Explanation;
-
-/// Where the user decides about the proxy of a hostname.
-#[derive(Clone, Copy)]
-pub enum OptionPlace {
-    /// In its entry in the configuration.
-    Entry,
-    /// In `domains`, or in the labels of its app.
-    App,
-    /// At Cloudflare, because a router that sends updates cannot ask for the proxy.
-    Dashboard,
-}
-
-impl OptionPlace {
-    /// The place for a record of the client.
-    pub(crate) fn of(event: &RecordEvent) -> Self {
-        if event.entry.app.is_some() { Self::App } else { Self::Entry }
-    }
-}
 
 /// The error about a record that is not created, because it would reveal a hidden address.
 pub fn explain_refusal(revealed: &RevealedAddress, place: OptionPlace) -> Explanation {

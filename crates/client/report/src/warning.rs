@@ -4,8 +4,9 @@
 use crate::cause::{absence_reason, address_warning, outdated_hint};
 use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::event::{RecordEvent, RecordOutcome};
+use crate::option_place::option_step_for_app;
 use crate::revealed_address::{OptionPlace, explain_revealed};
-use crate::words::{join_and, option_step_for_app, options_cause};
+use crate::words::{join_and, options_cause};
 use dynflare_core::address::Family;
 use dynflare_core::desired::Ownership;
 use dynflare_core::plan::PlanNote;

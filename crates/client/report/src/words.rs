@@ -214,14 +214,6 @@ pub(super) fn options_cause(
     )
 }
 
-/// How to turn on an option for the name of an app. The sites of a reverse proxy have no labels.
-pub(crate) fn option_step_for_app(key: &str) -> String {
-    format!(
-        "write `?{key}=true` after the domain in `domains`, or give the app's container the \
-         labels `dynflare.name` and `dynflare.{key}=true`"
-    )
-}
-
 /// Explains why the existing records do not allow an update.
 pub fn refusal_cause(refusal: &PlanRefusal, cleaner: &Cleaner) -> String {
     let content = |observed: &ObservedValue| cleaner.excerpt(&observed.content);

@@ -1,0 +1,29 @@
+//! Where the user sets an option of a hostname, for the hints that advise one.
+
+use dynflare_engine::event::RecordEvent;
+
+/// Where the user decides about the proxy of a hostname.
+#[derive(Clone, Copy)]
+pub enum OptionPlace {
+    /// In its entry in the configuration.
+    Entry,
+    /// In `domains`, or in the labels of its app.
+    App,
+    /// At Cloudflare, because a router that sends updates cannot ask for the proxy.
+    Dashboard,
+}
+
+impl OptionPlace {
+    /// The place for a record of the client.
+    pub(crate) fn of(event: &RecordEvent) -> Self {
+        if event.entry.app.is_some() { Self::App } else { Self::Entry }
+    }
+}
+
+/// How to turn on an option for the name of an app. The sites of a reverse proxy have no labels.
+pub(crate) fn option_step_for_app(key: &str) -> String {
+    format!(
+        "write `?{key}=true` after the domain in `domains`, or give the app's container the \
+         labels `dynflare.name` and `dynflare.{key}=true`"
+    )
+}
