@@ -3,6 +3,7 @@
 
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::{Map, Value, json};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -20,6 +21,8 @@ pub(crate) struct FakeDocker {
     pub(crate) state: watch::Sender<State>,
     /// Ends the stream of events with this text.
     pub(crate) events: Arc<watch::Sender<&'static str>>,
+    /// The method and the path of each request so far.
+    pub(crate) requests: watch::Receiver<BTreeSet<(String, String)>>,
 }
 
 impl FakeDocker {
@@ -27,7 +30,11 @@ impl FakeDocker {
         let (state, current) = watch::channel(State::default());
         let events = Arc::new(watch::Sender::new(""));
         let sender = Arc::clone(&events);
+        let (request_log, requests) = watch::channel(BTreeSet::new());
         let server = TestHttpServer::http(handler(move |request| {
+            request_log.send_modify(|requests| {
+                requests.insert((request.method().to_string(), request.uri().path().to_owned()));
+            });
             let (state, mut events) = (current.borrow().clone(), sender.subscribe());
             async move {
                 let mut response = match request.uri().path() {
@@ -48,7 +55,7 @@ impl FakeDocker {
             }
         }))
         .await;
-        Self { server, state, events }
+        Self { server, state, events, requests }
     }
 
     /// The line for `[discovery]`.

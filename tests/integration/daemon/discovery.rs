@@ -4,4 +4,5 @@ mod labels;
 mod moved;
 mod nginx;
 mod restarts;
+mod socket_proxy;
 mod taken_names;

@@ -1,5 +1,6 @@
 //! Names of containers and of the sites of reverse proxies, with real servers.
 
+mod caddy_site;
 mod nginx;
 mod restarts;
 mod taken_names;

@@ -335,19 +335,38 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
     names_come_from_labels(&host);
 }
 
-/// The image of the socket proxy is `HAProxy`, too.
+/// `HAProxy` stands in for the socket proxy, with the same user and the guide's pattern.
 fn names_come_from_labels(host: &Host) {
+    const START: &str = r#"for option; do
+            case $option in -allowGET=*) export ALLOWED="^${option#*=}\$" ;; esac
+        done
+        exec /haproxy -f /proxy.cfg"#;
+    const CONFIG: &str = r#"global
+        maxconn 50
+        listen docker
+        mode http
+        bind :2375
+        http-request deny unless METH_GET { path_reg "$ALLOWED" }
+        server docker /var/run/docker.sock
+"#;
+
     let docker = &host.docker;
     docker.copy_libraries(Path::new("/usr/sbin/haproxy"), "proxy");
-    docker.write(
-        "proxy/proxy.cfg",
-        "global\n maxconn 50\nlisten docker\n bind :2375\n server docker /var/run/docker.sock\n",
+    docker.write("proxy/start", START);
+    docker.write("proxy/proxy.cfg", CONFIG);
+    docker.succeed(
+        r#"mkdir -p proxy/bin && cp /usr/sbin/haproxy proxy && cp /usr/bin/busybox proxy/bin/sh &&
+        docker tag busybox nginx && tar -C proxy -c . | docker import --change 'USER 65534' \
+        --change 'ENTRYPOINT ["/bin/sh", "/start"]' - wollomatic/socket-proxy:1"#,
     );
-    docker.succeed("cp /usr/sbin/haproxy proxy; docker tag busybox nginx");
-    docker.import("proxy", "tecnativa/docker-socket-proxy", "/haproxy -f /proxy.cfg");
 
     host.up(&block(SERVICES_GUIDE, "socket-proxy"));
     host.wait_for_record("www", "11.22.33.46");
+
+    let inspected = docker.succeed("curl -s --noproxy '*' 127.0.0.1:2375/containers/dynflare/json");
+    assert!(inspected.contains("403") && !inspected.contains(TOKEN), "{inspected}");
+    let (is_reached, shown) = docker.shell("docker compose exec web busybox nc socket-proxy 2375");
+    assert!(!is_reached && shown.contains("bad address"), "{shown}");
 }
 
 #[expect(

@@ -30,6 +30,8 @@ pub struct WebProxy {
     program: PathBuf,
     ports: [u16; 2],
     directory: Folder,
+    /// Further text for the Caddyfile.
+    other_sites: String,
     process: Option<Child>,
     log: Arc<Mutex<String>>,
 }
@@ -53,8 +55,15 @@ impl WebProxy {
         };
         let ports = [port::free(), port::free()].map(|port| port.expect("a free port"));
         let directory = Folder::new();
-        let mut proxy =
-            Self { kind, program, ports, directory, process: None, log: Arc::default() };
+        let mut proxy = Self {
+            kind,
+            program,
+            ports,
+            directory,
+            other_sites: String::new(),
+            process: None,
+            log: Arc::default(),
+        };
         proxy.write_hosts(hosts);
         proxy.launch();
         Some(proxy)
@@ -63,6 +72,11 @@ impl WebProxy {
     /// The URL of the API.
     pub fn api(&self) -> String {
         format!("http://127.0.0.1:{}", self.ports[0])
+    }
+
+    /// Adds a site to the Caddyfile. It is loaded with the next change of the hosts.
+    pub fn add_site(&mut self, site: &str) {
+        self.other_sites.push_str(site);
     }
 
     /// Changes the hosts of the running server.
@@ -121,8 +135,9 @@ impl WebProxy {
                     .map(|host| format!("http://{host}:{web} {{\n    respond ok\n}}\n"))
                     .collect();
                 let text = format!(
-                    "{{\n    admin 127.0.0.1:{api}\n    persist_config off\n}}\n{}",
-                    sites.concat()
+                    "{{\n    admin 127.0.0.1:{api}\n    persist_config off\n}}\n{}{}",
+                    sites.concat(),
+                    self.other_sites
                 );
                 self.directory.file("Caddyfile", &text);
             }
