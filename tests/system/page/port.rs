@@ -1,4 +1,4 @@
-//! Who can reach the web UI if `listen` only has a port, in a simulated network.
+//! Who can reach the web UI with each kind of value in `listen`, in a simulated network.
 
 use crate::support::program::dynflare;
 use crate::support::web_ui::PASSWORD;
@@ -70,9 +70,22 @@ fn a_port_alone_moves_the_page_with_all_its_protections() {
     assert_eq!(statuses("listen = \":8001\"", &[], &[]), Some([closed, usual]));
     assert_eq!(statuses("", &[("DYNFLARE_LISTEN", ":8001")], &[]), Some([closed, usual]));
     assert_eq!(statuses("", &[], &["--listen", ":8001"]), Some([closed, usual]));
+}
 
-    let open = [200, usual[0][1], 200, 200];
-    assert_eq!(statuses("", &[], &["--listen", "0.0.0.0:8001"]), Some([closed, [open; 2]]));
+#[test]
+fn public_visitors_only_read_the_status_without_a_login_at_an_address_that_the_user_has_named() {
+    const OPEN: [u16; 4] = [200, 303, 200, 200];
+    const WITH_LOGIN: [u16; 4] = [200, 303, 303, 303];
+
+    let Some(machine) = Machine::new() else { return };
+    let listen = format!("listen = ['0.0.0.0:8001', '[::]:8002', '{PUBLIC}:8003']");
+    let daemon = machine.start(&listen, &[("DYNFLARE_PAGE_PASSWORD", PASSWORD)], &[]);
+    daemon.logs_blocking("started");
+
+    assert_eq!(machine.statuses(8001), [OPEN, WITH_LOGIN]);
+    assert_eq!(machine.statuses(8002), [OPEN, WITH_LOGIN]);
+    assert_eq!(machine.statuses(8003), [[0; 4], OPEN]);
+    assert_eq!(machine.status(&format!("{PUBLIC}:8001"), "/healthz"), 200);
 }
 
 #[test]

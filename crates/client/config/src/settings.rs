@@ -339,10 +339,21 @@ impl Settings {
 
     /// The note if the page has a password that does not protect the routes for programs.
     pub fn open_routes_note(&self) -> Option<&'static str> {
-        (self.page_password.is_some() && self.has_full_page_address()).then_some(
-            "because `listen` has a full address, programs can read /status and /metrics without a \
-             login",
-        )
+        let is_specific = |address: &SocketAddr| !address.ip().to_canonical().is_unspecified();
+
+        if self.page_password.is_none() || !self.has_full_page_address() {
+            None
+        } else if self.page_addresses().iter().any(is_specific) {
+            Some(
+                "because `listen` has a full address, programs can read /status and /metrics \
+                 without a login",
+            )
+        } else {
+            Some(
+                "because `listen` has a full address, programs in the local network can read \
+                 /status and /metrics without a login",
+            )
+        }
     }
 
     /// The error if no records are configured.

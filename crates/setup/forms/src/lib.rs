@@ -45,6 +45,7 @@ use hyper::Method;
 use layout::FormPage;
 use login::PageLogin;
 use maud::html;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -245,6 +246,7 @@ impl PageTasks for BrowserTasks {
     fn route<'a>(
         &'a self,
         request: &'a IncomingRequest<'a>,
+        listener: IpAddr,
         data: &StatusPageData,
     ) -> RoutingOutcome<'a> {
         let route = PageRoute::of(request.path);
@@ -255,13 +257,18 @@ impl PageTasks for BrowserTasks {
         }
 
         let has_chosen_address = self.has_chosen_address.load(Ordering::Relaxed);
-        if !has_chosen_address && check_publishable(request.peer.ip().to_canonical()).is_ok() {
+        let is_public = check_publishable(request.peer.ip().to_canonical()).is_ok();
+        if is_public && !has_chosen_address {
             let text = "the web UI only accepts connections from the local network; to allow \
                  others, set `listen` to an IP address and a port";
             return RoutingOutcome::Answer(ServerResponse::text(403, text).into());
         }
 
-        let is_open_to_programs = has_chosen_address && !sessions::is_forwarded(request);
+        // The status shows the address behind a proxy. Users often write `0.0.0.0` with only their
+        // local network in mind, so that does not open it to the Internet.
+        let is_unintended = is_public && listener.to_canonical().is_unspecified();
+        let is_open_to_programs =
+            has_chosen_address && !is_unintended && !sessions::is_forwarded(request);
         if route == PageRoute::Health || is_open_to_programs && PROGRAM_ROUTES.contains(&route) {
             return without_login();
         }

@@ -245,8 +245,9 @@ declare_settings! {
         argument: "--listen",
         description:
             "port of the web UI (plain HTTP), such as `:8001`, which needs `page_password`; with \
-             full addresses instead, such as `127.0.0.1:9153`, anyone who can connect can read \
-             /metrics and /status, and also view the web UI if it has no password",
+             full addresses instead, such as `127.0.0.1:9153`, /metrics and /status need no \
+             login, except for public visitors at `0.0.0.0` or `[::]`; without a password, anyone \
+             who can connect can read them and view the web UI",
     }
     listen_names: Vec<String> {
         parse: names::parse_hostnames,

@@ -24,6 +24,7 @@ use maud::html;
 use parking_lot::RwLock;
 use serde_json::json;
 use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -84,10 +85,12 @@ pub trait PageTasks: std::fmt::Debug + Send + Sync {
     /// Like [`HttpHandler::max_form_size`].
     fn max_form_size(&self, path: &str) -> Option<usize>;
 
-    /// Decides which part answers a request whose host name is accepted.
+    /// Decides which part answers a request whose host name is accepted. `listener` is the address
+    /// of the socket that has received it, such as `0.0.0.0`.
     fn route<'a>(
         &'a self,
         request: &'a IncomingRequest<'a>,
+        listener: IpAddr,
         data: &StatusPageData,
     ) -> RoutingOutcome<'a>;
 }
@@ -119,6 +122,8 @@ impl AllowedHostHeaders {
 #[derive(Debug)]
 pub struct StatusPageHandler {
     data: StatusPageData,
+    /// The address that it listens on.
+    address: IpAddr,
     /// At most half of the connections may wait for events, so that other requests are always
     /// accepted.
     watchers: Arc<Semaphore>,
@@ -132,6 +137,7 @@ pub fn serve_on_listener(
 ) -> io::Result<HttpServer> {
     listener.set_nonblocking(true)?;
     let listener = TcpListener::from_std(listener)?;
+    let address = listener.local_addr()?.ip();
 
     let limits = form_limits();
     let watchers = Arc::new(Semaphore::new(limits.connections / 2));
@@ -139,7 +145,7 @@ pub fn serve_on_listener(
         listener,
         None,
         limits,
-        Arc::new(StatusPageHandler { data, watchers, thread: PageThread::default() }),
+        Arc::new(StatusPageHandler { data, address, watchers, thread: PageThread::default() }),
     )
 }
 
@@ -194,7 +200,8 @@ impl HttpHandler for StatusPageHandler {
             return unknown_host(host).into();
         }
 
-        let frame = match self.data.tasks.as_ref().map(|tasks| tasks.route(request, &self.data)) {
+        let tasks = self.data.tasks.as_ref();
+        let frame = match tasks.map(|tasks| tasks.route(request, self.address, &self.data)) {
             Some(RoutingOutcome::Answer(response)) => return response,
             Some(RoutingOutcome::Status(frame)) => frame,
             None => PageFrame::for_request(PageViewer::Reader, request),
