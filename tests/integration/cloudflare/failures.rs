@@ -296,6 +296,16 @@ async fn describes_every_kind_of_invalid_response() {
             "Cloudflare reported neither success nor an error (HTTP 200)",
         ),
         (
+            ScriptedFailure::json(200, r#"{"success":true,"errors":[],"result":null}"#),
+            FaultClass::Unexpected,
+            "unexpected response from Cloudflare: the list is missing",
+        ),
+        (
+            ScriptedFailure::json(200, r#"{"success":true}"#),
+            FaultClass::Unexpected,
+            "unexpected response from Cloudflare: the list is missing",
+        ),
+        (
             ScriptedFailure::json(200, r#"{"success":true,"errors":[],"result":[{"id":7}]}"#),
             FaultClass::Unexpected,
             "unexpected response from Cloudflare: invalid type: integer `7`, expected a string at \

@@ -166,7 +166,10 @@ impl CloudflareClient {
         let path = format!("{}page={number}&per_page={}", pages.path, pages.size);
         let request = CloudflareRequest::new(Method::GET, path, pages.zone);
         let answer = self.send(request, RequestEffect::Read).await?;
-        Ok(CloudflarePage { items: answer.result.unwrap_or_default(), info: answer.result_info })
+
+        // If a missing list counted as empty, an existing record would be created a second time.
+        let items = answer.result.ok_or_else(errors::missing_list)?;
+        Ok(CloudflarePage { items, info: answer.result_info })
     }
 
     async fn send<T: DeserializeOwned>(

@@ -319,6 +319,11 @@ pub(super) fn malformed(
     unknown_reply(effect, description).with_status(format!("HTTP {}", response.status)).into()
 }
 
+/// The fault for a successful response without the list that was requested.
+pub(super) fn missing_list() -> Fault {
+    unknown_reply(RequestEffect::Read, "unexpected response from Cloudflare: the list is missing")
+}
+
 /// The fault for a reply that Dynflare does not understand. After a write, its class alone would
 /// not show that.
 fn unknown_reply(effect: RequestEffect, description: impl Into<String>) -> Fault {
