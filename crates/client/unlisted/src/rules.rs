@@ -144,12 +144,12 @@ pub(crate) fn note_check(
         !facts.doubts.contains_key(&Family::of(*address)) && unlisted.is_only_current(*address)
     });
 
-    let mut overwritten = facts.overwritten.clone();
-    overwritten.retain(|address| !is_placeholder(*address, &settings.general.allow.value));
+    let allowed = &settings.general.allow.value;
+    let may_be_detour = facts.overwritten.iter().any(|old| !is_placeholder(*old, allowed));
     for &address in &targets {
         stays::begin(unlisted, address, now);
-        if let Some(&arrival) = facts.arrivals.get(&address) {
-            stays::note_overwritten(unlisted, address, arrival, &overwritten);
+        if may_be_detour && let Some(&arrival) = facts.arrivals.get(&address) {
+            stays::note_overwritten(unlisted.following_mut(), address, arrival);
         }
     }
     stays::note_returns(unlisted, &facts.detected);

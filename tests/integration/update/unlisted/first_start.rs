@@ -25,20 +25,43 @@ async fn the_sites_of_a_newcomer_follow_although_the_listed_record_had_a_placeho
     }
 }
 
-#[dynflare_testkit::test]
-async fn sites_that_were_repaired_after_a_change_follow_unless_the_old_address_returns() {
-    for (next, expected) in [(THIRD, THIRD), (OLD, NEW)] {
-        let home = Home::with(&["cloud.example.org"]).await;
-        for address in [OLD, NEW] {
-            home.update(&home.lab.config(WITHOUT_SETTING), address).await;
-        }
-        home.set("cloud.example.org", NEW);
+/// A home whose traffic leaves through the VPS when the user turns the setting on.
+async fn turned_on_during_detour() -> Home {
+    let home = Home::with(&[]).await;
+    home.add(FakeRecord::new("A", "shop.example.org", VPS));
+    for address in [OLD, VPS] {
+        home.update(&home.lab.config(WITHOUT_SETTING), address).await;
+    }
 
+    home.update(&home.lab.config(SETTINGS), VPS).await;
+    home
+}
+
+#[dynflare_testkit::test]
+async fn the_sites_of_a_vps_stay_if_the_setting_is_turned_on_during_a_detour() {
+    for next in [OLD, NEW] {
+        let home = turned_on_during_detour().await;
         let config = home.lab.config(SETTINGS);
-        home.update(&config, NEW).await;
-        assert!(!home.report(&config, "status").await.contains("except"));
+        assert!(home.report(&config, "status").await.contains("except shop.example.org"));
+
         home.update(&config, next).await;
-        assert_eq!(home.addresses(["cloud.example.org"]), [expected]);
+        assert_eq!(home.addresses(["shop.example.org"]), [VPS]);
+    }
+}
+
+/// Version 0.13.0 has taken such sites for the home's, repaired by hand after a change.
+#[dynflare_testkit::test]
+async fn sites_that_a_saved_state_lets_follow_still_do_unless_the_old_address_returns() {
+    for (next, expected) in [(NEW, NEW), (OLD, VPS)] {
+        let home = turned_on_during_detour().await;
+        let file = home.state().join("memory.json");
+        let text = fs::read_to_string(&file).expect("a state file");
+        let mut saved: Value = serde_json::from_str(&text).expect("JSON");
+        saved["watch"]["addresses"][VPS]["ignores_lists_until"] = json!([OLD]);
+        fs::write(file, saved.to_string()).expect("the file can be written");
+
+        home.update(&home.lab.config(SETTINGS), next).await;
+        assert_eq!(home.addresses(["shop.example.org"]), [expected]);
     }
 }
 

@@ -68,8 +68,6 @@ struct FirstAddress {
     address: IpAddr,
     /// Those that count as the home's, whatever machine they belong to.
     hostnames: BTreeSet<DomainName>,
-    /// This machine's earlier address, whose return ends that.
-    unless_back_at: Option<IpAddr>,
 }
 
 /// What the weeks have covered.
@@ -77,7 +75,7 @@ struct FirstAddress {
 struct Counts {
     writes: usize,
     forecasts: usize,
-    /// The home's hostnames that were forecast although the first check had replaced a value.
+    /// The home's hostnames that were forecast although the first check had replaced a placeholder.
     freed: usize,
 }
 
@@ -120,8 +118,6 @@ struct Week<'a> {
     listed: IpAddr,
     /// What it had before, and until when.
     last_change: Option<(IpAddr, u64)>,
-    /// The addresses that Dynflare has published.
-    published: BTreeSet<IpAddr>,
     /// Until when the limits allow Dynflare to take an address for its own in a zone.
     claims: BTreeMap<(IpAddr, usize), u64>,
 
@@ -153,7 +149,6 @@ impl<'a> Week<'a> {
             sites: BTreeMap::new(),
             listed: IpAddr::from([0; 4]),
             last_change: None,
-            published: BTreeSet::new(),
             claims: BTreeMap::new(),
             unlisted: UnlistedState::default(),
             saved: UnlistedState::default(),
@@ -373,13 +368,11 @@ impl<'a> Week<'a> {
             facts.doubts.insert(Family::of(address), AddressDoubt::Static);
         }
 
-        // A start ends with a new stay at its address, or with the return of the earlier address.
+        // A start ends with a new stay at its address.
         let has_arrived = !is_static && self.last_detected.replace(address) != Some(address);
-        self.starts.retain(|start| {
-            let is_back =
-                start.unless_back_at.is_some_and(|old| network_of(old) == network_of(address));
-            !(is_back || (has_arrived && start.address == address))
-        });
+        if has_arrived {
+            self.starts.retain(|start| start.address != address);
+        }
 
         if !self.is_on {
             self.has_started = false;
@@ -391,15 +384,13 @@ impl<'a> Week<'a> {
 
         self.last_change = self.recent_change(address);
         self.listed = address;
-        self.published.insert(address);
         note_check(&mut self.unlisted, if self.is_on { &ON } else { &OFF }, &facts, self.now)
     }
 
     /// Applies rule 5 as the manual has it. If that frees the sites, the forecast must name them.
     fn first_address(&mut self, address: IpAddr) -> Option<FirstAddress> {
         let replaced = self.recent_change(address).map(|(old, _)| old);
-        let real = replaced.filter(|old| network_of(*old).is_some());
-        if real.is_some_and(|old| !self.published.contains(&old)) {
+        if replaced.is_some_and(is_in_a_network) {
             return None;
         }
 
@@ -410,8 +401,7 @@ impl<'a> Week<'a> {
             self.counts.freed += if replaced.is_some() { hostnames.len() } else { 0 };
         }
 
-        let unless_back_at = real.filter(|old| network_of(*old) != network_of(address));
-        Some(FirstAddress { address, hostnames, unless_back_at })
+        Some(FirstAddress { address, hostnames })
     }
 
     fn check(&mut self) {
@@ -599,11 +589,11 @@ fn is_written(replacement: &Replacement, existing: &[Record], now: u64) -> bool 
     matches!(decide_record(&facts), RecordDecision::Update(UpdateDecision::Change(_)))
 }
 
-/// The number of the network that has an address. `None` for a placeholder.
-fn network_of(address: IpAddr) -> Option<u8> {
+/// Whether an address is that of a home or the VPS, and not a placeholder.
+fn is_in_a_network(address: IpAddr) -> bool {
     match address {
-        IpAddr::V4(address) => address.is_documentation().then(|| address.octets()[3]),
-        IpAddr::V6(address) => (address.segments()[0] == 0x2001).then(|| address.octets()[5]),
+        IpAddr::V4(address) => address.is_documentation(),
+        IpAddr::V6(address) => address.segments()[0] == 0x2001,
     }
 }
 

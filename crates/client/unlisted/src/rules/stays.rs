@@ -18,7 +18,7 @@
 //!
 //! In the fourth row, both hostnames have Y, and only the list tells them apart. The first stay has
 //! no earlier moment at which such a list would be right, so all hostnames with its address count
-//! as the home's. [`note_overwritten`] has the exceptions.
+//! as the home's. [`note_overwritten`] has the exception.
 
 use crate::rules::is_same_family;
 use dynflare_core::address::{Family, Prefix};
@@ -98,52 +98,29 @@ pub(super) fn begin(unlisted: &mut UnlistedState, address: IpAddr, now: u64) {
     let is_first = following.families.insert(Family::of(address));
     if let Entry::Vacant(entry) = following.stays.entry(address) {
         entry.insert(AddressStay { since: now, is_first, ..AddressStay::default() });
-        unlisted.ignore_lists_until(address, None);
+        unlisted.apply_lists(address);
     }
 }
 
-/// Decides whether the first address needs lists after all, because it has overwritten other
-/// addresses in the configured records when its stay began (rule 5):
-///
-/// * If it has only created records or replaced placeholders, nothing suggests a detour.
-/// * If it has replaced this machine's own address, the user has probably turned the setting on
-///   because a change has just broken the sites, and has corrected them by hand. The lists are
-///   saved, but only apply once [the old address returns](note_returns).
-/// * Any other address may be the home's, which a first start through a VPS has replaced.
-pub(super) fn note_overwritten(
-    unlisted: &mut UnlistedState,
-    address: IpAddr,
-    arrival: u64,
-    overwritten: &BTreeSet<IpAddr>,
-) {
-    let mut returning = unlisted.ignores_lists_until(address).cloned();
-    let Some(stay) = unlisted.following_mut().stays.get_mut(&address) else { return };
-    if overwritten.is_empty() || arrival > stay.since.saturating_add(START_TIME) {
-        return;
+/// Makes the first address need lists after all, if it has overwritten another address in the
+/// configured records when its stay began (rule 5). That may have been the home's address, which a
+/// detour through a VPS has replaced.
+pub(super) fn note_overwritten(following: &mut FollowState, address: IpAddr, arrival: u64) {
+    if let Some(stay) = following.stays.get_mut(&address)
+        && arrival <= stay.since.saturating_add(START_TIME)
+    {
+        stay.is_first = false;
     }
-    if std::mem::take(&mut stay.is_first) {
-        returning = Some(BTreeSet::new());
-    }
-    let Some(mut returning) = returning else { return };
-
-    let current = unlisted.current_addresses();
-    let is_own = |old: &IpAddr| current.contains(old) || unlisted.replaced_at(*old).is_some();
-    let are_all_own = overwritten.iter().all(is_own);
-
-    // The machine cannot return to a network that it has not left.
-    let has_left = |old: &&IpAddr| !current.iter().any(|own| is_same_network(**old, *own));
-    returning.extend(overwritten.iter().filter(has_left));
-    unlisted.ignore_lists_until(address, are_all_own.then_some(returning));
 }
 
-/// Lets the lists of a first address apply if the machine is back at an address that it has
-/// replaced. It was a detour then.
+/// Lets the lists of an address apply, if a state file of version 0.13.0 ignores them and the
+/// machine is back at an address that it has replaced. It was a detour then.
 pub(super) fn note_returns(unlisted: &mut UnlistedState, detected: &BTreeSet<IpAddr>) {
     let is_back = |old: &IpAddr| detected.iter().any(|address| is_same_network(*old, *address));
 
     for address in unlisted.following().stays.keys().copied().collect_vec() {
         if unlisted.ignores_lists_until(address).is_some_and(|old| old.iter().any(is_back)) {
-            unlisted.ignore_lists_until(address, None);
+            unlisted.apply_lists(address);
         }
     }
 }

@@ -178,7 +178,7 @@ fn placeholders_are_the_usual_addresses_and_those_that_no_home_has() {
 }
 
 #[test]
-fn after_replacing_its_own_address_the_lists_of_both_families_only_apply_if_that_returns() {
+fn after_replacing_its_own_address_the_lists_of_both_families_apply() {
     let [ipv6, next_ipv6] =
         ["2001:db8:1::1", "2001:db8:2::1"].map(|text| text.parse().expect("IPv6"));
     let sites = || vec![record("a.example.org", NEW, ""), record("aaaa.example.org", ipv6, "")];
@@ -188,7 +188,7 @@ fn after_replacing_its_own_address_the_lists_of_both_families_only_apply_if_that
         ..AddressFacts::default()
     };
 
-    for (next, expected) in [(THIRD, 2), (OLD, 0)] {
+    for next in [THIRD, OLD] {
         let mut unlisted = UnlistedState::default();
         note_check(&mut unlisted, &OFF, &AddressFacts::publishing(OLD), NOW);
 
@@ -197,11 +197,7 @@ fn after_replacing_its_own_address_the_lists_of_both_families_only_apply_if_that
         let first = AddressFacts { arrivals, overwritten: [OLD].into(), ..both([NEW, ipv6]) };
         assert_eq!(check(&mut unlisted, &first, sites()).len(), 0);
 
-        assert_eq!(
-            check(&mut unlisted, &both([next, next_ipv6]), sites()).len(),
-            expected,
-            "{next}"
-        );
+        assert_eq!(check(&mut unlisted, &both([next, next_ipv6]), sites()).len(), 0, "{next}");
     }
 }
 

@@ -55,10 +55,10 @@ impl UnlistedState {
         self.addresses.get(&address)?.ignores_lists_until.as_ref()
     }
 
-    /// Sets these addresses. With `None`, the lists apply.
-    pub fn ignore_lists_until(&mut self, address: IpAddr, returning: Option<BTreeSet<IpAddr>>) {
+    /// Stops ignoring the lists of an address's stay.
+    pub fn apply_lists(&mut self, address: IpAddr) {
         if let Some(own) = self.addresses.get_mut(&address) {
-            own.ignores_lists_until = returning;
+            own.ignores_lists_until = None;
         }
     }
 
