@@ -8,8 +8,10 @@ use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use core::str::FromStr;
 
 mod local;
+mod placeholder;
 mod special;
 pub use local::{has_only_local_addresses, is_local_address};
+pub use placeholder::{is_placeholder, is_public_address};
 pub(crate) use special::is_proxy_address;
 pub use special::{SpecialPurposeBlock, check_publishable, proxy_blocks};
 

@@ -262,3 +262,97 @@ async fn a_transparent_proxy_is_not_published_and_does_not_cause_a_change_of_the
     );
     assert_eq!(account.contents(HOME), ["203.0.113.7"]);
 }
+
+/// An account whose record for `home` has this address, and was made by hand.
+fn made_by_hand(address: &str) -> Account {
+    let account = Account::default();
+    account.record(HOME, address);
+
+    let mut held = account.held();
+    held.records[0].attributes.comment = None;
+    held.records[0].key.rtype = Family::of(address.parse().expect("an address")).into();
+    drop(held);
+    account
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_vpn_at_the_first_run_does_not_replace_an_address_or_add_the_other_family() {
+    for (address, v4) in [(OWN[1], Says::Late(EXIT)), (OWN[0], Says::Address(EXIT))] {
+        let account = made_by_hand(address);
+        let play = |memory| Play { v4, ..through_vpn(&account, memory) };
+
+        let planned = both(Play { mode: RoundMode::Plan, ..play(SavedState::default()) }).await;
+        let first = both(play(SavedState::default())).await;
+        let second = both(play(first.saved_state.clone())).await;
+        for finished in [&planned, &first, &second] {
+            assert_eq!(outcomes(finished), ["not-agreed", "not-agreed"]);
+            assert_eq!(problem(finished, 0), problem(&second, 0));
+        }
+        assert!(problem(&first, 0).contains("set `allow_vpn = true`"));
+        assert_eq!(account.contents(HOME), [address]);
+
+        let mut allowed = play(second.saved_state);
+        allowed.review.allow_vpn = true;
+        both(allowed).await;
+        assert_eq!(account.contents(HOME), [EXIT, EXIT_V6]);
+    }
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_hostname_stays_held_although_a_new_one_has_got_the_address_of_the_vpn() {
+    const NEW: &str = "new.example.org";
+    let keys = [HOME, NEW].map(|name| [key(name, RecordType::A), key(name, RecordType::Aaaa)]);
+    let account = made_by_hand(OWN[1]);
+
+    let mut state = SavedState::default();
+    for of_new in ["changed", "unchanged", "unchanged"] {
+        let finished = through_vpn(&account, state).records(&keys.concat()).await;
+        assert_eq!(outcomes(&finished), ["not-agreed", "not-agreed", of_new, of_new]);
+        state = finished.saved_state;
+    }
+    assert_eq!(account.contents(HOME), [OWN[1]]);
+    assert_eq!(account.contents(NEW), [EXIT, EXIT_V6]);
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_first_run_that_cannot_read_the_record_does_not_make_the_vpn_usual() {
+    let account = made_by_hand(OWN[1]);
+    account.held().lists_that_panic.push("example.org".to_owned());
+    let first = only(RecordType::A, through_vpn(&account, SavedState::default())).await;
+
+    account.held().lists_that_panic.clear();
+    let second = only(RecordType::A, through_vpn(&account, first.saved_state)).await;
+    assert_eq!(outcomes(&second), ["not-agreed"]);
+    assert_eq!(account.contents(HOME), [OWN[1]]);
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_vpn_at_the_first_run_replaces_placeholders_and_addresses_of_its_own_network() {
+    for (address, rtype, expected) in [
+        ("1.1.1.1", RecordType::A, EXIT),
+        ("192.168.1.1", RecordType::A, EXIT),
+        ("2001:db8:9::1", RecordType::Aaaa, EXIT_V6),
+    ] {
+        let account = made_by_hand(address);
+        only(rtype, through_vpn(&account, SavedState::default())).await;
+        assert_eq!(account.contents(HOME), [expected], "{address}");
+    }
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_transparent_proxy_at_the_first_run_is_published() {
+    let account = made_by_hand(OWN[1]);
+    only(RecordType::A, Play { v4: Says::FromServer(EXIT, "198.18.0.4"), ..Play::new(&account) })
+        .await;
+    assert_eq!(account.contents(HOME), [EXIT]);
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn the_usual_tunnel_replaces_the_address_of_a_further_hostname() {
+    let account = made_by_hand(OWN[1]);
+    let other = [key("other.example.org", RecordType::A)];
+    let first = through_vpn(&account, SavedState::default()).records(&other).await;
+
+    only(RecordType::A, through_vpn(&account, first.saved_state)).await;
+    assert_eq!(account.contents(HOME), [EXIT]);
+}

@@ -2,6 +2,8 @@
 //! connection.
 
 use crate::daemon::networks::{DaemonNetwork, PATIENCE, PROVIDER, v4};
+use crate::support::state::pass_time;
+use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabHost, echo};
 
@@ -19,6 +21,13 @@ fn with_vpn() -> Option<DaemonNetwork> {
     world.lab.ip(LabHost::INTERNET, "addr add 192.0.2.1/24 dev vpn0\nlink set vpn0 up");
     world.lab.ip(LabHost::HOME, &format!("addr add {EXIT}/24 dev wg0\nlink set wg0 up"));
     Some(world)
+}
+
+/// Deletes the outdated record that the provider starts with.
+fn delete_record(world: &DaemonNetwork) {
+    for record in world.fake.records("example.com") {
+        world.fake.remove_record(&record.id);
+    }
 }
 
 #[dynflare_testkit::test(multi_thread)]
@@ -50,6 +59,7 @@ async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
 #[dynflare_testkit::test(multi_thread)]
 async fn a_vpn_that_was_always_there_is_published_with_a_warning_that_stays() {
     let Some(world) = with_vpn() else { return };
+    delete_record(&world);
     let config = world.usual_config();
     world.lab.ip(LabHost::HOME, START);
     for (command, exit) in
@@ -68,6 +78,69 @@ async fn a_vpn_that_was_always_there_is_published_with_a_warning_that_stays() {
         let output = world.command(&[command], &config, 0);
         assert!(!output.contains("warning"), "{command}: {output}");
     }
+}
+
+/// A home whose record was made by hand, and whose VPN is on before Dynflare first runs.
+fn with_vpn_before_first_run() -> Option<DaemonNetwork> {
+    let world = with_vpn()?;
+    delete_record(&world);
+    world.fake.add_record("example.com", FakeRecord::new("A", "home.example.com", OWN));
+    world.lab.ip(LabHost::HOME, START);
+    Some(world)
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn no_command_replaces_the_address_of_the_home_if_the_vpn_is_on_at_the_first_run() {
+    let Some(world) = with_vpn_before_first_run() else { return };
+    let config = world.usual_config();
+    for (command, exit) in [
+        (&["plan"][..], 3),
+        (&["doctor"], 1),
+        (&["add", "home.example.com", "--type", "A", "--yes"], 3),
+        (&["update"], 3),
+        (&["update", "--force"], 3),
+    ] {
+        let output = world.command(command, &config, exit);
+        assert!(output.contains(&format!("{EXIT} {CAUSE}")), "{command:?}: {output}");
+        assert!(output.contains("or set `allow_vpn = true`"), "{command:?}: {output}");
+    }
+    assert_eq!(world.contents(), [OWN]);
+
+    world.command(&["update"], &format!("allow_vpn = true\n{config}"), 0);
+    assert_eq!(world.contents(), [EXIT]);
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn a_hostname_that_is_held_at_the_first_run_causes_one_alarm() {
+    let Some(world) = with_vpn_before_first_run() else { return };
+    let (sender, alarms) = std::sync::mpsc::channel();
+    let address = format!("{}:81", v4(PROVIDER));
+    let webhook = handler(move |request| {
+        sender.send(String::from_utf8_lossy(request.body()).into_owned()).ok();
+        async { reply(200, "OK") }
+    });
+    let _webhook = TestHttpServer::http_on(world.lab.listen(LabHost::INTERNET, &address), webhook);
+    let target = format!("[notify.webhook]\nwebhook_url = 'http://{address}/'\n");
+    let config = format!("failing_after = 1\n{}{target}", world.usual_config());
+
+    for _ in 0..6 {
+        world.command(&["update"], &config, 3);
+        pass_time(&world.folder.path().join("state"), 300);
+    }
+    let alarms: Vec<String> = alarms.try_iter().collect();
+    assert!(alarms.len() == 1 && alarms[0].contains("allow_vpn"), "{alarms:?}");
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn the_daemon_holds_a_hostname_from_its_first_check_until_the_vpn_ends() {
+    let Some(world) = with_vpn_before_first_run() else { return };
+    let daemon = world.run_with(LabHost::HOME, &world.usual_config());
+    daemon.logs_blocking(&format!("{EXIT} {CAUSE}"));
+
+    world.lab.set_wan("203.0.113.6".parse().expect("an address"));
+    world.lab.ip(LabHost::HOME, &START.replace("add", "del"));
+    daemon.logs_blocking(&format!("{OWN} -> 203.0.113.6"));
+    assert_eq!(world.fake.writes().len(), 1, "{}", daemon.log());
 }
 
 #[dynflare_testkit::test(multi_thread)]
@@ -126,6 +199,7 @@ async fn five_minutes_of_a_hold_are_no_reason_to_ping_a_failure() {
 #[dynflare_testkit::test(multi_thread)]
 async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
     let Some(world) = DaemonNetwork::new() else { return };
+    delete_record(&world);
     // No program reads from the tunnel, so only the source address of the connections is in it.
     world.lab.ip(
         LabHost::HOME,

@@ -82,6 +82,8 @@ pub struct DetourFinding {
     pub published: PublishedMatch,
     /// Whether the way to the Internet was the same during the whole detection.
     pub is_stable: bool,
+    /// Whether earlier rounds have taken this detour, and Dynflare has published an address.
+    pub is_usual: bool,
 }
 
 /// What has happened to a temporary IPv6 address.

@@ -4,10 +4,10 @@
 //! `update_unlisted` would not notice that, so this module names the hostnames at once.
 
 use crate::address_facts::{addresses, desired_address};
-use crate::rules::is_placeholder;
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
 use dynflare_config::ClaimedNames;
 use dynflare_core::address::Family;
+use dynflare_core::address::is_placeholder;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_engine::event::RecordEvent;
 use dynflare_report::hostname_search::notes::{UnlistedNote, previous_address_note};

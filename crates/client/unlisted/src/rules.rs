@@ -26,8 +26,7 @@ mod tests;
 
 use dynflare_config::following::{FollowRule, is_public};
 use dynflare_config::{RecordSettings, Settings};
-use dynflare_core::address::is_local_address;
-use dynflare_core::address::{Family, Prefix, check_publishable};
+use dynflare_core::address::{Family, is_placeholder};
 use dynflare_core::desired::{OwnerMark, Ownership, RecordTemplate, TakeoverPolicy};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
@@ -38,19 +37,6 @@ use dynflare_report::hostname_search::comment_of;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-
-/// The addresses that guides suggest for a record until a client has updated it.
-const USUAL_PLACEHOLDERS: [IpAddr; 9] = [
-    IpAddr::V4(Ipv4Addr::new(1, 0, 0, 1)),
-    IpAddr::V4(Ipv4Addr::new(1, 1, 1, 1)),
-    IpAddr::V4(Ipv4Addr::new(1, 2, 3, 4)),
-    IpAddr::V4(Ipv4Addr::new(8, 8, 4, 4)),
-    IpAddr::V4(Ipv4Addr::new(8, 8, 8, 8)),
-    IpAddr::V4(Ipv4Addr::new(9, 9, 9, 9)),
-    IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)),
-    IpAddr::V6(Ipv6Addr::new(0x2001, 0x4860, 0x4860, 0, 0, 0, 0, 0x8888)),
-    IpAddr::V6(Ipv6Addr::new(0x2606, 0x4700, 0x4700, 0, 0, 0, 0, 0x1111)),
-];
 
 /// The addresses that each hostname would follow from.
 pub type FollowingHostnames = BTreeMap<DomainName, BTreeSet<IpAddr>>;
@@ -185,14 +171,6 @@ fn note_own_addresses(unlisted: &mut UnlistedState, facts: &AddressFacts, now: u
         unlisted.forget_waiting_addresses(*family);
     }
     unlisted.prune(now);
-}
-
-/// Whether a record's value cannot have been the address of the user's home. `allowed` are the
-/// special blocks that the user has declared to be public.
-pub(crate) fn is_placeholder(address: IpAddr, allowed: &[Prefix]) -> bool {
-    let is_public =
-        check_publishable(address).is_ok() || allowed.iter().any(|block| block.contains(address));
-    !is_public || is_local_address(address) || USUAL_PLACEHOLDERS.contains(&address)
 }
 
 /// Whether a zone must be listed because of a new address: to save its list, or because its

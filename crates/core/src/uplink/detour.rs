@@ -139,9 +139,7 @@ impl RouteHistory {
         detour: &Detour,
         published: PublishedMatch,
     ) -> DetourDecision {
-        let key = PathKey::of(path);
-        let other_family = PathKey { family: key.family.other(), ..key.clone() };
-        let is_expected = match self.0.get(&key).or(self.0.get(&other_family)) {
+        let is_expected = match self.usual_route(path) {
             Some(usual) => usual.is_through(detour),
             None => published == PublishedMatch::Nothing,
         };
@@ -149,6 +147,27 @@ impl RouteHistory {
             DetourDecision::Warn
         } else {
             DetourDecision::Hold
+        }
+    }
+
+    /// Whether the addresses of a path are usually detected through this detour.
+    pub fn is_usual(&self, path: &DetectionPath, detour: &Detour) -> bool {
+        self.usual_route(path).is_some_and(|usual| usual.is_through(detour))
+    }
+
+    /// The saved way of a path, or else that of its other family.
+    fn usual_route(&self, path: &DetectionPath) -> Option<&UsualRoute> {
+        let key = PathKey::of(path);
+        let other_family = PathKey { family: key.family.other(), ..key.clone() };
+        self.0.get(&key).or(self.0.get(&other_family))
+    }
+
+    /// Notes that a hostname has kept its address instead of getting that of a VPN. The VPN is then
+    /// not the usual way, even if this round has just saved it as that.
+    pub fn note_held_hostname(&mut self, path: &DetectionPath) {
+        let usual = self.0.entry(PathKey::of(path)).or_default();
+        if usual.detour.is_some() {
+            *usual = UsualRoute::default();
         }
     }
 

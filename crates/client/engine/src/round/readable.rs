@@ -28,6 +28,7 @@ mod restrictions;
 mod revealed_addresses;
 mod saved_results;
 mod skipping;
+mod vpn_addresses;
 mod writes;
 pub(super) mod zone;
 pub(super) mod zone_lookup;

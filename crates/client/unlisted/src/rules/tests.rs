@@ -1,10 +1,10 @@
 //! The rules that the random weeks do not vary.
 
 use super::stays::{note_finished, note_refused};
-use super::{AddressFacts, ConfigFacts, is_placeholder, note_check, plan_zone};
+use super::{AddressFacts, ConfigFacts, note_check, plan_zone};
 use dynflare_config::following::{FollowEffect, FollowObstacle};
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead, Settings, load_text};
-use dynflare_core::address::Family;
+use dynflare_core::address::{Family, is_placeholder};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordAttributes, RrSetKey};

@@ -71,6 +71,20 @@ fn a_vpn_that_was_only_on_at_the_first_check_is_held_when_it_returns() {
 }
 
 #[test]
+fn a_held_hostname_makes_the_direct_way_usual_whichever_is_noted_first() {
+    let mut held_last = RouteHistory::default();
+    check(&mut held_last, Nothing, 0);
+    assert!(held_last.is_usual(&V4, &vpn("wg0")));
+    held_last.note_held_hostname(&V4);
+
+    let mut held_first = RouteHistory::default();
+    held_first.note_held_hostname(&V4);
+    held_first.note_detour(&V4, (&vpn("wg0"), Nothing), Warn, 0);
+
+    assert_eq!([held_last, held_first], [direct(), direct()]);
+}
+
+#[test]
 fn an_established_tunnel_may_be_interrupted_for_less_than_a_day() {
     let (mut upgraded, mut used) = (RouteHistory::default(), RouteHistory::default());
     check(&mut upgraded, Same, DAY);

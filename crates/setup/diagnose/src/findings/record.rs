@@ -184,13 +184,15 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
                 return Some(error.explained_by(dead_line.cleaned(cleaner)));
             }
 
+            // At the first run, a VPN only holds back some hostnames, and is no error of its own.
+            let explanation = explain_outcome(event, cleaner);
+            if event.detections.iter().any(|report| report.is_held()) {
+                let error = finding(ProblemLevel::Error, "cannot be updated".to_owned());
+                return Some(error.explained_by(explanation?));
+            }
+
             let message = format!("cannot be updated, because the {family} address is unknown");
-            let is_held = event.detections.iter().any(|report| report.is_held());
-            let hint = if is_held {
-                Some("see the error about your connection".into())
-            } else {
-                explain_outcome(event, cleaner).and_then(|explanation| explanation.hint)
-            };
+            let hint = explanation.and_then(|explanation| explanation.hint);
             finding(ProblemLevel::Error, message).optional_hint(hint)
         }
         RecordOutcome::Refused(refusal) => {

@@ -23,6 +23,8 @@ pub struct DetectionHistory {
     pub(super) wide_votes: WideVoteResults,
     /// Whether a record has failed in its last round.
     pub(super) has_failing_record: bool,
+    /// Whether any record in the state has an address, also one that is not in this round.
+    pub(super) has_published: bool,
     /// For each detection, its records that have addresses.
     published: BTreeMap<DetectionKey, Vec<RecordAddresses>>,
     /// The detections of records that have no other uplink.
@@ -40,6 +42,9 @@ impl DetectionHistory {
             routes: state.routes().clone(),
             wide_votes: state.wide_votes().clone(),
             has_failing_record: state.troubles.all().next().is_some(),
+            has_published: state
+                .entries()
+                .any(|(key, entry)| key.key.rtype.is_address() && !entry.published.is_empty()),
             ..Self::default()
         };
         for managed in records {
@@ -107,7 +112,7 @@ impl DetectionHistory {
 
 /// The agreed networks, and the network of the agreed address. For IPv4, that is the address
 /// itself.
-fn detected_networks(report: &DetectionReport) -> Vec<Prefix> {
+pub(crate) fn detected_networks(report: &DetectionReport) -> Vec<Prefix> {
     let mut networks: Vec<Prefix> =
         report.agreed_networks().into_iter().map(|(network, _)| network).collect();
     if let Some(address) = report.address() {

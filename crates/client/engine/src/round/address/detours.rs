@@ -69,6 +69,7 @@ impl ReviewSetup {
                 decision: DetourDecision::Hold,
                 published,
                 is_stable,
+                is_usual: false,
             });
         }
 
@@ -78,7 +79,10 @@ impl ReviewSetup {
         } else {
             history.routes.decide(&report.path(), &detour, published)
         };
-        Some(DetourFinding { detour, decision, published, is_stable })
+
+        // A first round saves its route even if the provider was down, and so has shown nothing.
+        let is_usual = history.has_published && history.routes.is_usual(&report.path(), &detour);
+        Some(DetourFinding { detour, decision, published, is_stable, is_usual })
     }
 
     /// The first VPN, of either family, that may be the reason why an address is absent.
@@ -196,7 +200,7 @@ pub(crate) fn note_route(routes: &mut RouteHistory, report: &DetectionReport, no
             let was_seen = report.has_second_address();
             routes.note_two_lines(&report.path(), (is_assumed, was_seen), now);
         }
-        Some(DetourFinding { detour, decision, published, is_stable: true }) => {
+        Some(DetourFinding { detour, decision, published, is_stable: true, .. }) => {
             routes.note_detour(&report.path(), (detour, *published), *decision, now);
         }
         _ => {}

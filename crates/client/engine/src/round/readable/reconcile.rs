@@ -17,7 +17,7 @@ use crate::round::readable::restrictions::{find_facts, is_in_doubt};
 use crate::round::readable::revealed_addresses::{JudgedRecords, NewRecords};
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone, RestrictionFacts};
 use crate::round::readable::{
-    non_addresses, omitted_families, proxied_names, read_back, saved_results,
+    non_addresses, omitted_families, proxied_names, read_back, saved_results, vpn_addresses,
 };
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::batch::UpdateBatch;
@@ -122,7 +122,9 @@ impl<'a> ListedZone<'a> {
     /// Updates records whose detections have ended.
     async fn update_ready(&self, admitted: AdmittedRecords<'a>) -> RecordEvents<'a> {
         let Self { zone, listing, .. } = self;
-        let AdmittedRecords { ready, apps, deletions } = admitted;
+        let AdmittedRecords { mut ready, apps, deletions } = admitted;
+        vpn_addresses::hold_back(zone, listing, &mut ready).await;
+
         let mut batch = UpdateBatch::new(ready, |basis| {
             decide(zone, listing, basis, None, DecisionPurpose::Compare)
         });
