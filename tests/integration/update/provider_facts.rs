@@ -157,7 +157,7 @@ async fn names_below_a_duck_dns_name_are_explained_and_stop_no_other() {
 }
 
 #[dynflare_testkit::test]
-async fn only_ipv6_at_inwx_dyndns_recommends_the_other_provider() {
+async fn only_ipv6_at_inwx_dyndns_recommends_the_other_provider_if_dns_is_not_asked() {
     const ADVICE: &str = "127.0.0.1; use the provider `inwx`";
     let machine =
         Machine::new("inwx-dyndns", &["inwx-dyndns:auto:A+AAAA:home.example.org"], "good").await;
@@ -166,6 +166,9 @@ async fn only_ipv6_at_inwx_dyndns_recommends_the_other_provider() {
 
     assert_warns(&machine.run("set home.example.org type=AAAA --yes").await.exits(0), ADVICE);
     assert_warns(&machine.run("update").await.exits(0), ADVICE);
+
+    machine.edit_config("confirm = false", "");
+    machine.run("check").await.exits(0).warns("");
 }
 
 /// A machine that has sent both addresses of `home.example.org`.

@@ -37,6 +37,13 @@ pub trait PushAdapter: Send + Sync {
         OmittedFamily::new(self.limits().per_call, false)
     }
 
+    /// Whether an update of IPv6 alone should contain the A record that DNS shows, because the
+    /// provider would replace it by a placeholder. Where it uses the sender's address instead, the
+    /// record may be this machine's, and must not be frozen.
+    fn sends_ipv4_from_dns(&self) -> bool {
+        false
+    }
+
     /// How long the name servers may need for an update, if that is unusually long.
     fn publication_time(&self) -> Option<Duration> {
         None
@@ -138,8 +145,8 @@ pub struct PushUpdate {
     pub key: RrSetKey,
     /// The values in presentation form. Empty to remove the address from the name.
     pub values: Vec<String>,
-    /// The name's address in the other family according to the saved state. Empty if it is unknown,
-    /// even if there is one.
+    /// The name's address in the other family according to the saved state or DNS. Empty if it is
+    /// unknown, even if there is one.
     pub other_family_values: Vec<String>,
 }
 

@@ -136,10 +136,16 @@ pub fn omitted_family(id: &str) -> OmittedFamily {
     OmittedFamily::new(scope, known.stored.resets_omitted_family)
 }
 
-/// What [`OmittedFamily::Reset`] means for a name that only gets an IPv6 address.
-pub fn ipv6_only_warning(id: &str) -> &'static str {
-    let own_words = builtin(id).and_then(|known| known.stored.ipv6_only_warning.as_deref());
-    own_words.unwrap_or("the provider then gives its A record a wrong IP address")
+/// The harm to the A record of a name that only gets an IPv6 address. `None` if that record stays.
+pub fn ipv6_only_warning(id: &str, is_compared_with_dns: bool) -> Option<&'static str> {
+    let stored = &builtin(id)?.stored;
+    let is_kept = stored.sends_ipv4_from_dns && is_compared_with_dns;
+    if is_kept || omitted_family(id) != OmittedFamily::Reset {
+        return None;
+    }
+
+    let own_words = stored.ipv6_only_warning.as_deref();
+    Some(own_words.unwrap_or("the provider then gives its A record a wrong IP address"))
 }
 
 /// Opens an account. Nothing is sent until the first update. `None` if the provider does not belong

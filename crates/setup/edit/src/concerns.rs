@@ -20,7 +20,6 @@ use dynflare_core::saved_state::{RecordDetails, SavedState};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_net::interfaces::interface_with;
 use dynflare_provider::alias_hint;
-use dynflare_provider::push::OmittedFamily;
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::update_url;
 use dynflare_report::address_notes::text::describe_other_family;
@@ -334,9 +333,8 @@ impl Facts<'_> {
     /// A name that only gets an IPv6 address, at a provider that then writes a wrong IPv4 address.
     fn missing_ipv4(&self, key: &AccountRrSetKey) -> Option<NameConcern> {
         let provider = self.edit.draft.provider_of(&key.account)?;
-        if update_url::omitted_family(provider.id) != OmittedFamily::Reset {
-            return None;
-        }
+        let is_compared_with_dns = self.configured.get(key)?.is_compared_with_dns;
+        let warning = update_url::ipv6_only_warning(provider.id, is_compared_with_dns)?;
 
         let mut ipv4 = key.clone();
         ipv4.key.rtype = RecordType::A;
@@ -346,7 +344,6 @@ impl Facts<'_> {
             return None;
         }
 
-        let warning = update_url::ipv6_only_warning(provider.id);
         let message = format!("{} only gets an IPv6 address: {warning}", key.key.name);
         Some(NameConcern { kind: ConcernKind::OtherFamily(None), message, hint: None })
     }

@@ -13,6 +13,7 @@ use crate::days::program::Operation;
 use crate::days::script::{FaultKind, RefusedAddresses};
 use crate::days::servers::DnsBehavior;
 use dynflare_core::address::Family::{V4, V6};
+use std::net::IpAddr;
 
 #[test]
 fn a_cron_line_for_each_family_keeps_the_other_one() {
@@ -52,6 +53,40 @@ fn an_a_record_that_was_removed_from_the_file_keeps_its_address_at_inwx() {
         day.apply(NewAddress(ipv6(2)));
         day.pass(STEP);
         day.assert_addresses(INWX, &[ipv4(1), ipv6(2)]);
+    });
+}
+
+/// The address of a relay. Unlike [`foreign`], it counts as public.
+const RELAY: IpAddr = ipv4(99);
+
+#[test]
+fn the_a_record_of_a_relay_keeps_its_address_at_inwx() {
+    let mut config = FamilyConfig::new(&[INWX]);
+    config.names[0].ipv4 = Removed;
+    run_scripted_day(&Operation::ALL, &config, |day| {
+        day.apply(Replacement(INWX, RELAY));
+        day.pass(STEP);
+        day.assert_addresses(INWX, &[RELAY, ipv6(1)]);
+
+        day.pass(2 * HOUR);
+        day.apply(NewAddress(ipv6(2)));
+        day.pass(STEP);
+        day.assert_addresses(INWX, &[RELAY, ipv6(2)]);
+    });
+}
+
+#[test]
+fn a_relay_that_has_replaced_the_saved_a_record_keeps_its_address_at_inwx() {
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[INWX]), |day| {
+        day.pass(STEP);
+        day.apply(Edit(INWX, V4, Removed));
+        day.pass(STEP);
+        day.apply(Replacement(INWX, RELAY));
+        day.pass(2 * HOUR);
+
+        day.apply(NewAddress(ipv6(2)));
+        day.pass(STEP);
+        day.assert_addresses(INWX, &[RELAY, ipv6(2)]);
     });
 }
 

@@ -260,6 +260,7 @@ impl<'a> ConfigReader<'a> {
     ) {
         record_policy::apply_to_records(general, records, self);
         self.add_all(record_policy::ineffective_on_no_address_notice(records, pool));
+        self.note_missing_ipv4(records);
 
         let first = self.diagnostics.len();
         record_policy::check_cleanup_policies(general, records, self);

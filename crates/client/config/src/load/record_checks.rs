@@ -7,7 +7,6 @@ use crate::records::record::RecordSettings;
 use crate::values::diagnostic::Diagnostic;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_provider::push::OmittedFamily;
 use dynflare_provider::registry::{AttributeKind, ProviderInfo};
 use dynflare_provider::update_url::{self, CredentialReach};
 use itertools::Itertools;
@@ -186,10 +185,6 @@ impl ConfigReader<'_> {
 
     /// Notes the names that their provider does not update as the user expects.
     fn note_name_problems(&mut self, records: &[RecordSettings]) {
-        let with_ipv4 = records.iter().filter(|record| record.key().rtype == RecordType::A);
-        let with_ipv4: BTreeSet<_> =
-            with_ipv4.map(|record| (&record.account, record.name())).collect();
-
         for record in records.iter().unique_by(|record| (&record.account, record.name())) {
             let Some(info) = self.layers.provider(&record.account) else { continue };
             let name = record.name();
@@ -201,10 +196,23 @@ impl ConfigReader<'_> {
                 };
                 self.add(Diagnostic::note(fault.what, &record.location).with_optional_hint(hint));
             }
-            if update_url::omitted_family(info.id) == OmittedFamily::Reset
-                && !with_ipv4.contains(&(&record.account, name))
+        }
+    }
+
+    /// Notes the names whose provider replaces their A record, because they only get IPv6. The
+    /// records must have their policies.
+    pub(super) fn note_missing_ipv4(&mut self, records: &[RecordSettings]) {
+        let with_ipv4 = records.iter().filter(|record| record.key().rtype == RecordType::A);
+        let with_ipv4: BTreeSet<_> =
+            with_ipv4.map(|record| (&record.account, record.name())).collect();
+
+        for record in records.iter().unique_by(|record| (&record.account, record.name())) {
+            let Some(info) = self.layers.provider(&record.account) else { continue };
+
+            if let Some(warning) =
+                update_url::ipv6_only_warning(info.id, record.is_compared_with_dns)
+                && !with_ipv4.contains(&(&record.account, record.name()))
             {
-                let warning = update_url::ipv6_only_warning(info.id);
                 let message =
                     format!("{} only gets an IPv6 address: {warning}", record.shown_name());
                 let hint =

@@ -6,7 +6,7 @@
 //! This module forgets the saved address of such a family once no name server returns it.
 //!
 //! A wrong decision loses the record, so [`guards`] must allow it. DNS only ever makes Dynflare
-//! forget an address. It never supplies one, because an answer can be forged.
+//! forget a saved address. Its answers are never saved, because they can be forged.
 
 mod guards;
 

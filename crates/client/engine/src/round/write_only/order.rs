@@ -97,12 +97,13 @@ fn to_update(
     let state = pass.account.state();
     let other = pass.other_family_of(push, &state);
     let other_values = other.map(|(key, facts)| facts.values_to_keep(sent.get(&key.key).copied()));
+    let from_dns = push.ipv4_from_dns.as_ref().map(std::slice::from_ref);
 
     PushUpdate {
         zone: push.target.record.zone.clone(),
         key: push.step.key.clone(),
         values: push.step.values.clone(),
-        other_family_values: other_values.unwrap_or_default().to_vec(),
+        other_family_values: from_dns.or(other_values).unwrap_or_default().to_vec(),
     }
 }
 

@@ -16,6 +16,7 @@
 //!
 //! A new address of row 1 is an update of its own, which `hold_back.rs` lets join the request. An
 //! unchanged one equals the saved address. `restored_names.rs` ends an outdated refusal.
+//! In rows 4 and 5, `ipv4_from_dns.rs` can supply an A record that Dynflare does not update.
 //!
 //! Before row 5, `gone_records.rs` looks whether DNS still has the saved address. If not:
 //!

@@ -126,6 +126,8 @@ pub(super) struct PendingPush<'a> {
     /// The record of the other family, if someone else has changed it. The request leaves it out.
     /// Its saved address stays until a success, so that a retry gets the same note.
     pub(super) changed_family: Option<AccountRrSetKey>,
+    /// The address that DNS shows for the name's A record, if the request must contain it.
+    pub(super) ipv4_from_dns: Option<String>,
     /// The previous request. It is set just before this one is sent.
     pub(super) previous: Option<LastPush>,
     /// The previous update, if it has failed.

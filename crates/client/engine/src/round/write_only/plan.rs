@@ -7,7 +7,7 @@ use crate::round::shared::decision::{DecisionBasis, event_without_write, update_
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
 use crate::round::write_only::other_family::{FamilyAddress, FamilyRisk, GoneAddressAction};
 use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
-use crate::round::write_only::{failure_events, gone_records, waits};
+use crate::round::write_only::{failure_events, gone_records, ipv4_from_dns, waits};
 use dynflare_core::address::Family;
 use dynflare_core::decision::{RecordDecision, UpdateDecision, decide_record};
 use dynflare_core::plan::{
@@ -88,6 +88,7 @@ fn queue_or_finish<'a>(
             notes,
 
             changed_family: None,
+            ipv4_from_dns: None,
             previous: None,
             last_failure,
             is_only_forced,
@@ -113,13 +114,40 @@ fn waits_for_user(target: &PushTarget) -> bool {
 
 /// Makes an update due again, unless it must wait for the other family of its name.
 fn check_other_family<'a>(pass: &mut PushPass<'a, '_>, push: PendingPush<'a>) {
-    let Some((family, other)) = other_family(&push.target.key) else { return pass.due.push(push) };
+    let Some((family, mut risk)) = family_risk(pass, &push) else { return pass.due.push(push) };
+
+    // The record is only at risk if the later lookup fails.
+    if risk == FamilyRisk::MayBeDeleted && ipv4_from_dns::unknown_record(pass, &push).is_some() {
+        risk = FamilyRisk::None;
+    }
+    follow_risk(pass, push, family, risk);
+}
+
+/// The other family of an update's name, and what the request can do to it.
+fn family_risk(pass: &PushPass, push: &PendingPush) -> Option<(Family, FamilyRisk)> {
+    let (family, other) = other_family(&push.target.key)?;
     let state = pass.account.state();
     let is_first = state.published(&push.target.key).is_none();
-    let risk = pass.family_facts(&other, &state).risk(is_first);
-    drop(state);
+    Some((family, pass.family_facts(&other, &state).risk(is_first)))
+}
 
-    follow_risk(pass, push, family, risk);
+/// Adds the A records that DNS shows to the due requests that would otherwise reset them.
+pub(super) async fn add_ipv4_from_dns(pass: &mut PushPass<'_, '_>) {
+    if !pass.account.adapter.sends_ipv4_from_dns() {
+        return;
+    }
+
+    let mut answers = ipv4_from_dns::look_up(pass).await;
+    for mut push in std::mem::take(&mut pass.due) {
+        if let Some(address) = answers.remove(&push.target.record) {
+            push.ipv4_from_dns = address;
+            pass.due.push(push);
+        } else if let Some((family, risk @ FamilyRisk::MayBeDeleted)) = family_risk(pass, &push) {
+            follow_risk(pass, push, family, risk);
+        } else {
+            pass.due.push(push);
+        }
+    }
 }
 
 /// Keeps gone addresses out of the due requests for whole names.
