@@ -30,5 +30,7 @@ mod refusals;
 mod resilience;
 mod sessions;
 #[cfg(unix)]
+mod two_jobs;
+#[cfg(unix)]
 mod unlisted;
 mod zones;

@@ -118,6 +118,13 @@ impl<'a> WriteOnlyAccount<'a> {
         record.is_none_or(|record| self.digest(failure.salt, record.zone.as_ref()) == failure.mark)
     }
 
+    /// Whether this job updates the hostname of a record, in this round or another one. Other jobs
+    /// can share the state and the account's name, and have other credentials.
+    pub(super) fn has_hostname(self, key: &AccountRrSetKey) -> bool {
+        self.round().listed_records.contains(key)
+            || RoundRecord::first(self.context, self.name, &key.key.name).is_some()
+    }
+
     fn digest(self, salt: u64, zone: Option<&DomainName>) -> [u8; 3] {
         let salted = zone.map_or(salt, |zone| {
             // FNV-1a is sufficient: the hash only has to differ for different zones.

@@ -160,12 +160,16 @@ impl SavedFailure<'_> {
     fn pauses_related_target(&self) -> bool {
         let Self { target, state, owner, failure } = self;
         let is_about_target = match failure.subject {
-            FailureSubject::Account => true,
+            // Another job may have got the reply with other credentials.
+            FailureSubject::Account => target.account.has_same_settings(&failure.suspension, None),
             FailureSubject::Name => owner.key.name == *target.record.name(),
             FailureSubject::Record => false,
         };
         if !is_about_target {
             return false;
+        }
+        if self.attempt().kind == FailureKind::Final {
+            return true;
         }
 
         // After its own refusal or unknown reply, the target has a growing wait of its own.

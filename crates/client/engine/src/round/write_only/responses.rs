@@ -63,7 +63,9 @@ pub(super) fn note_accepted(push: &PendingPush) {
     state.lift_refusal(key);
     restored_names::resume_other_family(*account, key, &mut state);
     state.retain_failed_updates(|other, failure| match failure.subject {
-        FailureSubject::Account => other.account != key.account,
+        FailureSubject::Account => {
+            other.account != key.account || !account.has_same_settings(&failure.suspension, None)
+        }
         FailureSubject::Name => other.account != key.account || other.key.name != key.key.name,
         FailureSubject::Record => true,
     });
