@@ -3,6 +3,7 @@
 use crate::fake::Fake;
 use crate::program::dynflare;
 use crate::running_fake::RunningFake;
+use crate::state::pass_time;
 use dynflare_config::{ConfigArguments, Environment};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_testkit::folder::Folder;
@@ -73,6 +74,11 @@ impl User {
         let draft =
             ConfigDraft::open(&Environment::from_os(variables), &ConfigArguments::default());
         draft.expect("the configuration is valid")
+    }
+
+    /// Makes the saved state older.
+    pub(crate) fn pass_time(&self, seconds: u64) {
+        pass_time(&self.folder.path().join("state"), seconds);
     }
 
     fn variables(&self) -> Vec<(String, String)> {

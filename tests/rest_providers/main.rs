@@ -31,6 +31,7 @@ mod public_and_local;
 mod quotas;
 mod real_replies;
 mod recorded;
+mod refused_writes;
 mod request_counts;
 mod restrictions;
 mod running_fake;

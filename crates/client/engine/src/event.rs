@@ -99,11 +99,18 @@ pub struct RetryFacts {
     pub wait: Option<Wait>,
     /// Whether the event repeats an earlier failure, and nothing was sent.
     pub was_held: bool,
+    /// Whether the wait is saved although the provider can be read, because of its write quota.
+    pub is_saved_for_quota: bool,
     /// The seconds until the daemon's next attempt.
     pub next_try: Option<u64>,
 }
 
 impl RecordEvent {
+    /// The wait of the record, if the next process respects it, too.
+    pub fn saved_wait(&self) -> Option<Wait> {
+        self.retry.wait.filter(|_| self.provider.is_write_only() || self.retry.is_saved_for_quota)
+    }
+
     /// The outcome of a record after asking its provider, without further information.
     pub fn new(account: impl Into<String>, key: RrSetKey, outcome: RecordOutcome) -> Self {
         Self {

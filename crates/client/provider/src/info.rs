@@ -48,6 +48,8 @@ pub struct ProviderInfo {
     pub rates: &'static [RequestRate],
     /// Its limit for a day or a month. Users are told if their configuration would exceed it.
     pub quota: Option<RequestQuota>,
+    /// Its limit for writes, if a cron job can use that up with refused ones.
+    pub(crate) write_quota: Option<RequestQuota>,
     /// What can go wrong, as a sentence in lower case. Users see it before their first update.
     pub warning: Option<&'static str>,
     /// What else users may not expect, as a sentence in lower case.
@@ -294,6 +296,7 @@ impl ProviderInfo {
         unknown_features: &[],
         rates: &[],
         quota: None,
+        write_quota: None,
         warning: None,
         note: None,
         usual_mistakes: None,

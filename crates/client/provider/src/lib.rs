@@ -295,6 +295,12 @@ pub trait RrSetAdapter: Send + Sync {
         None
     }
 
+    /// A salted digest of the account's settings, if refused writes count against a quota. Single
+    /// runs then save their wait after a refusal, until this digest changes.
+    fn write_quota_digest(&self, _salt: u64) -> Option<push::ShortDigest> {
+        None
+    }
+
     /// Why the records of this zone have no effect, if the last read has shown that. They can still
     /// be read and deleted.
     fn ineffective_zone_fault(&self, _zone: &ProviderZone) -> Option<Fault> {

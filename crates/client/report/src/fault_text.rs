@@ -67,9 +67,8 @@ fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
         return Some(ipv6_hint(event, fault));
     }
 
-    // At a provider that can be read, each run by hand tries again.
-    let is_held =
-        event.provider.is_write_only() && event.retry.wait.is_some_and(Wait::can_be_lifted);
+    // If the wait is not saved, each run by hand tries again.
+    let is_held = event.saved_wait().is_some_and(Wait::can_be_lifted);
     let needs_retry = event.provider.is_suspended() || (is_held && event.entry.text.is_some());
     let ends_by_itself = fault.class.policy().is_temporary() && !event.provider.is_suspended();
     // A reply that Dynflare does not understand may need a bug report.

@@ -1,5 +1,6 @@
-//! The failed updates of single records at write-only providers. The waits that a provider names,
-//! and final refusals of a whole name or account, are in [`SavedState::stops`].
+//! The failed updates of single records at write-only providers, and at those with a quota for
+//! writes. The waits that a provider names, and final refusals of a whole name or account, are in
+//! [`SavedState::stops`].
 
 use crate::fault::Fault;
 use crate::record::AccountRrSetKey;

@@ -24,6 +24,7 @@ mod proxied_names;
 mod publication;
 mod read_back;
 mod reconcile;
+mod refused_writes;
 mod restrictions;
 mod revealed_addresses;
 mod saved_results;

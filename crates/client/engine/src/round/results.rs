@@ -40,8 +40,7 @@ impl RecordResults {
                 event.dns.set_state(state);
             }
 
-            // The next process only respects the waits at write-only providers.
-            let wait = event.retry.wait.filter(|_| event.provider.is_write_only());
+            let wait = event.saved_wait();
             self.context.note(|state| state.note_reported_wait(&event.account_rrset_key(), wait));
         }
         Some(events)

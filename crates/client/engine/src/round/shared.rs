@@ -11,4 +11,5 @@ pub(super) mod batch;
 pub(super) mod decision;
 pub(super) mod other_addresses;
 pub(super) mod refused_ipv6;
+pub(super) mod saved_reply;
 pub(super) mod write_permit;

@@ -4,6 +4,7 @@ mod replacement;
 
 use crate::blocking_aliases::BlockingAliases;
 use crate::provider_entry::{ProviderEntries, ProviderEntry};
+use crate::push::ShortDigest;
 use crate::rest::api_client::{ApiClient, RequestSubject};
 use crate::rest::current_records::{CurrentRecord, CurrentRecords};
 use crate::rest::lists::ZoneEntry;
@@ -285,6 +286,13 @@ impl RrSetAdapter for RestAdapter {
 
     fn parking_value(&self) -> Option<&'static str> {
         self.client.api.extras.parking_value()
+    }
+
+    fn write_quota_digest(&self, salt: u64) -> Option<ShortDigest> {
+        self.client.info.write_quota?;
+
+        let [a, b, c, ..] = self.client.account.digest(&salt.to_le_bytes());
+        Some([a, b, c])
     }
 
     fn ineffective_zone_fault(&self, zone: &ProviderZone) -> Option<Fault> {

@@ -121,7 +121,7 @@ impl UnsavedFailures {
         };
 
         Some(RecordEvent {
-            retry: RetryFacts { wait: Some(wait), was_held: true, next_try: None },
+            retry: RetryFacts { wait: Some(wait), was_held: true, ..RetryFacts::default() },
             knowledge_origin: KnowledgeOrigin::EarlierRound,
             ..event
         })

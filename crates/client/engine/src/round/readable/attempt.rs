@@ -22,6 +22,7 @@ use crate::round::desired::target::RecordTarget;
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::failed_writes::FailedWrite;
+use crate::round::readable::refused_writes::{self, QuotaWrite};
 use crate::round::readable::restrictions;
 use crate::round::readable::writes::{RecordWriteOutcome, apply};
 use crate::round::readable::zone::ReadableZone;
@@ -118,9 +119,7 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
 
             let check = |decision| restrictions::check(self.zone, &pending.target, decision);
             match decision.and_then(check) {
-                Ok(UpdateDecision::Change(change)) if self.may_write() => {
-                    self.to_write.push(ChangingRecord::new(pending, change));
-                }
+                Ok(UpdateDecision::Change(change)) => self.queue_or_report_change(pending, change),
                 Ok(UpdateDecision::Keep(kept)) => self.queue_or_report_kept(pending, kept),
                 Ok(decision) => self.report_decision(pending, decision),
                 Err(_) if pending.unclear_write.is_some() => self.report_unconfirmed(&pending),
@@ -173,6 +172,18 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
         decide(self.zone, self.listing, &basis, pending.unclear_change(), purpose)
     }
 
+    /// A record needs a write, which is queued unless it must wait or the round only plans it.
+    fn queue_or_report_change(&mut self, pending: PendingRecord<'a>, change: PlannedChange) {
+        let write = QuotaWrite { zone: self.zone, target: &pending.target, change: &change };
+        if let Some(event) = write.held_event() {
+            self.report(pending.record(), event);
+        } else if self.may_write() {
+            self.to_write.push(ChangingRecord::new(pending, change));
+        } else {
+            self.report_decision(pending, UpdateDecision::Change(change));
+        }
+    }
+
     /// A record has its desired values. It is finished, unless the write that has set them is not
     /// published yet.
     fn queue_or_report_kept(&mut self, pending: PendingRecord<'a>, kept: KeptRecords) {
@@ -205,6 +216,7 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
 
     /// Finishes a record with this event.
     fn report(&mut self, record: RoundRecord<'a>, event: RecordEvent) {
+        refused_writes::forget_if_solved(record, &event);
         self.results.events.insert(record, event);
     }
 

@@ -3,6 +3,7 @@
 
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome, changed_attributes};
 use crate::round::desired::target::RecordTarget;
+use crate::round::readable::refused_writes::QuotaWrite;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::readable::{publication, saved_results};
 use dynflare_core::desired::DriftPolicy;
@@ -73,6 +74,8 @@ impl FailedWrite<'_> {
             }
         }
 
-        record.event(RecordOutcome::Failed(fault, self.progress()))
+        let mut event = record.event(RecordOutcome::Failed(fault, self.progress()));
+        QuotaWrite { zone, target: self.target, change: self.change }.note_failure(&mut event);
+        event
     }
 }

@@ -10,18 +10,16 @@
 //! Each record has at most one failed update in the saved state. [`SavedState::stops`] has named
 //! times, and the final refusals of whole names and accounts.
 
+use crate::round::shared::saved_reply::saved_reply;
 use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::pass::{PendingPush, PushResult};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::FaultClass;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::saved_state::{FailedUpdate, FailureSubject, SavedState, SettingsFingerprint};
+use dynflare_core::saved_state::{FailedUpdate, FailureSubject, SavedState};
 use dynflare_core::suspension::waits::{FailureKind, WaitPeriod};
 use dynflare_core::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
 use dynflare_provider::push::{PushUpdateError, ReplyScope};
 use std::collections::BTreeMap;
-
-/// The maximum length of a saved provider message, in characters.
-const MAX_REPLY_LENGTH: usize = 200;
 
 /// Saves the failures among the results of these updates.
 pub(super) fn note_failures(
@@ -199,14 +197,7 @@ impl FailedPush<'_> {
     /// The reply, with the fingerprint of the settings that it is about.
     fn saved_reply(&self, is_about_name: bool) -> Suspension {
         let zone = if is_about_name { self.push.target.record.zone.as_ref() } else { None };
-        let SettingsFingerprint { salt, mark } = self.push.target.account.fingerprint(zone);
-
-        let Fault { class, what, said, .. } = &*self.error.fault;
-        let shorten = |reply: &str| {
-            reply.chars().filter(|c| !c.is_control()).take(MAX_REPLY_LENGTH).collect()
-        };
-        let said = said.as_deref().map(shorten);
-        let since = self.push.target.account.now();
-        Suspension { class: *class, what: what.clone(), said, since, until: None, salt, mark }
+        let account = self.push.target.account;
+        saved_reply(&self.error.fault, account.fingerprint(zone), account.now())
     }
 }

@@ -26,11 +26,11 @@ const INFO: ProviderInfo = ProviderInfo {
         RequestRate::writes(15, 60),
     ],
     quota: Some(RequestQuota::daily(2_000)),
+    write_quota: Some(RequestQuota::daily(300)),
     note: Some(
         "with this API, most domains have a TTL of at least an hour; the provider `desec-dyndns` \
          sets a TTL of one minute. deSEC allows 300 writes a day for each domain, and counts \
-         refused ones. A cron job repeats a refused update in every run, which can block the \
-         domain's other hostnames, so correct or pause such a hostname",
+         refused ones",
     ),
     docs: "https://desec.readthedocs.io/en/latest/dns/rrsets.html",
     credential_page: Some("https://desec.io/tokens"),
