@@ -28,6 +28,9 @@ pub(crate) struct Laws {
     noticed: VecDeque<MonotonicTime>,
     /// When a record last failed, and the minimum delay before the next attempt.
     failed: BTreeMap<AccountRrSetKey, (MonotonicTime, Duration)>,
+    /// Records that may be retried before the end of their wait. Their account has recovered, or
+    /// has kept them out of a round in which they might have needed other values.
+    excused: BTreeSet<AccountRrSetKey>,
     /// Records whose provider has not answered.
     unanswered: BTreeSet<AccountRrSetKey>,
     /// Records that wait until the user acts.
@@ -102,6 +105,11 @@ impl Laws {
         self.unanswered.iter().any(|place| place.account == account)
     }
 
+    fn excuse(&mut self, account: &str, wants: &[ScheduledRecord]) {
+        let places = wants.iter().map(|scheduled| &scheduled.place);
+        self.excused.extend(places.filter(|place| place.account == account).cloned());
+    }
+
     fn endings(
         &mut self,
         endings: &[(usize, AttemptOutcome)],
@@ -118,11 +126,13 @@ impl Laws {
                 | AttemptOutcome::Absent
                 | AttemptOutcome::LeftOver
                 | AttemptOutcome::LeftToWriter => {
+                    self.excuse(&place.account, wants);
                     continue;
                 }
                 AttemptOutcome::NotAgreed if stopped => continue,
                 AttemptOutcome::Unanswered => {
                     self.unanswered.insert(place.clone());
+                    self.excuse(&place.account, wants);
                     continue;
                 }
                 AttemptOutcome::NotAgreed => QUICK,
@@ -251,6 +261,7 @@ impl Laws {
         for (record, _) in records {
             // Earlier results of these records no longer count, even if this round is cancelled.
             self.failed.remove(&wants[*record].place);
+            self.excused.remove(&wants[*record].place);
         }
         if let (RoundCause::Schedule, RegularSchedule::Every(interval)) =
             (cause, &scheduler.settings().timing.regular)
@@ -276,8 +287,8 @@ impl Laws {
         }
     }
 
-    /// Checks that a retry does not come before the end of a record's wait. A record that one request
-    /// sets together with another one may go along.
+    /// Checks that a retry does not come before the end of a record's wait. A record that one
+    /// request sets together with another one may go along.
     fn retry_is_due(
         &self,
         scheduler: &Scheduler,
@@ -286,7 +297,11 @@ impl Laws {
     ) {
         for (record, _) in records {
             let ScheduledRecord { place, together, .. } = &scheduler.settings().records[*record];
-            if let Some((failed, wait)) = self.failed.get(place).filter(|_| !together) {
+            if *together || self.excused.contains(place) {
+                continue;
+            }
+
+            if let Some((failed, wait)) = self.failed.get(place) {
                 let waited = now.since(*failed);
                 assert!(waited >= *wait, "{place:?} is retried after {waited:?} of {wait:?}");
             }
