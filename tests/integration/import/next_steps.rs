@@ -38,6 +38,33 @@ fn a_user_of_compose_gets_a_service_that_can_read_the_new_files() {
 }
 
 #[test]
+fn the_new_container_is_confined_and_only_sees_its_own_files() {
+    let folder = Folder::new();
+    folder.file("token", "test-token");
+    let file = COMPOSE_FILE
+        .replace("TOKEN=test-token", "TOKEN_FILE=/run/secrets/token, TZ=Europe/Berlin")
+        + "    secrets: [token]\nsecrets: {token: {file: ./token}}\n";
+    let printed = import_in_container(&folder, &file, "dynflare-config/dynflare.toml");
+
+    let path = folder.path().canonicalize().expect("the folder exists");
+    let config = format!("/dynflare-config:{}/dynflare-config", path.display());
+    let token = format!("/token:{}/token:ro", path.display());
+    let (_, start) = printed.split_once("\nservices:").expect(&printed);
+    for expected in [
+        "\n    read_only: true\n    cap_drop: [ALL]\n",
+        "\n    security_opt: ['no-new-privileges:true']\n",
+        "\n      TZ: 'Europe/Berlin'\n",
+        &format!("\n    volumes:\n      - '.{config}'\n      - '.{token}'\n      - dynflare:/"),
+        " --read-only --cap-drop ALL --security-opt no-new-privileges:true ",
+        &format!(" --volume \"$PWD\"{config} --volume \"$PWD\"{token} --workdir "),
+        " --env TZ=Europe/Berlin dynflare`",
+    ] {
+        assert!(start.contains(expected), "{expected}: {printed}");
+    }
+    assert_eq!(start.matches("$PWD").count(), 2, "{printed}");
+}
+
+#[test]
 fn the_start_follows_the_steps_that_are_still_needed() {
     let file = COMPOSE_FILE.replace("DOMAINS", "INTERVAL=5, DOMAINS");
     let printed = import_in_container(&Folder::new(), &file, "dynflare.toml");

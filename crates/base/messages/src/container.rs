@@ -5,7 +5,7 @@ mod engine;
 mod host_commands;
 mod platform;
 
-pub use host_commands::HostCommands;
+pub use host_commands::{DaemonContainer, HostCommands};
 pub use platform::ContainerPlatform;
 
 use crate::container::engine::ContainerEngine;

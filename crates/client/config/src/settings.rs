@@ -362,7 +362,7 @@ impl Settings {
         let hint = match self.config_file() {
             None if self.has_leftover_variables => {
                 "replace the environment variables of the other client, or convert its Compose \
-                 file with `dynflare import FILE --output dynflare.toml`"
+                 file with `dynflare import FILE --output dynflare-config/dynflare.toml`"
             }
             None if Installation::current().container().is_some() => &in_container,
             Some(_) if cfg!(feature = "setup") => {

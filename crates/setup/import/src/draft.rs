@@ -214,6 +214,8 @@ pub(crate) struct ImportDraft {
     pub(crate) tools: Vec<Vec<Tool>>,
     /// Whether one of the files is a Compose file.
     pub(crate) has_compose_file: bool,
+    /// The value of the variable `TZ` for the other client.
+    pub(crate) time_zone: Option<String>,
     /// The networks of the programs' containers, whose settings can be in another file. If a program
     /// has several, the one that is least like Dynflare's.
     pub(crate) networks: HashMap<Tool, ClientNetwork>,

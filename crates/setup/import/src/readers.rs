@@ -219,6 +219,9 @@ fn read_variables(
     draft.tool = tool;
     draft.begin_input_section();
     let start = draft.client_start();
+    if draft.time_zone.is_none() {
+        draft.time_zone = variables.peek("TZ").and_then(|text| time_zone(&text));
+    }
 
     let known = match tool {
         Tool::Ddns => ddns::read_variables(draft, variables),
@@ -235,6 +238,14 @@ fn read_variables(
 
     draft.report_network(network, start);
     draft.close_ledger(&[known, COMMON_VARIABLES], tool.name())
+}
+
+/// The value of `TZ` without the quotes that a list in a Compose file keeps. `None` if it has
+/// characters that neither the name of a time zone nor a rule of POSIX can have.
+fn time_zone(text: &str) -> Option<String> {
+    let text = text.trim().trim_matches(['"', '\'']);
+    let is_valid = text.chars().all(|c| c.is_ascii_alphanumeric() || "/_+-:,.<>".contains(c));
+    is_valid.then(|| text.to_owned())
 }
 
 /// Reads a file in the format of a program.

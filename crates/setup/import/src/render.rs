@@ -26,6 +26,8 @@ pub struct ImportedConfig {
     pub tools: Vec<Vec<Tool>>,
     /// Whether one of the files is a Compose file.
     pub has_compose_file: bool,
+    /// The value of the variable `TZ` for the other client.
+    pub time_zone: Option<String>,
     /// The secrets, in the order in which the configuration uses them.
     pub secrets: Vec<ExtractedSecret>,
     /// The findings, most important first.
@@ -206,6 +208,7 @@ fn config_without_lines(draft: &mut ImportDraft) -> ImportedConfig {
     ImportedConfig {
         tools: draft.tools.clone(),
         has_compose_file: draft.has_compose_file,
+        time_zone: draft.time_zone.take(),
         findings,
         records: draft.records.len(),
         unused_zones: draft.unused_zones(),

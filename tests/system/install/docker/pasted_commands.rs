@@ -152,12 +152,21 @@ async fn the_commands_for_a_container_with_variables_work_on_the_host() {
 #[dynflare_testkit::test(multi_thread)]
 async fn a_user_of_favonia_switches_with_docker_alone() {
     let Some(host) = Host::new() else { return };
-    let file = format!(
-        "services:\n  cloudflare-ddns:\n    image: favonia/cloudflare-ddns:1\n    \
-         network_mode: host\n    environment:\n      - CLOUDFLARE_API_TOKEN={TOKEN}\n      \
-         - DOMAINS=home.example.org\n      - IP6_PROVIDER=none\n"
-    );
-    host.docker.write("docker-compose.yml", &file);
+    let file = "services:
+  cloudflare-ddns:
+    image: favonia/cloudflare-ddns:1
+    network_mode: host
+    secrets: [token]
+    environment:
+      - CLOUDFLARE_API_TOKEN_FILE=/run/secrets/token
+      - DOMAINS=home.example.org
+      - IP6_PROVIDER=none
+      - TZ=Europe/Berlin
+secrets:
+  token: {file: ./token}
+";
+    host.docker.write("token", TOKEN);
+    host.docker.write("docker-compose.yml", file);
 
     // Swapping the image leads to the same command as the guide.
     let swapped = format!(
@@ -176,6 +185,7 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
 
     host.paste(&copy(&imported, "--detach"), "");
     host.wait_for_record("home", ADDRESS);
+    assert_confined(&host);
     host.docker.succeed("docker exec dynflare dynflare add nas.example.org");
     host.docker.wait_for("docker exec dynflare dynflare status", "nas.example.org");
     host.docker.wait_for("docker exec dynflare dynflare status --check; echo code $?", "code 0");
@@ -187,6 +197,31 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
     host.docker.wait_for("docker exec dynflare dynflare status", "up to date: 2 hostnames");
     host.docker.succeed("docker exec dynflare dynflare add git.example.org");
     host.wait_for_record("git", ADDRESS);
+    assert_confined(&host);
+
+    // The guide's backup.
+    let folder = span(GUIDE, "dynflare-config");
+    let saved = host.docker.succeed(&format!("cat {folder}/dynflare.toml"));
+    assert!(saved.contains(":git"), "{saved}");
+}
+
+/// Checks the container for the file of `a_user_of_favonia_switches_with_docker_alone`.
+#[track_caller]
+fn assert_confined(host: &Host) {
+    let inspect =
+        |format: &str| host.docker.succeed(&format!("docker inspect --format '{format}' dynflare"));
+
+    let limits = "{{with .HostConfig}}{{.ReadonlyRootfs}} {{.CapDrop}} {{.SecurityOpt}}{{end}}";
+    assert_eq!(inspect(limits).trim(), "true [ALL] [no-new-privileges:true]");
+    assert!(inspect("{{.Config.Env}}").contains("TZ=Europe/Berlin"));
+
+    let mounts = inspect("{{range .Mounts}}{{.Destination}}={{.RW}} {{end}}");
+    let mut mounts: Vec<&str> = mounts.split_whitespace().collect();
+    mounts.sort_unstable();
+    assert_eq!(
+        mounts,
+        ["/var/lib/dynflare=true", "/work/dynflare-config=true", "/work/token=false"]
+    );
 }
 
 /// The template of favonia's README, with a comment for new records.
@@ -277,7 +312,7 @@ fn migrate(host: &Host, old_file: &str, names: &str) {
     assert_eq!(docker.succeed("docker ps --all --format '{{.Names}}'"), "dynflare\n");
     docker.wait_for("docker exec dynflare dynflare status", &format!("up to date: {names}"));
 
-    docker.succeed("docker compose down --volumes && rm -r dynflare.*");
+    docker.succeed("docker compose down --volumes && rm -r dynflare-config");
 }
 
 /// The Compose file in the output of an import.

@@ -4,9 +4,9 @@
 //! host, where `dynflare login` is "command not found". Such a command needs `docker exec` while
 //! the container runs, and a new container if this one has ended.
 
-use crate::quoting::{quote, quote_path};
+use crate::quoting::quote;
 use std::fmt::Display;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -17,11 +17,58 @@ const NAME: &str = "dynflare";
 const WORK_FOLDER: &str = "/work";
 
 /// What a new container with the daemon needs in addition to the configuration.
-const DAEMON_OPTIONS: &str =
-    "--detach --name dynflare --restart unless-stopped --volume dynflare:/var/lib/dynflare";
+const DAEMON_OPTIONS: &str = "--detach --name dynflare --restart unless-stopped --read-only \
+                              --cap-drop ALL --security-opt no-new-privileges:true --volume \
+                              dynflare:/var/lib/dynflare";
 
 /// The commands that make no sense in a container, or that start a further daemon.
 const UNCHANGED_COMMANDS: [&str; 3] = ["completions", "run", "service"];
+
+/// What a new container needs to run the daemon. All paths are absolute, as this container sees
+/// them.
+#[derive(Debug)]
+pub struct DaemonContainer {
+    /// The configuration file.
+    pub config: PathBuf,
+    /// The existing files from which the configuration reads secrets.
+    pub secret_files: Vec<PathBuf>,
+    /// The value for the variable `TZ`.
+    pub time_zone: Option<String>,
+}
+
+impl DaemonContainer {
+    /// Its mounts, in the short syntax of Compose. The host's current folder is mounted at
+    /// `work_folder` here. That folder can hold the secrets of other apps, so the daemon only gets
+    /// the folder of its configuration, and may read its own secrets.
+    fn mounts(&self, work_folder: &str) -> Vec<String> {
+        let mount = |path: &Path| match path.strip_prefix(work_folder) {
+            Ok(relative) if relative == Path::new("") => format!(".:{work_folder}"),
+            Ok(relative) => format!("./{}:{}", relative.display(), path.display()),
+            Err(_) => format!("{0}:{0}", path.display()),
+        };
+        let config_folder = self.config.parent().unwrap_or(&self.config);
+
+        let mut mounts = Vec::new();
+        // Any other folder is in a volume, such as that of the state directory.
+        if config_folder.starts_with(work_folder) {
+            mounts.push(mount(config_folder));
+        }
+        for file in self.secret_files.iter().filter(|file| !file.starts_with(config_folder)) {
+            mounts.push(format!("{}:ro", mount(file)));
+        }
+        mounts
+    }
+
+    /// Its variables with their values. Unlike an argument, a variable for the configuration also
+    /// applies to later commands in the container.
+    fn variables(&self) -> Vec<(&'static str, String)> {
+        let mut variables = vec![("DYNFLARE_CONFIG", self.config.display().to_string())];
+        if let Some(time_zone) = &self.time_zone {
+            variables.push(("TZ", time_zone.clone()));
+        }
+        variables
+    }
+}
 
 /// What the host needs to know about this container.
 #[derive(Debug)]
@@ -74,35 +121,40 @@ impl HostCommands {
         Some(format!("{start} {NAME} {arguments}"))
     }
 
-    /// The command that starts the daemon with a new configuration. Unlike an argument, a variable
-    /// also applies to later commands in the container.
-    pub fn start_command(&self, config: &Path) -> String {
+    /// The command that starts the daemon with a new configuration.
+    pub fn start_command(&self, daemon: &DaemonContainer) -> String {
         let program = self.program;
         if self.keeps_running() {
-            format!("{program} restart {}", self.id)
-        } else if self.work_folder.is_some() {
-            let options = self.folder_options();
-            let config = quote_path(&std::path::absolute(config).unwrap_or_default());
-            let variable = format!("--env DYNFLARE_CONFIG={config}");
-            format!("{program} run {DAEMON_OPTIONS} {options} {variable} {NAME}")
-        } else {
-            self.compose_command()
+            return format!("{program} restart {}", self.id);
         }
+        let Some(folder) = &self.work_folder else { return self.compose_command() };
+
+        let mut options = self.container_options(&daemon.mounts(folder));
+        let variables = daemon.variables().into_iter();
+        options.extend(variables.map(|(name, value)| format!(" --env {name}={}", quote(&value))));
+        format!("{program} run {DAEMON_OPTIONS} {options} {NAME}")
     }
 
     /// A Compose file for the host's current folder, with the same container as
     /// [`Self::start_command`]. `None` if that command uses an existing container or Compose file.
     /// Compose cannot run `id`, so the file names the `user` who has written the configuration.
-    pub fn compose_file(&self, config: &Path, user: impl Display) -> Option<String> {
+    pub fn compose_file(&self, daemon: &DaemonContainer, user: impl Display) -> Option<String> {
         if self.keeps_running() {
             return None;
         }
 
         let folder = self.work_folder.as_deref()?;
-        let mount = quote_for_compose(&format!(".:{folder}"));
+        let mounts: String = daemon
+            .mounts(folder)
+            .iter()
+            .map(|mount| ["\n      - ", &quote_for_compose(mount)].concat())
+            .collect();
         let folder = quote_for_compose(folder);
-        let config = quote_for_compose(&std::path::absolute(config).ok()?.to_string_lossy());
-        let mut variables = format!("DYNFLARE_CONFIG: {config}");
+
+        let mut variables = String::new();
+        for (name, value) in daemon.variables() {
+            variables.extend(["\n      ", name, ": ", &quote_for_compose(&value)]);
+        }
         variables.extend(self.variables().map(|name| format!("\n      {name}: ${{{name}}}")));
 
         Some(format!(
@@ -113,12 +165,13 @@ impl HostCommands {
     container_name: {NAME}
     restart: unless-stopped
     network_mode: host
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ['no-new-privileges:true']
     user: '{user}'
     working_dir: {folder}
-    environment:
-      {variables}
-    volumes:
-      - {mount}
+    environment:{variables}
+    volumes:{mounts}
       - {NAME}:/var/lib/dynflare
 volumes:
   {NAME}:"
@@ -136,11 +189,26 @@ volumes:
 
     /// The options with which a new container can use the files in the host's current folder.
     fn folder_options(&self) -> String {
-        let user = if self.is_rootless { "0:0" } else { "\"$(id -u):$(id -g)\"" };
-        let folder = quote(self.work_folder.as_deref().unwrap_or(WORK_FOLDER));
+        self.container_options(&[format!(".:{}", self.folder())])
+    }
 
-        let mut options =
-            format!("--network host --user {user} --volume \"$PWD\":{folder} --workdir {folder}");
+    /// Where a new container sees the host's current folder.
+    fn folder(&self) -> &str {
+        self.work_folder.as_deref().unwrap_or(WORK_FOLDER)
+    }
+
+    /// The options of a new container with these mounts, which have the syntax of Compose.
+    fn container_options(&self, mounts: &[String]) -> String {
+        let user = if self.is_rootless { "0:0" } else { "\"$(id -u):$(id -g)\"" };
+        // Older versions of Docker accept no relative path here.
+        let volume = |mount: &String| match mount.strip_prefix('.') {
+            Some(rest) => format!(" --volume \"$PWD\"{}", quote(rest)),
+            None => format!(" --volume {}", quote(mount)),
+        };
+
+        let mut options = format!("--network host --user {user}");
+        options.extend(mounts.iter().map(volume));
+        options.extend([" --workdir ", &quote(self.folder())]);
         options.extend(self.variables().map(|name| format!(" --env {name}")));
         options
     }

@@ -7,9 +7,10 @@ use crate::import::{
 use dynflare_command::failure::report_errors;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
-use dynflare_config::Diagnostic;
+use dynflare_config::{Diagnostic, read_config_text, secret_files};
 use dynflare_import::{ExtractedSecret, ImportFinding, ImportFindingKind, ImportedConfig};
-use dynflare_messages::container;
+use dynflare_install::generate::absolute_path;
+use dynflare_messages::container::{self, DaemonContainer};
 use dynflare_messages::shell::{adapt_commands, quote_path};
 use itertools::Itertools as _;
 use serde_json::{Value, json};
@@ -178,10 +179,19 @@ fn print_container_start(
     path: &Path,
     output: &Output,
 ) {
-    let steps = format!("run `{}`; then stop the other client", host.start_command(path));
+    let config = absolute_path(path);
+    let secrets = secret_files(&config, &read_config_text(&config).unwrap_or_default());
+    let daemon = DaemonContainer {
+        config,
+        // Docker would create a folder in place of a missing file.
+        secret_files: secrets.into_iter().filter(|file| file.is_file()).collect(),
+        time_zone: imported.time_zone.clone(),
+    };
+
+    let steps = format!("run `{}`; then stop the other client", host.start_command(&daemon));
     if imported.has_compose_file
         && let Some(user) = container::current()
-        && let Some(file) = host.compose_file(path, user)
+        && let Some(file) = host.compose_file(&daemon, user)
     {
         output.hint(&format!(
             "to start Dynflare, add the service and the volume below to a Compose file in this \
