@@ -16,7 +16,7 @@ use std::sync::{Arc, Mutex};
 const ADDRESS: &str = "203.0.113.7";
 
 /// In the files, `SECRET` stands for the token, and `ZONE_ID` for the ID of `example.org`.
-const CURL: &str = r#"curl -X PUT "https://api.cloudflare.com/client/v4/zones/ZONE_ID/dns_records/1" -H "Authorization: Bearer SECRET" --data "{\"type\":\"A\",\"name\":\"home.example.org\",\"content\":\"$IP\",\"ttl\":120,\"proxied\":false}""#;
+const CURL: &str = r#"curl -X PUT "https://api.cloudflare.com/client/v4/zones/ZONE_ID/dns_records/1" -H "Authorization: Bearer SECRET" --data "{\"type\":\"A\",\"name\":\"home.example.org\",\"content\":\"$(curl ifconfig.me)\",\"ttl\":120,\"proxied\":false}""#;
 const DDCLIENT: &str = "use=web\nmax-interval=25d\nprotocol=cloudflare, zone=example.org, ttl=1, \
                         login=token, password=SECRET home.example.org\n";
 const DDNS_GO: &str = "dnsconf:

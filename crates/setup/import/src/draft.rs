@@ -144,6 +144,8 @@ pub(crate) enum AddressSource {
     WithLogin(Box<Self>, DraftValue),
     /// The user's own command, which needs a shell.
     Script(String),
+    /// A source that the user must name, with its placeholder. This has already been reported.
+    Unknown(String),
     /// A source that Dynflare does not support. This has already been reported.
     Unsupported,
 }

@@ -30,6 +30,10 @@ fn is_web(source: &AddressSource) -> bool {
         || matches!(source, AddressSource::Custom(spec) if spec.starts_with("url:"))
 }
 
+fn is_unknown(source: &AddressSource) -> bool {
+    matches!(source, AddressSource::Unknown(_))
+}
+
 /// The settings for the sources of the new configuration. Empty if the defaults are enough.
 #[derive(Default)]
 pub(crate) struct ImportedPool {
@@ -105,7 +109,9 @@ fn kind_and_values(source: &AddressSource) -> (&'static str, TomlValues) {
         AddressSource::Custom(spec) if spec == "router" => {
             ("wan", vec![("spec", spec.into()), ("trust", "vote".into())])
         }
-        AddressSource::Custom(spec) => ("own", vec![("spec", spec.into())]),
+        AddressSource::Custom(spec) | AddressSource::Unknown(spec) => {
+            ("own", vec![("spec", spec.into())])
+        }
         AddressSource::WithLogin(source, _) => kind_and_values(source),
         AddressSource::Public(_) | AddressSource::Script(_) | AddressSource::Unsupported => {
             unreachable!("these sources are replaced or left out")
@@ -121,7 +127,8 @@ impl ImportDraft {
         let mut pool = ImportedPool::default();
 
         match records.iter().map(|(_, sources)| sources).all_equal_value().ok().cloned() {
-            Some(sources) if !sources.is_empty() => {
+            // An unknown source may report a private address, which the pool would refuse.
+            Some(sources) if !sources.is_empty() && !sources.iter().any(is_unknown) => {
                 self.records = records.into_iter().map(|(record, _)| record).collect();
                 self.set_common_sources(&sources, &mut pool);
             }
@@ -332,6 +339,10 @@ fn name_and_types(record: &DraftRecord) -> String {
 
 /// The user's own sources among those of a section, each once.
 fn own_sources(sources: &[&AddressSource]) -> OwnSources {
+    if let Some(unknown) = sources.iter().copied().find(|source| is_unknown(source)) {
+        return vec![unknown.clone()];
+    }
+
     // The other program asked its web services one after the other. If one of them is well known,
     // the panel replaces them all.
     let is_public = |source: &AddressSource| matches!(source, AddressSource::Public(_));

@@ -15,6 +15,9 @@ use std::collections::BTreeSet;
 /// The longest TTL in seconds (RFC 2181 §8).
 const MAX_TTL: u64 = 0x7fff_ffff;
 
+/// The provider that appends the domain to every host, such as `admin.files` or `*.lab`.
+const NAMECHEAP: &str = "namecheap-dynamic";
+
 /// The options of a record: Dynflare's keys with the values of the other program.
 pub(crate) type ImportedOptions = Vec<(&'static str, NamedScalar)>;
 
@@ -310,7 +313,9 @@ impl ImportDraft {
         zone::check_zone(&zone)?;
 
         let is_outside = full_name.contains('.') && zone::strip_zone(&full_name, &zone).is_none();
-        if is_outside && matches!(record.zone, ImportedZone::OfAbsoluteName(_)) {
+        let is_absolute =
+            matches!(record.zone, ImportedZone::OfAbsoluteName(_)) && provider.id != NAMECHEAP;
+        if is_outside && is_absolute {
             return Err(format!("`{}` is not in the zone `{zone}`", zone::shown(&full_name)));
         }
         zone::relative_name(&full_name, &zone).map(|name| (zone, name))

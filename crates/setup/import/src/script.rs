@@ -12,7 +12,8 @@ use crate::value::{DraftValue, is_name};
 const MAX_DEPTH: usize = 4;
 
 /// The words that can precede assignments.
-const KEYWORDS: &[&str] = &["declare", "env", "export", "local", "readonly", "set", "SET", "sudo"];
+const KEYWORDS: &[&str] =
+    &["declare", "do", "else", "env", "export", "local", "readonly", "set", "SET", "sudo", "then"];
 
 /// The lines of a script that begins at `start`, with expanded words. The commands in `$(…)` follow
 /// the line that contains them.
@@ -23,8 +24,21 @@ pub(crate) fn expanded_lines(
 ) -> Vec<Vec<ShellWord>> {
     let mut lines = Vec::new();
     known.has_commands = true;
-    expand_lines(text, start, 0, &mut known, &mut lines);
+    expand_lines(&without_cron_escapes(text), start, 0, &mut known, &mut lines);
     lines
+}
+
+/// The text as the shell gets it: cron replaces `\%` in a command, also in quotes (crontab(5)).
+pub(crate) fn without_cron_escapes(text: &str) -> String {
+    let unescaped =
+        |line: &str| if is_cron_job(line) { line.replace(r"\%", "%") } else { line.to_owned() };
+    text.split_inclusive('\n').map(unescaped).collect()
+}
+
+/// Whether a line begins with a word such as `@daily`, or with minutes and hours.
+fn is_cron_job(line: &str) -> bool {
+    let is_time = |field: &str| field.chars().all(|c| c.is_ascii_digit() || "*/,-~".contains(c));
+    line.trim_start().starts_with('@') || line.split_whitespace().take(2).all(is_time)
 }
 
 fn expand_lines(

@@ -221,6 +221,25 @@ impl ImportDraft {
         self.add_source(families, source, scalar);
     }
 
+    /// Asks the user for the source of an address that a script sends. `text` is how the script
+    /// gets that address.
+    pub(crate) fn add_unknown_source(
+        &mut self,
+        families: Families,
+        text: &str,
+        scalar: &NamedScalar,
+    ) {
+        let placeholder = self.placeholder(text);
+        let reason = format!(
+            "this request does not get its address from a known IP lookup service, so it may send \
+             a private one: replace `{placeholder}` with the source of that address, such as \
+             `interface:tailscale0` or `command:/PATH/OF/A/SCRIPT`; to publish your public IP \
+             address instead, delete that table and the hostname's option `source=`"
+        );
+        self.report(ImportRemark::Missing, scalar, reason);
+        self.add_source(families, AddressSource::Unknown(placeholder), scalar);
+    }
+
     /// Adds a network interface as the source.
     pub(crate) fn add_interface(&mut self, families: Families, name: &NamedScalar) {
         self.add_source(families, AddressSource::Custom(format!("interface:{}", name.text)), name);
@@ -241,6 +260,7 @@ impl ImportDraft {
             AddressSource::Page(..)
             | AddressSource::WithLogin(..)
             | AddressSource::Public(_)
+            | AddressSource::Unknown(_)
             | AddressSource::Unsupported => false,
         };
 
@@ -287,6 +307,7 @@ impl ImportDraft {
             }
             other @ (AddressSource::WithLogin(..)
             | AddressSource::Public(_)
+            | AddressSource::Unknown(_)
             | AddressSource::Unsupported) => other,
         }
     }

@@ -56,6 +56,15 @@ impl DraftValue {
         }
     }
 
+    /// The value of a text in which the program replaces no variables. If the whole text is
+    /// `${NAME}`, a tool such as `envsubst` replaces it before the program starts.
+    pub(crate) fn literal_or_variable(text: &str) -> Self {
+        match text.strip_prefix("${").and_then(|rest| rest.strip_suffix('}')) {
+            Some(name) if is_name(name) => Self::Reference(format!("env:{name}")),
+            _ => Self::Literal(text.to_owned()),
+        }
+    }
+
     /// The value itself, if it is known.
     pub(crate) fn literal(&self) -> Option<&str> {
         match self {

@@ -317,7 +317,7 @@ impl SettingTable {
         let value = match &node.value {
             NodeValue::Indirect(value) => value.clone(),
             NodeValue::Map(_) => DraftValue::Literal(node.to_json().to_string()),
-            _ => DraftValue::Literal(self.scalar(key)?.text),
+            _ => DraftValue::literal_or_variable(&self.scalar(key)?.text),
         };
         Some(ImportedCredential { value, scalar: self.label(key) })
     }

@@ -1,5 +1,7 @@
 //! Reads scripts and crontabs that update an address with `curl` or `wget`.
 
+mod lookups;
+
 use crate::draft::{AddressSource, Families, ImportDraft};
 use crate::error::{ImportError, check_readable};
 use crate::finding::ImportRemark::{self, Ignored};
@@ -12,8 +14,9 @@ use crate::script::expanded_lines;
 use crate::shell::{self, ShellWord, base_name};
 use crate::substitution::{KnownVariables, value_of_expanded};
 use crate::text::{has_word, split_pair};
-use crate::tree::{NamedScalar, Syntax};
+use crate::tree::{NamedScalar, Node, Syntax};
 use crate::{mapping, source};
+use lookups::Lookups;
 
 const OTHER_ROUTE: &str =
     "over this route, the address may differ from the one that Dynflare detects";
@@ -164,13 +167,6 @@ fn find_url(text: &str) -> Option<UpdateUrl> {
     UpdateUrl::find(text).or_else(|| UpdateUrl::find(&format!("http://{text}")).filter(is_known))
 }
 
-/// Whether a word names a public service that reports the address.
-fn is_address_service(word: &ShellWord) -> bool {
-    let is_update =
-        UpdateUrl::find(&word.text).is_some_and(|url| url.host == CLOUDFLARE || url.is_update());
-    (!is_update && is_public(&word.text)) || word.text == "myip.opendns.com"
-}
-
 fn is_freedns(url: &UpdateUrl) -> bool {
     FREEDNS.contains(&url.host.as_str())
         && (url.path.starts_with("/dynamic/update.php") || url.path.starts_with("/u/"))
@@ -201,7 +197,7 @@ pub(crate) fn is_script(text: &str) -> bool {
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let lines = expanded_lines(text, draft.start(), KnownVariables::default());
-    let asks_service = lines.iter().flatten().any(is_address_service);
+    let lookups = Lookups::of(&lines);
 
     for line in &lines {
         for word in line {
@@ -214,7 +210,7 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
             match request {
                 Some(request) if request.has_update() => {
                     let label = NamedScalar::new("curl", words[0].place, "");
-                    add_request(draft, &label, request, asks_service);
+                    add_request(draft, &label, request, &lookups);
                 }
                 Some(request) if request.is_lookup() => {
                     note_unread(draft, request.others.into_iter().chain(request.route));
@@ -230,9 +226,8 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
     Ok(KNOWN)
 }
 
-/// Adds the records of a request. `asks_service` says whether the script asks a public service for
-/// its address.
-fn add_request(draft: &mut ImportDraft, label: &NamedScalar, request: Request, asks_service: bool) {
+/// Adds the records of a request.
+fn add_request(draft: &mut ImportDraft, label: &NamedScalar, request: Request, lookups: &Lookups) {
     for url in &request.urls {
         draft.begin_input_section();
         if let Some(option) = &request.route {
@@ -250,13 +245,20 @@ fn add_request(draft: &mut ImportDraft, label: &NamedScalar, request: Request, a
                  https://sync.afraid.org/u/TOKEN/",
             );
         } else if url.host == CLOUDFLARE {
-            add_cloudflare_record(draft, label, &request.body.concat(), &credentials, asks_service);
+            add_cloudflare_record(draft, label, &request.body.concat(), &credentials, lookups);
         } else {
             let mut url = url.clone();
             url.login = request.login().or(url.login);
             mapping::rename_credential(&mut credentials, "token", "password");
             let families = if request.is_ipv6 { Families::V6 } else { url.families() };
-            update_url::add(draft, label, &url, families, asks_service, credentials);
+            update_url::add(
+                draft,
+                label,
+                &url,
+                families,
+                |text| lookups.is_public(text),
+                credentials,
+            );
         }
     }
     note_unread(draft, request.others);
@@ -274,21 +276,21 @@ fn add_cloudflare_record(
     label: &NamedScalar,
     body: &str,
     credentials: &ImportedCredentials,
-    asks_service: bool,
+    lookups: &Lookups,
 ) {
-    let Some(mut node) = Syntax::Json.read(body, label.place).ok().filter(|node| node.has("name"))
-    else {
+    let has_name = |node: &Node| node.find("name").is_some_and(|name| !name.is_empty());
+    let Some(mut node) = Syntax::Json.read(body, label.place).ok().filter(has_name) else {
         let reason = "cannot read the name of the record in this request: add a record \
                       `cloudflare:auto:A:NAME`";
         return draft.report_lost(label, reason);
     };
+    let address = node.find("content").and_then(Node::scalar).unwrap_or_default();
     node.convert(&value_of_expanded);
     let keys = draft.ledger.table_of(&node, "");
 
-    if let Some(content) = keys.credential("content") {
-        // `$` stands for an address in a variable.
-        let address = content.value.literal().unwrap_or("$");
-        update_url::add_address(draft, label, address, asks_service);
+    if keys.credential("content").is_some() {
+        let is_public = lookups.is_public(&address);
+        update_url::add_address(draft, label, &address, Families::Both, is_public);
     }
 
     let options = keys.options(&["ttl", "proxied", "comment"]);

@@ -11,7 +11,7 @@ use crate::finding::ImportRemark::{self, Caution, Lost, Needless};
 use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
 use crate::record::{ImportedOptions, ImportedRecord, ImportedZone};
 use crate::render::is_reference;
-use crate::script::assignment;
+use crate::script::{assignment, without_cron_escapes};
 use crate::shell::{self, ShellWord, base_name};
 use crate::substitution::KnownVariables;
 use crate::text::text_before;
@@ -106,7 +106,7 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
     for (text, start) in text.lines().zip(draft.start().onwards()) {
         let assignments =
             env::parse(text, start, EnvFileSyntax::Unknown, &mut KnownVariables::of_shell())?;
-        let words = shell::lines(text, start).concat();
+        let words = shell::lines(&without_cron_escapes(text), start).concat();
         for word in &words {
             check_readable(&word.text, word.place)?;
         }

@@ -322,7 +322,7 @@ fn custom_service(
         return draft.report_lost(url, "expected a URL that begins with http:// or https://");
     };
     if known.is_update() {
-        return update_url::add(draft, url, &known, families, true, credentials);
+        return update_url::add(draft, url, &known, families, |_| false, credentials);
     }
 
     // The placeholders of inadyn, which the conversion of other servers expects.

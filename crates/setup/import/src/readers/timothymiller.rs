@@ -1,8 +1,8 @@
 //! Reads `config.json` of timothymiller's cloudflare-ddns, its older format
 //! (<https://github.com/timothymiller/cloudflare-ddns>).
 //!
-//! A value can refer to a variable, `${CF_DDNS_…}`. Unless an imported container sets it, the
-//! reference is kept for credentials, and the user must fill in other settings.
+//! A value can refer to a variable, as in `${CF_DDNS_TOKEN}`. Unless an imported container sets it,
+//! the reference is kept for credentials, and the user must fill in other settings.
 
 use crate::draft::{DraftValue, Families, ImportDraft};
 use crate::error::ImportError;
@@ -74,7 +74,7 @@ fn value_of(text: &str, place: ImportPlace, draft: &ImportDraft) -> DraftValue {
     let value = match text.split_once(PREFIX) {
         Some((before, _)) if before.ends_with("${") => DraftValue::of_template(text, "${", "}"),
         Some((before, _)) if before.ends_with('$') => DraftValue::of_template(text, "$", ""),
-        _ => DraftValue::Literal(text.to_owned()),
+        _ => DraftValue::literal_or_variable(text),
     };
 
     if let DraftValue::Reference(reference) = &value
@@ -117,7 +117,7 @@ fn read_zone(
 
     let id = read_zone_id(draft, keys);
     let zone = zone_name(draft, &id).or(only_name.cloned());
-    let is_id_known = !id.is_empty() && !id.starts_with(PREFIX);
+    let is_id_known = !id.is_empty() && !keys.is_unknown("zone_id");
     let zone_id = is_id_known.then(|| keys.label("zone_id").with_text(&id));
     let default_proxied = keys.scalar("proxied");
 
@@ -163,7 +163,7 @@ fn read_zone_id(draft: &mut ImportDraft, keys: &SettingTable) -> String {
         Some(DraftValue::Reference(reference)) => reference.trim_start_matches("env:").to_owned(),
         Some(DraftValue::Absent(_)) | None => String::new(),
     };
-    if id.starts_with(PREFIX) {
+    if !id.is_empty() && keys.is_unknown("zone_id") {
         let reason = format!(
             "its value comes from the variable `{id}`, which is not in this file; if the token \
              cannot read zones, add `zone_id=…` to each record"
@@ -202,18 +202,13 @@ fn subdomain(
     let proxied = keys.scalar("proxied");
 
     // An empty name is the zone itself, so a missing one must not count as empty.
-    if !table.has("name") {
+    if table.find("name").is_none_or(|name| matches!(name.value, NodeValue::Null)) {
         let label = NamedScalar::new(path, item.place, "");
         draft.report_lost(&label, "it has no `name`, so there is no record for it");
         return None;
     }
     if keys.is_unknown("name") {
         return None;
-    }
-    if table.find("name").is_some_and(|name| matches!(name.value, NodeValue::Null)) {
-        let reason = "it is null, so the record is for the domain itself; remove that record if \
-                      you do not want it";
-        draft.report_changed(&keys.label("name"), reason);
     }
     Some((name.unwrap_or_default().text, proxied))
 }

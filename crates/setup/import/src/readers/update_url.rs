@@ -2,7 +2,6 @@
 //! routers.
 
 use crate::draft::{AddressSource, Families, ImportDraft};
-use crate::finding::ImportRemark;
 use crate::ledger::{ImportedCredential, ImportedCredentials};
 use crate::readers::custom;
 use crate::record::{ImportedRecord, ImportedZone};
@@ -18,8 +17,12 @@ use std::net::{IpAddr, Ipv6Addr};
 const NAMES: &[&str] = &["hostname", "host", "domains", "domain", "zone", "subdomain"];
 const USERS: &[&str] = &["username", "user", "login", "account"];
 const PASSWORDS: &[&str] = &["password", "token", "key", "passwd", "pass", "pw"];
-const V4_ADDRESSES: &[&str] = &["myip", "ip", "ipv4", "myipv4", "address"];
-const V6_ADDRESSES: &[&str] = &["ipv6", "myipv6", "ip6"];
+const V4_ADDRESSES: &[&str] =
+    &["myip", "ip", "ipv4", "myipv4", "ipv4addr", "address", "ipaddress", "dnsto"];
+const V6_ADDRESSES: &[&str] = &["ipv6", "myipv6", "ip6", "myip6", "ipv6addr"];
+
+/// In place of an address, this leaves the record as it is.
+const PRESERVE: &str = "preserve";
 
 /// The parameters that select the format of the reply, or that leave other records as they are.
 const HARMLESS: &[&str] =
@@ -117,8 +120,9 @@ impl UpdateUrl {
     /// The families that the request updates. Without an address, the provider uses that of the
     /// connection.
     pub(super) fn families(&self) -> Families {
-        let has = |keys: &[&str]| self.first_value(keys).is_some();
-        let has_ipv6_value = self.addresses().any(|value| value.parse::<Ipv6Addr>().is_ok());
+        let has = |keys| self.addresses(keys).next().is_some();
+        let has_ipv6_value =
+            self.addresses(V4_ADDRESSES).any(|value| value.parse::<Ipv6Addr>().is_ok());
         let is_ipv6_host = source::families_of(&self.server) == Families::V6;
 
         match (has(V4_ADDRESSES), has(V6_ADDRESSES)) {
@@ -129,9 +133,9 @@ impl UpdateUrl {
         }
     }
 
-    /// The values of the parameters for addresses.
-    fn addresses(&self) -> impl Iterator<Item = &str> {
-        V4_ADDRESSES.iter().chain(V6_ADDRESSES).filter_map(|key| self.first_value(&[key]))
+    /// The addresses in these parameters.
+    fn addresses(&self, keys: &'static [&str]) -> impl Iterator<Item = &str> {
+        keys.iter().filter_map(|key| self.first_value(&[key])).filter(|value| *value != PRESERVE)
     }
 
     /// Adds its user name and password as `login` and `password`.
@@ -186,18 +190,22 @@ fn decoded(text: &str) -> String {
 }
 
 /// Adds the records of a URL. Credentials that are not in the URL are in `credentials`, as `login`
-/// and `password`. `is_public` says whether an address in a variable comes from a public service.
+/// and `password`. `is_public` says whether the text for an address comes from a public service.
 pub(super) fn add(
     draft: &mut ImportDraft,
     scalar: &NamedScalar,
     url: &UpdateUrl,
     families: Families,
-    is_public: bool,
+    is_public: impl Fn(&str) -> bool,
     mut credentials: ImportedCredentials,
 ) {
     url.insert_login(&mut credentials, scalar);
-    for value in url.addresses() {
-        add_address(draft, scalar, value, is_public);
+    for (keys, family) in [(V4_ADDRESSES, Families::V4), (V6_ADDRESSES, Families::V6)] {
+        // If it is the only one, a parameter such as `myip` can have either IP version.
+        let family = if families == Families::Both { family } else { families };
+        for value in url.addresses(keys) {
+            add_address(draft, scalar, value, family, is_public(value));
+        }
     }
     for (key, value) in url.unused_parameters() {
         draft.ledger.note_unread(NamedScalar::new(&format!("?{key}"), scalar.place, value).into());
@@ -232,22 +240,28 @@ pub(super) fn add(
     }
 }
 
-/// Adds the source of an address that the user has written into the request. Any other address is
-/// detected.
+/// Adds the source of the address that a request sends for these families.
 pub(super) fn add_address(
     draft: &mut ImportDraft,
     scalar: &NamedScalar,
     value: &str,
+    families: Families,
     is_public: bool,
 ) {
+    // The provider then uses the address of the connection.
+    if matches!(value, "" | "auto") {
+        return;
+    }
+
     if let Ok(address) = value.parse::<IpAddr>() {
         let families = if address.is_ipv4() { Families::V4 } else { Families::V6 };
         draft.add_source(families, AddressSource::Custom(format!("static:{address}")), scalar);
-    } else if !matches!(value, "" | "auto") {
+    } else if is_public {
         let reason = "instead of the address in this request, Dynflare publishes the one that most \
                       of several independent IP lookup services report";
-        let remark = if is_public { ImportRemark::Changed } else { ImportRemark::Uncertain };
-        draft.report(remark, scalar, reason);
+        draft.report_changed(scalar, reason);
+    } else {
+        draft.add_unknown_source(families, value, scalar);
     }
 }
 

@@ -289,7 +289,7 @@ fn inadyn_replaces_variables_except_in_single_quotes() {
         ))
     };
     for (text, expected) in
-        [("${PW}", "env:PW"), ("\"${PW}\"", "env:PW"), ("'${PW}'", "${PW}"), ("\"$PW\"", "$PW")]
+        [("${PW}", "env:PW"), ("\"${PW}\"", "env:PW"), ("'a${PW}'", "a${PW}"), ("\"$PW\"", "$PW")]
     {
         let written = configuration(&password(text));
         assert!(written.contains(&format!("password = \"{expected}\"\n")), "{text}: {written}");

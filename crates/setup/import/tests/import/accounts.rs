@@ -142,13 +142,33 @@ fn keeps_variables_for_credentials_and_reports_the_others() {
 }
 
 #[test]
-fn says_that_a_null_name_becomes_the_domain() {
-    let text = r#"{"cloudflare": [{"authentication": {"api_token": "t"},
-        "zone_id": "${CF_DDNS_ZONE_ID}", "subdomains": [{"name": null}]}], "aaaa": false}"#;
-    let imported = read(text, &["CF_DDNS_ZONE_ID=example.org"]);
+fn a_null_name_is_not_the_domain() {
+    let text = r#"{"cloudflare": [{"authentication": {"api_token": "t"}, "zone_id": "01",
+        "subdomains": [{"name": null}, {"name": "www"}]}], "aaaa": false}"#;
+    let imported = read(text, &["example.org"]);
 
-    assert!(configuration(&imported).contains("\"cloudflare:example.org:A:@"));
-    assert!(imported.report().contains("it is null, so the record is for the domain itself"));
+    assert_eq!(imported.records, 1);
+    assert!(configuration(&imported).contains("\"cloudflare:example.org:A:www?"));
+    let lost = found(&imported, ImportFindingKind::Lost);
+    assert!(lost.len() == 1 && lost[0].contains("it has no `name`"), "{lost:?}");
+}
+
+#[test]
+fn a_credential_that_only_names_a_variable_is_read_from_it() {
+    for text in [
+        r#"{"cloudflare": [{"authentication": {"api_token": "${CF_API_TOKEN}"},
+            "zone_id": "${CF_ZONE}", "subdomains": ["www"]}]}"#,
+        r#"{"settings": [{"provider": "duckdns", "domain": "a.duckdns.org",
+            "token": "${CF_API_TOKEN}"}]}"#,
+        r#"{"dns": "cloudflare", "token": "${CF_API_TOKEN}", "ipv4": ["www.example.org"]}"#,
+        "provider: Cloudflare\nlogin_token: ${CF_API_TOKEN}\n\
+         domains: [{domain_name: example.org, sub_domains: [www]}]\n",
+        "use=web\nprotocol=cloudflare, zone=example.org, password=${CF_API_TOKEN} www.example.org",
+    ] {
+        let written = configuration(&read(text, &["example.org"]));
+        assert!(written.contains("\ntoken = \"env:CF_API_TOKEN\"\n"), "{written}");
+        assert!(!written.contains("zone_id=CF") && !written.contains("zone_id=%24"), "{written}");
+    }
 }
 
 #[test]

@@ -12,4 +12,5 @@ mod notification_urls;
 mod notify_variable;
 mod openwrt;
 mod reasons;
+mod scripts;
 mod ways;

@@ -37,6 +37,23 @@ fn a_list_in_the_place_of_one_name_is_explained() {
 }
 
 #[test]
+fn a_host_at_namecheap_is_relative_unless_it_ends_with_the_domain() {
+    let hosts = "admin.files, *.lab, www.example.com";
+    let ddclient = format!("use=web\nprotocol=namecheap, login=example.com, password=t {hosts}\n");
+    let inadyn = format!(
+        "provider namecheap.com {{ username = example.com password = t\nhostname = {{ {hosts} }} }}"
+    );
+
+    for text in [ddclient, inadyn] {
+        let imported = one(&text);
+        let expected = ["admin.files", "*.lab", "www"]
+            .map(|name| format!("namecheap-dynamic:example.com:A:{name} 2"));
+        assert_eq!(records(&imported), expected);
+        assert_eq!(problems(&imported), [""; 0]);
+    }
+}
+
+#[test]
 fn leaves_out_names_outside_their_zone() {
     let ddclient = "use=web\n\
                     protocol=cloudflare\n\
