@@ -13,6 +13,7 @@ mod home;
 mod left_behind;
 #[cfg(unix)]
 mod name_only;
+mod new_name_proxy;
 mod options;
 mod original_program;
 #[cfg(unix)]

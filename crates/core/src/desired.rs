@@ -130,6 +130,7 @@ pub struct RecordTemplate {
     templates: Vec<ContentTemplate>,
     hosts: Option<HostIdSet>,
     attributes: RecordAttributes,
+    proxies_new_name: bool,
     on_drift: DriftPolicy,
     takeover: TakeoverPolicy,
     app: Option<AppRules>,
@@ -209,6 +210,7 @@ impl RecordTemplate {
             templates,
             hosts: None,
             attributes: RecordAttributes::default(),
+            proxies_new_name: false,
             on_drift: DriftPolicy::Leave,
             takeover: TakeoverPolicy::Allowed,
             app: None,
@@ -240,6 +242,17 @@ impl RecordTemplate {
         self.attributes = attributes;
         self.on_drift = on_drift;
         Ok(self)
+    }
+
+    /// Sets whether the hostname gets the proxy if it is new (`proxied=new`).
+    #[must_use]
+    pub fn with_proxy_for_new_name(self, proxies_new_name: bool) -> Self {
+        Self { proxies_new_name, ..self }
+    }
+
+    /// Whether the hostname gets the proxy if it is new.
+    pub fn proxies_new_name(&self) -> bool {
+        self.proxies_new_name
     }
 
     /// Replaces the TTL, if there is one.
@@ -286,9 +299,9 @@ impl RecordTemplate {
         &self.owner
     }
 
-    /// Whether a new record gets the proxy because of the user's options.
+    /// Whether a new hostname gets the proxy because of the user's options.
     pub fn asks_for_proxy(&self) -> bool {
-        self.empty_rrset().attributes.proxied == Some(true)
+        self.attributes.proxied == Some(true) || self.proxies_new_name
     }
 
     /// The families whose address the content needs, IPv4 first.
@@ -387,6 +400,7 @@ impl RecordTemplate {
             key: self.key.clone(),
             values,
             attributes: self.attributes.clone(),
+            proxies_new_name: self.proxies_new_name,
             on_drift: self.on_drift,
             takeover: self.takeover,
             owner: self.owner.clone(),
@@ -431,6 +445,8 @@ pub struct DesiredRrSet {
     pub values: Vec<String>,
     /// The attributes that the user has set.
     pub attributes: RecordAttributes,
+    /// Whether the hostname gets the proxy if it is new (`proxied=new`).
+    pub proxies_new_name: bool,
     /// What happens if existing attributes differ.
     pub on_drift: DriftPolicy,
     /// Whether an existing record may be taken over.
@@ -449,6 +465,7 @@ impl DesiredRrSet {
             key: RrSetKey { name, rtype: family.into() },
             values: [address.to_string()].into(),
             attributes: RecordAttributes::default(),
+            proxies_new_name: false,
             on_drift: DriftPolicy::Leave,
             takeover: TakeoverPolicy::Allowed,
             owner: OwnerMark::unnamed(),

@@ -1,4 +1,5 @@
-//! The user learns beforehand that a setting of another client will change an existing record.
+//! A setting of another client only changes an existing record if it did so there, and the user
+//! learns that beforehand.
 
 use crate::support::import::run;
 use crate::support::lab::{Lab, TOKEN};
@@ -10,23 +11,26 @@ use std::fs;
 const REMARK: &str =
     "`PROXIED`: the first update also turns on Cloudflare's proxy for existing records";
 
-/// A Compose file for favonia's client, which only uses `PROXIED` for new records.
-fn compose_file(proxied: &str) -> String {
+/// The clients with the same variables, and whether their `PROXIED` also counts for existing
+/// records.
+const CLIENTS: [(&str, bool); 2] = [("favonia", false), ("timothyjmiller", true)];
+
+fn compose_file(author: &str) -> String {
     format!(
-        "services:\n  ddns:\n    image: favonia/cloudflare-ddns:1\n    environment:\n      \
-         CLOUDFLARE_API_TOKEN: {TOKEN}\n      DOMAINS: vpn.example.org\n      PROXIED: \
-         '{proxied}'\n      IP4_PROVIDER: static:203.0.113.7\n      IP6_PROVIDER: none\n"
+        "services:\n  ddns:\n    image: {author}/cloudflare-ddns:1\n    environment:\n      \
+         CLOUDFLARE_API_TOKEN: {TOKEN}\n      DOMAINS: vpn.example.org,www.example.org\n      \
+         PROXIED: 'true'\n      IP4_PROVIDER: static:203.0.113.7\n      IP6_PROVIDER: none\n"
     )
 }
 
 #[dynflare_testkit::test]
 async fn an_existing_record_only_gets_the_proxy_after_a_remark() {
-    for (proxied, is_changed) in [("true", true), ("!is(vpn.example.org)", false)] {
+    for (author, is_changed) in CLIENTS {
         let lab = Lab::new().await;
         lab.cloudflare.add_zone(FakeZone::new("example.org"));
         lab.cloudflare
             .add_record("example.org", FakeRecord::new("A", "vpn.example.org", "203.0.113.7"));
-        lab.folder.file("compose.yml", &compose_file(proxied));
+        lab.folder.file("compose.yml", &compose_file(author));
 
         let output =
             run(lab.folder.path(), &["import", "compose.yml", "--output", "dynflare.toml"])
@@ -49,15 +53,15 @@ async fn an_existing_record_only_gets_the_proxy_after_a_remark() {
 
         let records = lab.cloudflare.records("example.org");
         let proxies: Vec<bool> = records.iter().map(|record| record.proxied).collect();
-        assert_eq!(proxies, [is_changed], "{proxied}");
+        assert_eq!(proxies, [is_changed, true], "{author}");
     }
 }
 
 #[test]
 fn the_remark_is_also_shown_if_the_file_is_used_directly() {
-    for (proxied, is_changed) in [("true", true), ("!is(vpn.example.org)", false)] {
+    for (author, is_changed) in CLIENTS {
         let folder = Folder::new();
-        folder.file("compose.yml", &compose_file(proxied));
+        folder.file("compose.yml", &compose_file(author));
 
         let output = run(folder.path(), &["check", "--config", "compose.yml"]).exits(0);
         assert_eq!(output.stderr.contains(REMARK), is_changed, "{output:?}");

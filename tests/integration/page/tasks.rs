@@ -215,6 +215,22 @@ async fn a_password_ends_at_once_although_the_rest_of_the_configuration_is_inval
 }
 
 #[dynflare_testkit::test]
+async fn the_form_shows_and_keeps_the_proxy_for_new_hostnames() {
+    let home = ConfiguredUser::new().await;
+    home.edit("home.example.org", "home.example.org?proxied=new");
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    let form = visitor.get("/name?name=home.example.org").await;
+    form.shows(&["<option value=\"new\" selected>As set at Cloudflare, and on for a new"]);
+
+    let form = "name=cloudflare:home.example.org&shown.proxied=new&proxied=new&shown.ttl=&ttl=600";
+    visitor.submit(&page, "/name", form).await.shows(&["The TTL is 600 seconds"]);
+    let text = home.read("dynflare.toml");
+    assert!(text.contains("?proxied=new&ttl=600"), "{text}");
+}
+
+#[dynflare_testkit::test]
 async fn a_form_only_changes_what_was_edited_and_the_next_page_shows_the_result() {
     let home = ConfiguredUser::new().await;
     let entries = "cloudflare:example.org:A:home?ttl=300&proxied=false\", \

@@ -53,6 +53,20 @@ async fn a_new_name_is_created_with_a_short_ttl_and_the_file_keeps_its_comments(
 }
 
 #[dynflare_testkit::test]
+async fn the_proxy_for_new_hostnames_is_saved_and_leaves_an_existing_one_direct() {
+    let home = ConfiguredUser::new().await;
+    home.type_in("update").await.exits(0);
+
+    let set = home.type_in("set home.example.org proxied=new").await.exits(0).text();
+    assert!(set.contains("the proxy stays off, because this hostname is not new"), "{set}");
+    home.type_in("add nas.example.org proxied=new").await.exits(0);
+
+    assert_eq!(home.read("dynflare.toml").matches("proxied=new").count(), 2);
+    let is_proxied = |name| home.record(name).expect("a record").proxied;
+    assert_eq!(["home.example.org", "nas.example.org"].map(is_proxied), [false, true]);
+}
+
+#[dynflare_testkit::test]
 async fn a_script_confirms_with_an_option_and_keeps_the_ttl() {
     let home = ConfiguredUser::new().await;
     let ttl = home.record("www.example.org").expect("a record").ttl;

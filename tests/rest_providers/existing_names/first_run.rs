@@ -66,6 +66,19 @@ async fn the_proxy_behind_two_aliases_counts_in_the_run_that_turns_it_on() {
 }
 
 #[dynflare_testkit::test]
+async fn only_a_new_wildcard_passes_on_the_proxy_for_new_hostnames() {
+    let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    lab.zone.set(&format!("*.direct A {FIRST}"));
+    let records = ["*.new.example.org?proxied=new", "*.direct.example.org?proxied=new"];
+    lab.settings = format!("records = {records:?}");
+    lab.set_sites(["app.new", "app.direct"]);
+
+    lab.run("update", 0).await;
+    assert_eq!(lab.zone.visit("app.new"), format!("{FIRST}{PROXIED}"));
+    assert_eq!(lab.zone.visit("app.direct"), FIRST);
+}
+
+#[dynflare_testkit::test]
 async fn an_alias_of_route_53_is_left_alone_for_both_families() {
     let mut lab = Homelab::new(HostedZone::at("route53").await).await;
     lab.domains.push_str("?source=wan");

@@ -365,6 +365,18 @@ fn finds_the_file_in_the_default_paths() {
 }
 
 #[test]
+fn the_proxy_for_a_new_hostname_is_no_attribute_of_existing_records() {
+    for record in [
+        "\"cloudflare:auto:A:a.org?proxied=new\"",
+        "{ record = \"cloudflare:auto:A:a.org\", proxied = \"new\" }",
+    ] {
+        let (settings, _) = good(from_file(&format!("version = 1\nrecords = [{record}]")));
+        assert!(settings.records[0].template.proxies_new_name(), "{record}");
+        assert_eq!(settings.records[0].attributes.proxied, None, "{record}");
+    }
+}
+
+#[test]
 fn a_record_can_be_a_table_with_options() {
     for file in [
         "version = 1\nrecords = [{ record = \"cloudflare:example.org:TXT:@\", content = [\"a \

@@ -5,6 +5,7 @@
 
 use crate::address::Family;
 use crate::address::has_only_local_addresses;
+use crate::decision::new_name_proxy::starts_proxied;
 use crate::decision::{DecisionInput, UpdateDecision, decide, decide_with_changed_options};
 use crate::plan::{ObservedRecords, PlanNote, PlannedChange, RecordChange, Steps};
 use crate::record::zone::has_proxy;
@@ -20,7 +21,7 @@ pub(super) fn decide_and_restore(input: &DecisionInput, is_requested: bool) -> U
     }
 
     // Without the proxy, DNS would show an address that the user wants to hide.
-    if is_name_proxied(input)
+    if (is_name_proxied(input) || is_new_and_proxied(input))
         && let UpdateDecision::Change(change) = &mut decision
     {
         proxy_new_records(change);
@@ -67,6 +68,15 @@ fn is_name_proxied(input: &DecisionInput) -> bool {
             && Family::BOTH.into_iter().any(|family| was_proxied(family.into()));
     }
     was_proxied(own.rtype) || has_proxy(addresses)
+}
+
+/// Whether the name has no addresses, and `proxied=new` applies to it.
+fn is_new_and_proxied(input: &DecisionInput) -> bool {
+    let ObservedRecords::Records(records) = input.observed else { return false };
+    let is_own_address =
+        |record: &Record| record.key.name == input.key.key.name && record.key.rtype.is_address();
+
+    starts_proxied(input.key, input.desired, input.state) && !records.iter().any(is_own_address)
 }
 
 fn adopted_value_of_others<'a>(

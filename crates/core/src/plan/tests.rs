@@ -49,6 +49,7 @@ pub(crate) fn desired(values: &[&str]) -> DesiredRrSet {
         key: key(RecordType::A),
         values: values.iter().map(ToString::to_string).collect(),
         attributes: RecordAttributes::default(),
+        proxies_new_name: false,
         on_drift: DriftPolicy::Leave,
         takeover: TakeoverPolicy::Allowed,
         owner: OwnerMark::unnamed(),

@@ -22,8 +22,12 @@ use dynflare_report::words::{capitalize, join_and};
 use itertools::Itertools as _;
 use maud::{Markup, html};
 
-const PROXY_CHOICES: [(&str, &str); 3] =
-    [("", "As set at Cloudflare"), ("true", "On (hides your IP address)"), ("false", "Off")];
+const PROXY_CHOICES: [(&str, &str); 4] = [
+    ("", "As set at Cloudflare"),
+    ("new", "As set at Cloudflare, and on for a new hostname"),
+    ("true", "On (hides your IP address)"),
+    ("false", "Off"),
+];
 
 const CONFIRM_CHOICES: [(&str, &str); 2] = [("true", "On"), ("false", "Off")];
 
@@ -68,7 +72,7 @@ impl ConfiguredName {
         };
         let saved = [
             common(|record| record.is_compared_with_dns.to_string()),
-            common(|record| record.attributes.proxied.iter().join("")),
+            common(proxy_option),
             common(source_option),
             common(|record| record.attributes.ttl.iter().join("")),
             entries
@@ -114,6 +118,14 @@ impl ConfiguredName {
             (page.select("confirm", "Verify the IP address in public DNS", &CONFIRM_CHOICES))
         }
     }
+}
+
+/// The value of a record's option `proxied`, or an empty text.
+fn proxy_option(record: &RecordSettings) -> String {
+    if record.template.proxies_new_name() {
+        return "new".to_owned();
+    }
+    record.attributes.proxied.iter().join("")
 }
 
 /// The value of a record's option `source`, or an empty text.
@@ -304,6 +316,7 @@ fn describe_option(option: (&str, &str)) -> String {
         ("paused", "true") => "updates are paused",
         ("paused", _) => "updates are on again",
         ("proxied", "") => "the proxy stays as set at Cloudflare",
+        ("proxied", "new") => "the proxy stays as set at Cloudflare, and is on for a new hostname",
         ("proxied", "true") => "proxy is on",
         ("proxied", _) => "proxy is off",
         ("source", "") => "the hostname gets the public IP address",

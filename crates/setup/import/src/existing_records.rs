@@ -1,9 +1,8 @@
 //! Remarks about what the options of an imported record do to a record that already exists.
 //!
 //! Other programs send these options with each new address, or only for new records. Dynflare has
-//! its own rules (`docs/reference/rules.md`, "Options of records"), and no option that only applies
-//! to new records. Leaving one out is no alternative: without `proxied=true`, a new record would
-//! reveal the address.
+//! its own rules (`docs/reference/rules.md`, "Options of records"), and only `proxied=new` is
+//! limited to new hostnames.
 
 use crate::draft::ImportDraft;
 use crate::finding::ImportRemark::{Caution, Changed};
@@ -54,7 +53,7 @@ impl ImportDraft {
             // <https://github.com/jeessy2/ddns-go/pull/980>
             (Tool::DdnsGo, "comment", _) => (Caution, NO_SELECTION),
             (Tool::Favonia, "comment", _) => (Caution, COMMENT_KEPT),
-            (_, "proxied", _) => (Changed, PROXY_OFF),
+            (_, "proxied", "false") => (Changed, PROXY_OFF),
             (_, "ttl", _) => (Changed, ONLY_AT_TAKEOVER),
             (_, "comment", _) => (Changed, COMMENT_KEPT),
             (_, "refresh_after", _) => (Changed, FIRST_REFRESH),

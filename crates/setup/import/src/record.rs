@@ -3,6 +3,7 @@
 use crate::draft::{DraftRecord, DraftValue, Families, ImportDraft};
 use crate::finding::ImportRemark;
 use crate::provider::{account_fields, finds_zones};
+use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use crate::zone;
 use dynflare_core::account_field::FieldVisibility;
@@ -369,7 +370,10 @@ impl ImportDraft {
         let name = provider.name;
         match key {
             "proxied" if provider.supports(AttributeKind::Proxied) => {
-                Ok(Some(scalar.as_bool().ok_or("expected true or false")?.to_string()))
+                let is_on = scalar.as_bool().ok_or("expected true or false")?;
+                // favonia's program keeps the proxy status of existing records.
+                let is_only_for_new = is_on && self.tool == Tool::Favonia;
+                Ok(Some(if is_only_for_new { "new".to_owned() } else { is_on.to_string() }))
             }
             "proxied" if scalar.as_bool() == Some(false) => Ok(None),
             "proxied" => Err(format!("{name} does not support `proxied`")),

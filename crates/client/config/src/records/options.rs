@@ -96,8 +96,14 @@ pub const OPTIONS: &[RecordOption] = &[
     },
     RecordOption {
         key: "proxied",
-        description: "`true` or `false`: whether Cloudflare's proxy is used",
-        set: |options, value| store(&mut options.attributes.proxied, value.boolean()),
+        description: "`true` or `false`: whether Cloudflare's proxy is used; `new`: a new hostname \
+                      gets the proxy, and an existing one stays as it is",
+        set: |options, value| {
+            let is_new = value.trimmed_text().is_ok_and(|text| text.eq_ignore_ascii_case("new"));
+            options.attributes.proxied = if is_new { None } else { Some(parse_proxy(value)?) };
+            options.proxies_new_name = is_new;
+            Ok(())
+        },
     },
     RecordOption {
         key: "refresh_after",
@@ -179,6 +185,7 @@ pub(crate) struct RecordOptions {
     host_id: Vec<HostId>,
     pub(crate) paused: Option<bool>,
     prefix_len: Option<u8>,
+    proxies_new_name: bool,
     pub(crate) source: Option<LocatedValue>,
     pub(crate) is_ttl_automatic: bool,
     pub(crate) uplink_selection: UplinkSelection,
@@ -355,6 +362,7 @@ impl RecordOptions {
 
         let on_drift =
             if self.enforce == Some(true) { DriftPolicy::Correct } else { DriftPolicy::Leave };
+        let template = template.with_proxy_for_new_name(self.proxies_new_name);
         template.with_attributes(self.attributes.clone(), on_drift).map_err(to_diagnostic)
     }
 
@@ -370,6 +378,15 @@ fn parse_comment(value: &LocatedValue) -> Result<String, Diagnostic> {
         return Err(value.error("a comment cannot contain line breaks or control characters"));
     }
     Ok(text.to_owned())
+}
+
+fn parse_proxy(value: &LocatedValue) -> Result<bool, Diagnostic> {
+    value.boolean().map_err(|_| match &value.value {
+        ConfigValue::Untyped(text) => {
+            value.error(format!("expected `true`, `false` or `new`, found `{}`", text.trim()))
+        }
+        _ => value.error("expected `true` or `false` without quotes, or the string `\"new\"`"),
+    })
 }
 
 fn parse_ttl(value: &LocatedValue) -> Result<u32, Diagnostic> {

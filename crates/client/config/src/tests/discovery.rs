@@ -69,6 +69,22 @@ fn an_app_gets_records_like_a_configured_name() {
 }
 
 #[test]
+fn a_label_replaces_each_value_of_the_proxy_of_its_domain() {
+    for (of_domain, label, expected) in [
+        ("true", "new", (None, true)),
+        ("new", "false", (Some(false), false)),
+        ("new", "maybe", (None, true)),
+    ] {
+        let file = DOCKER.replace("example.org", &format!("example.org?proxied={of_domain}"));
+        let mut settings = load(&file, &[]).expect("valid");
+
+        let requested = request(ServiceNeed::Running, &[("proxied", label)]);
+        let record = records(&mut settings, "web.example.org", requested).0.remove(0);
+        assert_eq!((record.attributes.proxied, record.template.proxies_new_name()), expected);
+    }
+}
+
+#[test]
 fn apps_get_neither_configured_names_nor_names_of_other_domains() {
     let mut settings =
         load(&format!("records = [\"web.example.org\"]\n{DOCKER}"), &[]).expect("valid");

@@ -56,7 +56,7 @@ pub struct AppNameFacts<'a> {
     pub rules: &'a AppRules,
     /// The mark of this instance.
     pub owner: &'a OwnerMark,
-    /// Whether the user has set `proxied`, to either value.
+    /// Whether the user has set `proxied`, to any value.
     pub has_proxy_option: bool,
     /// The app's IPv4 address.
     pub ipv4: &'a AppAddress,

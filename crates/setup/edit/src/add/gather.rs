@@ -105,7 +105,9 @@ impl FactSources<'_> {
             let zone = planned.clone().find_map(|event| event.zone.clone());
             let is_zone_used =
                 zone.as_ref().is_none_or(|zone| used_domains.contains(account, zone));
-            let has_proxy = planned.clone().any(|event| event.is_proxied() == Some(true));
+            let has_proxy = planned.clone().any(|event| {
+                event.is_proxied() == Some(true) || event.planned_addresses().proxy == Some(true)
+            });
 
             hostnames.push(NewHostname {
                 account: account.clone(),

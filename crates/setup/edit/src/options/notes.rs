@@ -96,6 +96,8 @@ fn explain(
     let is_managed = !state.managed_values(&event.account_rrset_key()).is_empty();
     let is_named = |option: &str| options.iter().any(|key| key == option);
     let is_proxied = event.is_proxied() == Some(true);
+    let only_proxies_new_name = event.desired.as_ref().is_some_and(|set| set.proxies_new_name);
+    let exists = event.existing.as_ref().is_some_and(|set| !set.values.is_empty());
     let values = event.desired_values().iter();
     let is_private = values
         .filter_map(|value| value.parse().ok())
@@ -136,6 +138,9 @@ fn explain(
         _ if is_proxied && is_private && (is_named("proxied") || is_named("source")) => {
             let hint = if is_for_browser { "" } else { "; to turn it off, set `proxied=false`" };
             format!("Cloudflare's proxy cannot reach a private IP address{hint}")
+        }
+        _ if !is_proxied && is_named("proxied") && only_proxies_new_name && exists => {
+            "the proxy stays off, because this hostname is not new".to_owned()
         }
         _ if is_proxied && is_named("ttl") => {
             "the TTL has no effect while Cloudflare's proxy is on".to_owned()

@@ -40,8 +40,6 @@ fn remarks(text: &str) -> Vec<(String, bool)> {
 fn an_option_that_treats_existing_records_differently_gets_a_remark() {
     let updater = r#"{"settings": [{"provider": "cloudflare", "domain": "example.com", "token": "t", "proxied": true}]}"#;
     for (text, expected, is_always_shown) in [
-        (format!("{FAVONIA}PROXIED=true"), "turns on Cloudflare's proxy", true),
-        (format!("{FAVONIA}PROXIED=is(vpn.example.com)"), "turns on Cloudflare's proxy", true),
         (format!("{FAVONIA}TTL=300"), "no longer only for new records", true),
         (format!("{FAVONIA}RECORD_COMMENT=home"), "keeps its comment", true),
         (format!("{FAVONIA}PROXIED=false"), "that is proxied stays proxied", false),
@@ -66,7 +64,7 @@ fn an_option_that_treats_existing_records_differently_gets_a_remark() {
 
 #[test]
 fn an_option_with_the_same_effect_gets_no_remark() {
-    for more in ["", "DELETE_ON_STOP=false"] {
+    for more in ["", "DELETE_ON_STOP=false", "PROXIED=true", "PROXIED=is(vpn.example.com)"] {
         assert_eq!(remarks(&format!("{FAVONIA}{more}")), [], "{more}");
     }
 }

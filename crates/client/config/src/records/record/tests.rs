@@ -173,7 +173,7 @@ error: unknown option `tll`
    | c:example..org:AAAAA:home?tll=3&proxied=maybe&ttl=-1
    |                           ^^^
   hint: did you mean `ttl`?
-error: `proxied`: expected `true` or `false`, found `maybe`
+error: `proxied`: expected `true`, `false` or `new`, found `maybe`
   --> $RECORDS
    | c:example..org:AAAAA:home?tll=3&proxied=maybe&ttl=-1
    |                                         ^^^^^

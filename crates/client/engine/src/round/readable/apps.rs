@@ -197,7 +197,8 @@ impl<'a, 'z> ZoneApps<'a, 'z> {
             name: record.name(),
             rules: admission::rules(record),
             owner: record.template.owner(),
-            has_proxy_option: record.template.empty_rrset().attributes.proxied.is_some(),
+            has_proxy_option: record.template.empty_rrset().attributes.proxied.is_some()
+                || record.template.proxies_new_name(),
             ipv4: &addresses.ipv4,
             ipv6: &addresses.ipv6,
             records,

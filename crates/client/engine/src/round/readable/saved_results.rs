@@ -6,6 +6,7 @@ use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
 use dynflare_core::decision::app_names::AppTreatment;
+use dynflare_core::decision::new_name_proxy::note_creation;
 use dynflare_core::plan::{KnownValues, PlanNote, PlannedChange};
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 
@@ -39,6 +40,7 @@ pub(super) fn note_changed(target: &RecordTarget, change: PlannedChange) -> Reco
     note_options(target);
     let key = record.account_rrset_key();
     record.state().note_change(&key, &change.effect, record.now());
+    note_creation(&key, &target.desired, &change, &mut record.state());
 
     let event = record.event(RecordOutcome::Changed(change.steps, change.effect));
     RecordEvent { notes: change.notes, ..event }

@@ -7,6 +7,7 @@
 use crate::round::desired::waiting_records::WaitingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
+use dynflare_core::decision::new_name_proxy::starts_proxied;
 use dynflare_core::desired::DesiredRrSetOutcome;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::{ZoneView, has_proxy};
@@ -14,7 +15,11 @@ use dynflare_core::record::{Record, RrSetKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The address records that the configuration wants for some names.
-pub(super) struct PlannedRecords(BTreeMap<DomainName, Vec<Record>>);
+pub(super) struct PlannedRecords {
+    by_name: BTreeMap<DomainName, Vec<Record>>,
+    /// The names that get the proxy unless they have records.
+    proxied_if_new: BTreeSet<DomainName>,
+}
 
 impl PlannedRecords {
     /// Finds the configured records among these.
@@ -28,8 +33,14 @@ impl PlannedRecords {
         });
 
         let mut planned: BTreeMap<DomainName, Vec<Record>> = BTreeMap::new();
+        let mut proxied_if_new = BTreeSet::new();
         for record in configured {
-            let attributes = record.template.empty_rrset().attributes;
+            let desired = record.template.empty_rrset();
+            if starts_proxied(&record.account_rrset_key(), &desired, &record.state()) {
+                proxied_if_new.insert(record.name().clone());
+            }
+
+            let attributes = desired.attributes;
             for value in planned_values(record).await {
                 let new = Record {
                     attributes: attributes.clone(),
@@ -38,19 +49,26 @@ impl PlannedRecords {
                 planned.entry(record.name().clone()).or_default().push(new);
             }
         }
-        Self(planned)
+        Self { by_name: planned, proxied_if_new }
     }
 
     /// Adds them to a zone. A name that already has records keeps them, and only gains the proxy.
     pub(super) fn add_to(self, zone: &mut ZoneView) {
-        for (name, planned) in self.0 {
+        for (name, planned) in self.by_name {
             match zone.hostnames().get(&name) {
                 Some(existing) if has_proxy(&planned) => {
                     let key = existing[0].key.clone();
                     zone.set_proxy(&key, true);
                 }
                 Some(_) => {}
-                None => planned.into_iter().for_each(|record| zone.add(record)),
+                None => {
+                    for mut record in planned {
+                        if self.proxied_if_new.contains(&name) {
+                            record.attributes.proxied = Some(true);
+                        }
+                        zone.add(record);
+                    }
+                }
             }
         }
     }
