@@ -96,6 +96,20 @@ async fn proxied_sites_with_the_previous_address_hide_the_current_one() {
 }
 
 #[dynflare_testkit::test]
+async fn a_saved_address_hides_neither_another_server_nor_the_other_ip_version() {
+    for (entry, address) in [
+        ("cloudflare:example.org:A:vpn?source=198.51.100.4", ELSEWHERE),
+        ("cloudflare:example.org:AAAA:vpn", IPV6),
+    ] {
+        let home = FileHome::new([hidden_site()]).await;
+        home.run(&[WWW], &[]).await.exits(0);
+
+        home.run(&[WWW, entry], &[]).await.exits(0);
+        assert_eq!(home.addresses("vpn"), [address]);
+    }
+}
+
+#[dynflare_testkit::test]
 async fn the_aaaa_record_does_not_slip_through_while_ipv4_is_unknown() {
     let home = FileHome::new([hidden_site()]).await;
     set_votes(&home.lab, &[IPV4, IPV6], &[OLD, IPV6]);

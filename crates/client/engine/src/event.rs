@@ -158,14 +158,18 @@ impl RecordEvent {
         let proxy = self.desired.as_ref().and_then(|desired| desired.attributes.proxied);
         let unchanged = |values| PlannedAddresses::unchanged(&self.key.name, values, proxy);
 
-        match &self.outcome {
+        let planned = match &self.outcome {
             _ if !self.is_address() => unchanged(&[]),
             RecordOutcome::Changed(steps, effect) | RecordOutcome::Pending(steps, effect) => {
                 steps.planned_addresses(effect, self.desired_values(), proxy)
             }
             RecordOutcome::Unchanged(_) => unchanged(self.desired_values()),
             _ => unchanged(&[]),
-        }
+        };
+
+        let has_uplink = self.detections.iter().any(|report| report.uplink.is_some());
+        let has_own_source = self.entry.named_source.is_some() || has_uplink;
+        PlannedAddresses { has_own_source, ..planned }
     }
 
     /// Whether the provider's proxy answers for the record now. `None` if this is unknown.

@@ -10,7 +10,7 @@
 //! * A wildcard has led the hostname to the proxy so far. The first record of a name hides the
 //!   wildcard (RFC 4592 §2.2.1).
 
-use crate::address::{is_local_address, parse_addresses};
+use crate::address::{Family, is_local_address, parse_addresses};
 use crate::name::DomainName;
 use crate::record::Record;
 use crate::record::zone::{Coverage, ZoneView, has_proxy};
@@ -32,6 +32,9 @@ pub struct PlannedAddresses {
     pub is_new: bool,
     /// Whether it gets the proxy. `None` unless it does, or the user has turned that off.
     pub proxy: Option<bool>,
+    /// Whether it names a source or an uplink, so that its addresses may not be the machine's usual
+    /// ones.
+    pub has_own_source: bool,
 }
 
 /// What a zone has shown so far about the connection of a new direct record.
@@ -67,6 +70,7 @@ impl PlannedAddresses {
             replaced: BTreeSet::new(),
             is_new: false,
             proxy,
+            has_own_source: false,
         }
     }
 
@@ -74,6 +78,11 @@ impl PlannedAddresses {
     /// that. Only such a record needs the listing of its zone.
     pub fn may_reveal_address(&self) -> bool {
         self.is_new && self.proxy.is_none() && public(&self.addresses).next().is_some()
+    }
+
+    /// Whether it gets the machine's usual public address of this family.
+    fn has_usual_address(&self, family: Family) -> bool {
+        !self.has_own_source && public(&self.addresses).any(|one| Family::of(one) == family)
     }
 }
 
@@ -106,13 +115,16 @@ impl ZoneView {
             hostnames.entry(&record.name).or_default().push(record);
         }
         let addresses = ZoneAddresses::new(self, &hostnames);
-        let outdated = addresses.hidden_by(earlier);
+        let outdated = Family::BOTH.map(|family| (family, addresses.hidden_by(earlier, family)));
 
         let mut exposures = BTreeMap::new();
         for (name, records) in &hostnames {
             let has_choice = records.iter().any(|record| record.proxy.is_some());
             let is_direct = !has_choice && !has_proxy(self.known_records(name));
             if is_direct && records.iter().any(|record| record.may_reveal_address()) {
+                let gets = |family| records.iter().any(|record| record.has_usual_address(family));
+                let mut outdated = outdated.iter().filter(|(family, _)| gets(*family));
+                let outdated = outdated.find_map(|(_, proxied_name)| *proxied_name);
                 exposures.insert(*name, addresses.exposure(name, records, outdated));
             }
         }
@@ -187,12 +199,15 @@ impl<'z> ZoneAddresses<'z> {
         }
     }
 
-    /// A proxied hostname with one of these addresses, unless a direct record shows one of them.
-    fn hidden_by(&self, addresses: &BTreeSet<IpAddr>) -> Option<&'z DomainName> {
+    /// A proxied hostname with one of these addresses of a family, unless a direct record shows
+    /// one of them.
+    fn hidden_by(&self, addresses: &BTreeSet<IpAddr>, family: Family) -> Option<&'z DomainName> {
         if !addresses.is_disjoint(&self.direct) {
             return None;
         }
-        addresses.iter().find_map(|address| self.proxied.get(address).copied())
+
+        let mut of_family = addresses.iter().filter(|address| Family::of(**address) == family);
+        of_family.find_map(|address| self.proxied.get(address).copied())
     }
 
     /// `outdated` is a proxied hostname that still has an earlier address of this machine.

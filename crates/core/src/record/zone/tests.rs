@@ -163,6 +163,7 @@ fn all_zones_of_four_names_answer_like_the_model() {
         replaced: BTreeSet::new(),
         is_new: true,
         proxy: None,
+        has_own_source: false,
     }];
 
     for model in Model::all() {

@@ -10,6 +10,7 @@
 use crate::event::{ProviderFacts, RecordEvent, RecordOutcome};
 use crate::round::desired::evidence::KnownAddresses;
 use crate::round::desired::target::{RecordTarget, add_evidence};
+use crate::round::managed_record::AddressInput;
 use crate::round::readable::apps::{AdmittedApp, AdmittedRecords};
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
@@ -167,7 +168,10 @@ impl<'a, 'z> NewRecords<'a, 'z> {
         };
 
         let proxy = desired.attributes.proxied;
-        let planned = change.steps.planned_addresses(&change.effect, &desired.values, proxy);
+        let mut planned = change.steps.planned_addresses(&change.effect, &desired.values, proxy);
+        planned.has_own_source = !matches!(record.addresses, AddressInput::Pool)
+            || !record.uplink_selection.names().is_empty();
+
         planned.may_reveal_address().then_some((desired, planned))
     }
 

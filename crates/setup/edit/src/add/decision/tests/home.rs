@@ -148,6 +148,7 @@ impl Home {
         let is_created = existing.is_empty() && !desired.is_empty();
         let replaced = if desired.is_empty() { BTreeSet::new() } else { &existing - &desired };
         let first_update = PlannedAddresses {
+            has_own_source: false,
             name: parse_name(name),
             addresses: desired.clone(),
             is_new: is_created || replaced.contains(&parse_address(value("LAN"))),
