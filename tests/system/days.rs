@@ -23,7 +23,7 @@ mod clock;
 mod families;
 mod home;
 mod incidents;
-mod labs;
+pub(crate) mod labs;
 mod left_behind;
 mod messages;
 mod processes;
@@ -84,17 +84,22 @@ fn run_random_days(run: impl Fn(&TestedProgram, &NetworkLab, u64, Operation) -> 
 }
 
 #[expect(clippy::disallowed_methods, reason = "these variables are no settings of the program")]
-fn variable(name: &str) -> Option<String> {
+pub(crate) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
 fn seeds() -> Range<u64> {
-    let Some(text) = variable("DYNFLARE_TEST_SEEDS") else { return length(0..2, 0..50) };
+    selected_seeds().unwrap_or(length(0..2, 0..50))
+}
+
+/// The range in `DYNFLARE_TEST_SEEDS`, if that is set.
+pub(crate) fn selected_seeds() -> Option<Range<u64>> {
+    let text = variable("DYNFLARE_TEST_SEEDS")?;
     let parse = || {
         let (start, end) = text.split_once("..")?;
         Some(start.parse().ok()?..end.parse().ok()?)
     };
-    parse().expect("DYNFLARE_TEST_SEEDS is a range, such as 0..50")
+    Some(parse().expect("DYNFLARE_TEST_SEEDS is a range, such as 0..50"))
 }
 
 fn summary(outcomes: &[&DayOutcome]) -> String {

@@ -11,6 +11,7 @@ mod aliases;
 mod bad_days;
 mod cgnat;
 mod clock;
+mod defaults;
 mod home;
 mod lost_ipv6;
 mod month;

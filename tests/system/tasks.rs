@@ -6,7 +6,7 @@ mod accounts;
 #[cfg(unix)]
 mod everyday;
 #[cfg(target_os = "linux")]
-mod existing_zones;
+pub(crate) mod existing_zones;
 #[cfg(unix)]
 pub(crate) mod init;
 #[cfg(target_os = "linux")]

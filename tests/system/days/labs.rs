@@ -5,20 +5,25 @@ use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use std::sync::Mutex;
 use std::thread;
 
-/// How many days run side by side.
-const LABS: usize = 3;
-
 /// Each lab runs one day at a time.
-pub(super) struct DayLabs(Vec<NetworkLab>);
+pub(crate) struct DayLabs(Vec<NetworkLab>);
 
 impl DayLabs {
+    /// How many days run side by side.
+    pub(crate) const COUNT: usize = 3;
+
     /// `None` if they cannot be created here.
-    pub(super) fn new() -> Option<Self> {
-        (0..LABS).map(|_| new_lab()).collect::<Option<_>>().map(Self)
+    pub(crate) fn new() -> Option<Self> {
+        (0..Self::COUNT).map(|_| new_lab()).collect::<Option<_>>().map(Self)
+    }
+
+    /// Makes the same change in each lab.
+    pub(crate) fn prepare(&self, change: impl Fn(&NetworkLab)) {
+        self.0.iter().for_each(change);
     }
 
     /// Returns the days in their order, each with its outcome.
-    pub(super) fn run_all<'a, D: Sync, T: Send>(
+    pub(crate) fn run_all<'a, D: Sync, T: Send>(
         &self,
         days: &'a [D],
         run: impl Fn(&D, &NetworkLab) -> T + Sync,
@@ -46,7 +51,7 @@ pub(super) fn new_lab() -> Option<NetworkLab> {
 }
 
 /// Gives the home machine an IPv6 address and route, or removes them.
-pub(super) fn set_ipv6(lab: &NetworkLab, has_ipv6: bool) {
+pub(crate) fn set_ipv6(lab: &NetworkLab, has_ipv6: bool) {
     // An earlier call may have removed them.
     lab.set_wan(lab.wan6());
     if !has_ipv6 {

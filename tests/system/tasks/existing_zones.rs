@@ -6,6 +6,6 @@ mod confirmed_plans;
 mod further_zones;
 mod new_domains;
 mod open_offer;
-mod owner;
+pub(crate) mod owner;
 mod random_homes;
 mod table;

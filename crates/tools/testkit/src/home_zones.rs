@@ -10,15 +10,21 @@ use std::collections::BTreeMap;
 pub const ZONES: [&str; 2] = ["example.org", "example.net"];
 
 /// The short forms of values. `4` and `6` are the home's addresses, `44` and `66` its next ones, and
-/// `OLD4` and `OLD6` its previous ones.
-pub const VALUES: [(&str, &str, &str); 9] = [
+/// `OLD4` and `OLD6` its previous ones. `444` and `666` follow after a second change.
+pub const VALUES: [(&str, &str, &str); 15] = [
     ("4", "A", "203.0.113.7"),
     ("6", "AAAA", "2001:db8:1::7"),
     ("44", "A", "203.0.113.8"),
     ("66", "AAAA", "2001:db8:2::7"),
+    ("444", "A", "203.0.113.9"),
+    ("666", "AAAA", "2001:db8:3::7"),
     ("OLD4", "A", "203.0.113.5"),
     ("OLD6", "AAAA", "2001:db8:9::7"),
     ("VPS", "A", "198.51.100.4"),
+    ("VPS6", "AAAA", "2001:db8:5::4"),
+    ("VPN4", "A", "198.51.100.66"),
+    ("VPN6", "AAAA", "2001:db8:66::66"),
+    ("PLACEHOLDER", "A", "1.1.1.1"),
     ("LAN", "A", "192.168.1.2"),
     ("TUNNEL", "CNAME", "abc.cfargotunnel.com"),
 ];

@@ -226,7 +226,7 @@ impl ZoneOwner {
 }
 
 /// What a browser sends if the user changes nothing: the hidden fields and the checked boxes.
-pub(super) fn default_answers(page: &Response) -> String {
+pub(crate) fn default_answers(page: &Response) -> String {
     let attribute = |tag: &str, name: &str| {
         Some(tag.split_once(&format!(" {name}=\""))?.1.split('"').next()?.to_owned())
     };

@@ -1,0 +1,309 @@
+//! A running installation notices nothing of an upgrade.
+//!
+//! An earlier version sets up a random home and runs it for a while. From that moment, the home
+//! continues once with the earlier version, and once with this one, from cron and as a daemon: with
+//! checks without a change, and with a new address. This version must cause no further error,
+//! warning, notification or write, and no further request in a check without a change.
+//!
+//! `saved/installations.jsonl` has such homes from version 0.13.0, with what that version did next.
+//! If `DYNFLARE_TEST_EARLIER_PROGRAM` is the path of an earlier build, the test runs that build
+//! instead. `DYNFLARE_WRITE_SAMPLES=1` then also replaces the file.
+
+use super::installation::{Installation, Job};
+use super::network::{Connection, new_labs, run_at_home};
+use super::paths::SetupPath;
+use super::random_home::RandomHome;
+use super::tested_program;
+use crate::days::labs::DayLabs;
+use crate::days::{selected_seeds, variable};
+use crate::homes::clock::FakeClock;
+use crate::homes::home::INTERVAL;
+use crate::support::state::move_times;
+use dynflare_testkit::cloudflare::FakeRecord;
+use dynflare_testkit::home_zones::describe;
+use dynflare_testkit::lab::NetworkLab;
+use dynflare_testkit::length::length;
+use itertools::Itertools as _;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fs;
+use std::sync::Mutex;
+
+const SAVED: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/homes/saved/installations.jsonl");
+
+/// The paths that lead to different files. Each seed takes the next one.
+const PATHS: [SetupPath; 7] = [
+    SetupPath::Cron,
+    SetupPath::Variable,
+    SetupPath::AddAtTerminal,
+    SetupPath::Import,
+    SetupPath::Nginx,
+    SetupPath::InitInScript,
+    SetupPath::AddWithYes,
+];
+
+/// The files that a later run reads. An installation need not have all of them.
+const FILES: [&str; 4] =
+    ["dynflare.toml", "nginx/sites.conf", "state/memory.json", "state/notifications.json"];
+
+/// Stands for the installation's folder in its files.
+const FOLDER: &str = "/FOLDER";
+
+/// An installation at the moment of the upgrade.
+#[derive(Deserialize, Serialize)]
+struct SavedInstallation {
+    description: String,
+    /// In seconds since 1970.
+    time: i64,
+    connection: Connection,
+    job: Job,
+    files: BTreeMap<String, String>,
+    records: Vec<SavedRecord>,
+    /// What the earlier version did next, from cron and as a daemon.
+    sequels: Vec<Sequel>,
+}
+
+#[derive(Deserialize, Serialize)]
+struct SavedRecord {
+    name: String,
+    rtype: String,
+    content: String,
+    ttl: u32,
+    proxied: bool,
+    comment: Option<String>,
+}
+
+/// What can be seen of a home after the moment of the upgrade.
+#[derive(Debug, Default, Deserialize, Serialize)]
+struct Sequel {
+    is_daemon: bool,
+    /// The number of each error, warning, notification, write and request.
+    counts: BTreeMap<String, usize>,
+    /// The records after the change of address.
+    zone: String,
+}
+
+#[test]
+#[expect(clippy::print_stdout, reason = "a failure needs its seed, its home and its path")]
+fn a_running_installation_notices_nothing_of_an_upgrade() {
+    let Some(labs) = new_labs() else { return };
+    // A daemon must not notice the time that passes in another lab.
+    let clocks: Option<Vec<_>> = (0..DayLabs::COUNT).map(|_| FakeClock::new(false)).collect();
+    let Some(clocks) = clocks.map(Mutex::new) else { return };
+
+    let continue_home = |lab: &NetworkLab, saved: &SavedInstallation, program: &str, is_daemon| {
+        let mut clock = clocks.lock().expect("no panic").pop().expect("one for each lab");
+        let trial = async || saved.continue_with(lab, program, is_daemon, &mut clock).await;
+        let result = run_at_home(lab, &saved.description, trial);
+        clocks.lock().expect("no panic").push(clock);
+        result
+    };
+
+    let installations = match variable("DYNFLARE_TEST_EARLIER_PROGRAM") {
+        Some(earlier) => run_earlier_version(&labs, &earlier, continue_home),
+        None => read_saved_installations(),
+    };
+    let trials = installations.iter().flat_map(|one| one.sequels.iter().map(move |old| (one, old)));
+    let trials = trials.collect_vec();
+    let results = labs.run_all(&trials, |(saved, old), lab| {
+        continue_home(lab, saved, &tested_program(), old.is_daemon)
+    });
+
+    let mut failures = 0;
+    for ((saved, old), (new, transcript)) in &results {
+        let differences = new.differences_from(old);
+        if !differences.is_empty() {
+            let operation = if old.is_daemon { "as a daemon" } else { "from cron" };
+            println!("{}\n  {operation}: {differences:?}\n{transcript}\n", saved.description);
+            failures += 1;
+        }
+    }
+    println!("{} installations were upgraded", installations.len());
+    assert!(!results.is_empty() && failures == 0, "{failures} of {} have noticed", results.len());
+}
+
+fn read_saved_installations() -> Vec<SavedInstallation> {
+    let text = fs::read_to_string(SAVED).expect("the file exists");
+    text.lines().map(|line| serde_json::from_str(line).expect("an installation")).collect()
+}
+
+fn run_earlier_version(
+    labs: &DayLabs,
+    program: &str,
+    continue_home: impl Fn(&NetworkLab, &SavedInstallation, &str, bool) -> (Sequel, String) + Sync,
+) -> Vec<SavedInstallation> {
+    let seeds = selected_seeds().unwrap_or(length(0..35, 0..300));
+    let paths = PATHS.into_iter().cycle().skip(usize::try_from(seeds.start).expect("a small seed"));
+
+    let trials = seeds.zip(paths).collect_vec();
+    let results = labs.run_all(&trials, |&(seed, path), lab| {
+        let home = RandomHome::generate(seed);
+        let description = format!("seed {seed}, {path:?}: {home}");
+        let trial =
+            async || SavedInstallation::run_home(lab, program, &home, path, &description).await;
+
+        let mut saved = run_at_home(lab, &description, trial)?;
+        let sequels = [false, true].map(|is_daemon| continue_home(lab, &saved, program, is_daemon));
+        saved.sequels.extend(sequels.map(|(sequel, _)| sequel));
+        Some(saved)
+    });
+    let installations = results.into_iter().filter_map(|(_, saved)| saved).collect_vec();
+
+    if variable("DYNFLARE_WRITE_SAMPLES").is_some() {
+        let lines = installations.iter().map(|one| serde_json::to_string(one).expect("JSON"));
+        fs::write(SAVED, lines.map(|line| line + "\n").join("")).expect("the file can be written");
+    }
+    installations
+}
+
+impl SavedInstallation {
+    /// Runs a home up to its last change of address. `None` if the setup is refused.
+    async fn run_home(
+        lab: &NetworkLab,
+        program: &str,
+        home: &RandomHome,
+        path: SetupPath,
+        description: &str,
+    ) -> Option<Self> {
+        let mut installation = Installation::new(lab, program, &home.records());
+        let mut steps = home.steps(path);
+        steps.pop();
+
+        installation.line.connect(steps[0].connection);
+        installation.set_up(home, path).await.ok()?;
+        for step in &steps {
+            installation.begin(step).await;
+            installation.check().await;
+        }
+
+        let folder = installation.folder.path().display().to_string();
+        let files = FILES.into_iter().filter_map(|name| {
+            let text = fs::read_to_string(installation.path(name)).ok()?;
+            Some((name.to_owned(), text.replace(&folder, FOLDER)))
+        });
+        let records = installation.records().into_iter().map(|record| {
+            let FakeRecord { name, rtype, content, ttl, proxied, comment, .. } = record;
+            SavedRecord { name, rtype, content, ttl, proxied, comment }
+        });
+
+        Some(Self {
+            description: description.to_owned(),
+            time: jiff::Timestamp::now().as_second(),
+            connection: steps.last()?.connection,
+            job: installation.job.clone(),
+            files: files.collect(),
+            records: records.collect(),
+            sequels: Vec::new(),
+        })
+    }
+
+    /// Brings the installation back, as it is one interval after its last check.
+    fn restore<'l>(&self, lab: &'l NetworkLab, program: &str) -> Installation<'l> {
+        let records = self.records.iter().map(|saved| FakeRecord {
+            ttl: saved.ttl,
+            proxied: saved.proxied,
+            comment: saved.comment.clone(),
+            ..FakeRecord::new(&saved.rtype, &saved.name, &saved.content)
+        });
+        let mut installation = Installation::new(lab, program, &records.collect_vec());
+        installation.line.connect(self.connection);
+        installation.job = self.job.clone();
+
+        let folder = installation.folder.path().display().to_string();
+        for (name, text) in &self.files {
+            let path = installation.path(name);
+            fs::create_dir_all(path.parent().expect("a folder")).expect("a new folder");
+            fs::write(path, text.replace(FOLDER, &folder)).expect("a new file");
+        }
+
+        let age = jiff::Timestamp::now().as_second() - self.time;
+        move_times(&installation.path("state"), age - i64::from(INTERVAL));
+        installation
+    }
+
+    /// Makes two checks without a change, one with new addresses, and another without a change.
+    async fn continue_with(
+        &self,
+        lab: &NetworkLab,
+        program: &str,
+        is_daemon: bool,
+        clock: &mut FakeClock,
+    ) -> (Sequel, String) {
+        let mut installation = self.restore(lab, program);
+        let mut sequel = Sequel { is_daemon, ..Sequel::default() };
+
+        for (index, has_change) in [false, false, true, false].into_iter().enumerate() {
+            if has_change {
+                let changes = self.connection.changes + 1;
+                installation.line.connect(Connection { changes, ..self.connection });
+            }
+            installation.cloudflare.clear_log();
+            let earlier_lookups = installation.line.lookups();
+
+            if !is_daemon {
+                let check = installation.check().await;
+                sequel.add(format!("check {index}: failure"), usize::from(check.code != Some(0)));
+                sequel.add_messages(&check.text);
+            } else if index == 0 {
+                installation.start_daemon(&clock.variables()).await;
+                installation.wait_for_checks(1).await;
+            } else {
+                // Unlike a regular check, `kick` would read all records.
+                let checks = installation.wait_for_checks(1).await;
+                clock.advance(INTERVAL);
+                installation.wait_for_checks(checks + 1).await;
+            }
+
+            for request in installation.cloudflare.log() {
+                if request.method != "GET" {
+                    sequel.add(format!("check {index}: write"), 1);
+                } else if !has_change && !request.path.contains("/verify") {
+                    // The daemon verifies its token some time after the first check.
+                    sequel.add(format!("check {index}: read"), 1);
+                }
+            }
+            if !has_change {
+                let lookups = installation.line.lookups() - earlier_lookups;
+                sequel.add(format!("check {index}: IP lookup"), lookups);
+            }
+        }
+
+        sequel.add_messages(&installation.stop_daemon().await);
+        for notification in installation.notifications.borrow().iter() {
+            let event = notification["event"].as_str().expect("an event");
+            sequel.add(format!("notification: {event}"), 1);
+        }
+        sequel.zone = describe(&installation.records());
+        (sequel, installation.finish().await)
+    }
+}
+
+impl Sequel {
+    fn add(&mut self, kind: String, count: usize) {
+        if count > 0 {
+            *self.counts.entry(kind).or_default() += count;
+        }
+    }
+
+    fn add_messages(&mut self, text: &str) {
+        for level in ["error", "warning"] {
+            self.add(level.to_owned(), text.matches(&format!("{level}: ")).count());
+        }
+    }
+
+    fn differences_from(&self, old: &Self) -> Vec<String> {
+        let mut differences = Vec::new();
+        for (kind, &count) in &self.counts {
+            let earlier = old.counts.get(kind).copied().unwrap_or_default();
+            if count > earlier {
+                differences.push(format!("{kind}: {count} instead of {earlier}"));
+            }
+        }
+
+        if self.zone != old.zone {
+            differences.push(format!("the zone is `{}` instead of `{}`", self.zone, old.zone));
+        }
+        differences
+    }
+}
