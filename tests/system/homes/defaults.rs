@@ -33,29 +33,33 @@ use referee::{Findings, Promise, StepReferee};
 use std::collections::BTreeSet;
 
 /// How many failures are printed with all their commands.
-const FULL_REPORTS: usize = 5;
+const FULL_REPORTS: usize = 3;
 
 fn tested_program() -> String {
     variable("DYNFLARE_TEST_PROGRAM").unwrap_or_else(|| BINARY.to_owned())
+}
+
+/// The homes of `DYNFLARE_TEST_SEEDS`, or else the examples and this many random ones.
+fn selected_homes(count: u64) -> Vec<RandomHome> {
+    let mut homes = if selected_seeds().is_some() { Vec::new() } else { RandomHome::examples() };
+    homes.extend(selected_seeds().unwrap_or(0..count).map(RandomHome::generate));
+    homes
 }
 
 #[test]
 #[expect(clippy::print_stdout, reason = "a failure needs its seed, its home and its path")]
 fn no_path_does_harm_that_the_user_has_not_chosen() {
     let Some(labs) = new_labs() else { return };
-    let seeds = selected_seeds().unwrap_or(length(0..16, 0..300));
-    let trials = seeds.cartesian_product(SetupPath::ALL).collect_vec();
+    let homes = selected_homes(length(10, 300));
+    let trials = homes.iter().cartesian_product(SetupPath::ALL).collect_vec();
 
-    let results = labs.run_all(&trials, |&(seed, path), lab| {
-        let home = RandomHome::generate(seed);
-        run_at_home(lab, &format!("seed {seed}, {path:?}: {home}"), async || {
-            live_through(lab, &home, path).await
-        })
+    let results = labs.run_all(&trials, |&(home, path), lab| {
+        run_at_home(lab, &home.describe(path), async || live_through(lab, home, path).await)
     });
 
     let failures = results.iter().filter(|(_, (findings, _))| !findings.breaches.is_empty());
-    for (number, ((seed, path), (findings, transcript))) in failures.enumerate() {
-        println!("seed {seed}, {path:?}: {}", RandomHome::generate(*seed));
+    for (number, ((home, path), (findings, transcript))) in failures.enumerate() {
+        println!("{}", home.describe(*path));
         for (promise, text) in &findings.breaches {
             println!("  {promise:?}: {text}");
         }

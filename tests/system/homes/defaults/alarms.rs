@@ -78,7 +78,7 @@ async fn refuse_and_allow(lab: &NetworkLab, case: RefusedHostname, path: SetupPa
     let notifications = installation.notifications.clone();
     let transcript = installation.finish().await;
     let notifications = notifications.borrow();
-    let events = notifications.iter().filter_map(|body| body["event"].as_str());
+    let events = notifications.iter().filter_map(|body| body["kind"].as_str());
     let alarms = events.filter(|event| ["failing", "refused"].contains(event)).count();
 
     let actual = (refused_zone.as_str(), alarms, allowed_zone.as_str());

@@ -14,7 +14,8 @@ use dynflare_testkit::lab::{LabHost, NetworkLab};
 use dynflare_testkit::signal::Signal;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use std::fs;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
@@ -102,7 +103,8 @@ impl<'l> Installation<'l> {
     /// Adds a text to the configuration file.
     pub(super) fn append(&self, text: &str) {
         let config = fs::read_to_string(self.path(CONFIG)).expect("the configuration");
-        self.folder.file(CONFIG, &format!("{config}{text}\n"));
+        let path = self.folder.file(CONFIG, &format!("{config}{text}\n"));
+        fs::set_permissions(path, Permissions::from_mode(0o600)).expect("an own file");
     }
 
     pub(super) fn set_variable(&mut self, name: &str, value: &str) {
@@ -151,7 +153,11 @@ impl<'l> Installation<'l> {
     pub(super) async fn run(&mut self, title: &str, command: TestCommand) -> TestOutput {
         let output = tokio::task::spawn_blocking(|| TestOutput::of(&mut command.into_command()));
         let output = output.await.expect("the program has run");
-        self.note(format!("$ {title} (exit code {})\n{}", output.code, output.text()));
+
+        // JSON takes one line instead of a hundred.
+        let json = serde_json::from_str::<Value>(&output.stdout).map(|json| format!("{json}\n"));
+        let stdout = json.as_ref().unwrap_or(&output.stdout);
+        self.note(format!("$ {title} (exit code {})\n{stdout}{}", output.code, output.stderr));
         output
     }
 

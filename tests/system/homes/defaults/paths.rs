@@ -156,7 +156,8 @@ impl Installation<'_> {
     fn write_config(&self, entries: &[String]) {
         let text = format!(
             "version = 1\nrecords = {entries:?}\n\n\
-             [providers.cloudflare]\nbase_url = 'http://{API}/client/v4'\n"
+             [providers.cloudflare]\nbase_url = 'http://{API}/client/v4'\n\
+             token = 'env:CLOUDFLARE_API_TOKEN'\n"
         );
         self.folder.file(CONFIG, &text);
     }

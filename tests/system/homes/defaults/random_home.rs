@@ -7,7 +7,6 @@ use dynflare_core::random::Random;
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::home_zones::{self, ZONES, full_name};
 use itertools::Itertools as _;
-use std::fmt;
 
 /// The mark of a record that Dynflare has created.
 pub(super) const OWN_MARK: &str = "dynflare";
@@ -80,6 +79,8 @@ pub(super) struct Step {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct RandomHome {
+    /// Its seed, for the report of a failure.
+    pub(super) origin: String,
     pub(super) zone: String,
     /// The labels whose records have a comment.
     pub(super) comments: Vec<(&'static str, &'static str)>,
@@ -94,9 +95,38 @@ pub(super) struct RandomHome {
 }
 
 impl RandomHome {
+    /// The most important situations, which a few random homes could miss.
+    pub(super) fn examples() -> Vec<Self> {
+        let usual = Connection { has_ipv6: true, ..Connection::default() };
+        let example = |zone: &str, labels: &[&'static str], connection| Self {
+            origin: "example".to_owned(),
+            zone: zone.to_owned(),
+            comments: vec![("router", OTHER_MARKS[0])],
+            wishes: labels.iter().map(|label| Wish { label, ..Wish::default() }).collect(),
+            allows_vpn: false,
+            connection,
+            events: vec![Event::Nothing, Event::NewAddresses, Event::NewAddresses],
+            checks_with_state: 3,
+        };
+
+        vec![
+            example("", &["new"], usual),
+            example("@=VPS+", &["new"], usual),
+            example("@=4+", &["new"], Connection { fails_ipv4_lookup: true, ..usual }),
+            example("@=4+ vpn=4", &["vpn"], usual),
+            example("@=OLD4+ old=VPS", &["old"], usual),
+            example(
+                "vpn=4 nas=PLACEHOLDER",
+                &["vpn", "nas"],
+                Connection { has_vpn: true, ..usual },
+            ),
+            example("router=4", &["router"], usual),
+        ]
+    }
+
     pub(super) fn generate(seed: u64) -> Self {
         let random = &mut Random::new(seed);
-        let mut home = Self::default();
+        let mut home = Self { origin: format!("seed {seed}"), ..Self::default() };
 
         home.choose_connection(random);
         home.choose_zone(random);
@@ -240,16 +270,14 @@ impl RandomHome {
         }
         steps
     }
-}
 
-impl fmt::Display for RandomHome {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { zone, comments, allows_vpn, connection, events, checks_with_state, .. } = self;
-        let wishes = self.wishes.iter().map(Wish::entry).join(" ");
-        write!(
-            formatter,
-            "`{wishes}` in the zone `{zone}` with the comments {comments:?}; {connection}, then \
-             {events:?}; allow_vpn = {allows_vpn}; no state from check {checks_with_state} on"
+    pub(super) fn describe(&self, path: SetupPath) -> String {
+        let Self { origin, zone, comments, allows_vpn, connection, events, .. } = self;
+        let wishes = path.wishes(self).iter().map(Wish::entry).join(" ");
+        format!(
+            "{origin}, {path:?}: `{wishes}` in the zone `{zone}` with the comments {comments:?}; \
+             {connection}, then {events:?}; allow_vpn = {allows_vpn}; no state from check {} on",
+            self.checks_with_state
         )
     }
 }

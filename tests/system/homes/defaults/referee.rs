@@ -122,6 +122,11 @@ impl<'s> StepReferee<'s> {
                 self.judge_refusal(findings, Promise::Refusal, wish, &check.text, code != 0);
             }
 
+            if self.must_note_missing_version(wish) {
+                let is_noted = check.text.contains("A+AAAA");
+                self.expect(findings, Promise::Refusal, is_noted, "no note names A+AAAA");
+            }
+
             if self.is_first() && self.path.is_task() && !self.path.has_person() {
                 let problem = format!("the setup has saved {}", wish.name());
                 self.expect(

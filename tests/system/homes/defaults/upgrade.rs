@@ -13,9 +13,9 @@ use super::installation::{Installation, Job};
 use super::network::{Connection, new_labs, run_at_home};
 use super::paths::SetupPath;
 use super::random_home::RandomHome;
-use super::tested_program;
+use super::{selected_homes, tested_program};
 use crate::days::labs::DayLabs;
-use crate::days::{selected_seeds, variable};
+use crate::days::variable;
 use crate::homes::clock::FakeClock;
 use crate::homes::home::INTERVAL;
 use crate::support::state::move_times;
@@ -32,20 +32,23 @@ use std::sync::Mutex;
 const SAVED: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/homes/saved/installations.jsonl");
 
-/// The paths that lead to different files. Each seed takes the next one.
-const PATHS: [SetupPath; 7] = [
-    SetupPath::Cron,
+/// The other paths leave the same files as one of these.
+const PATHS: [SetupPath; 5] = [
     SetupPath::Variable,
-    SetupPath::AddAtTerminal,
-    SetupPath::Import,
-    SetupPath::Nginx,
-    SetupPath::InitInScript,
     SetupPath::AddWithYes,
+    SetupPath::InitAtTerminal,
+    SetupPath::Nginx,
+    SetupPath::Import,
 ];
 
 /// The files that a later run reads. An installation need not have all of them.
-const FILES: [&str; 4] =
-    ["dynflare.toml", "nginx/sites.conf", "state/memory.json", "state/notifications.json"];
+const FILES: [&str; 5] = [
+    "dynflare.toml",
+    "cloudflare-token",
+    "nginx/sites.conf",
+    "state/memory.json",
+    "state/notifications.json",
+];
 
 /// Stands for the installation's folder in its files.
 const FOLDER: &str = "/FOLDER";
@@ -133,17 +136,12 @@ fn run_earlier_version(
     program: &str,
     continue_home: impl Fn(&NetworkLab, &SavedInstallation, &str, bool) -> (Sequel, String) + Sync,
 ) -> Vec<SavedInstallation> {
-    let seeds = selected_seeds().unwrap_or(length(0..35, 0..300));
-    let paths = PATHS.into_iter().cycle().skip(usize::try_from(seeds.start).expect("a small seed"));
+    let homes = selected_homes(length(10, 100));
+    let trials = homes.iter().cartesian_product(PATHS).collect_vec();
 
-    let trials = seeds.zip(paths).collect_vec();
-    let results = labs.run_all(&trials, |&(seed, path), lab| {
-        let home = RandomHome::generate(seed);
-        let description = format!("seed {seed}, {path:?}: {home}");
-        let trial =
-            async || SavedInstallation::run_home(lab, program, &home, path, &description).await;
-
-        let mut saved = run_at_home(lab, &description, trial)?;
+    let results = labs.run_all(&trials, |&(home, path), lab| {
+        let trial = async || SavedInstallation::run_home(lab, program, home, path).await;
+        let mut saved = run_at_home(lab, &home.describe(path), trial)?;
         let sequels = [false, true].map(|is_daemon| continue_home(lab, &saved, program, is_daemon));
         saved.sequels.extend(sequels.map(|(sequel, _)| sequel));
         Some(saved)
@@ -164,7 +162,6 @@ impl SavedInstallation {
         program: &str,
         home: &RandomHome,
         path: SetupPath,
-        description: &str,
     ) -> Option<Self> {
         let mut installation = Installation::new(lab, program, &home.records());
         let mut steps = home.steps(path);
@@ -188,7 +185,7 @@ impl SavedInstallation {
         });
 
         Some(Self {
-            description: description.to_owned(),
+            description: home.describe(path),
             time: jiff::Timestamp::now().as_second(),
             connection: steps.last()?.connection,
             job: installation.job.clone(),
@@ -271,7 +268,7 @@ impl SavedInstallation {
 
         sequel.add_messages(&installation.stop_daemon().await);
         for notification in installation.notifications.borrow().iter() {
-            let event = notification["event"].as_str().expect("an event");
+            let event = notification["kind"].as_str().expect("an event");
             sequel.add(format!("notification: {event}"), 1);
         }
         sequel.zone = describe(&installation.records());

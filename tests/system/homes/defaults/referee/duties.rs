@@ -137,6 +137,16 @@ impl StepReferee<'_> {
         }
     }
 
+    /// Whether a working hostname is left without an IP version that the machine has just got.
+    pub(super) fn must_note_missing_version(&self, wish: &Wish) -> bool {
+        let earlier_steps = &self.steps[..self.steps.len() - 1];
+        !self.path.is_task()
+            && !self.path.is_discovery()
+            && !earlier_steps.iter().any(|step| step.connection.has_ipv6)
+            && self.is_certainly_harmless(wish)
+            && self.updated_types(wish) != self.available_types(wish)
+    }
+
     pub(super) fn must_refuse_to_reveal(&self, wish: &Wish) -> bool {
         // Discovery leaves a hostname alone if it already leads somewhere.
         let is_unused = self.before.of(&wish.name()).is_empty() && self.before.wildcard().is_none();
