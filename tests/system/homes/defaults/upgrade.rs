@@ -20,12 +20,13 @@ use crate::homes::clock::FakeClock;
 use crate::homes::home::INTERVAL;
 use crate::support::state::move_times;
 use dynflare_testkit::cloudflare::FakeRecord;
-use dynflare_testkit::home_zones::describe;
+use dynflare_testkit::harness::wait_until;
+use dynflare_testkit::home_zones::{ZONES, describe};
 use dynflare_testkit::lab::NetworkLab;
 use dynflare_testkit::length::length;
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::sync::Mutex;
 
@@ -42,13 +43,10 @@ const PATHS: [SetupPath; 5] = [
 ];
 
 /// The files that a later run reads. An installation need not have all of them.
-const FILES: [&str; 5] = [
-    "dynflare.toml",
-    "cloudflare-token",
-    "nginx/sites.conf",
-    "state/memory.json",
-    "state/notifications.json",
-];
+const FILES: [&str; 5] =
+    ["dynflare.toml", "cloudflare-token", SITES, "state/memory.json", "state/notifications.json"];
+
+const SITES: &str = "nginx/sites.conf";
 
 /// Stands for the installation's folder in its files.
 const FOLDER: &str = "/FOLDER";
@@ -81,8 +79,12 @@ struct SavedRecord {
 #[derive(Debug, Default, Deserialize, Serialize)]
 struct Sequel {
     is_daemon: bool,
-    /// The number of each error, warning, notification, write and request.
-    counts: BTreeMap<String, usize>,
+    /// The failed runs, and the hostnames with an error or a warning.
+    problems: BTreeSet<String>,
+    /// The number of writes, and of each kind of notification.
+    effects: BTreeMap<String, usize>,
+    /// The number of requests in each check without a change.
+    requests: BTreeMap<String, usize>,
     /// The records after the change of address.
     zone: String,
 }
@@ -115,7 +117,7 @@ fn a_running_installation_notices_nothing_of_an_upgrade() {
 
     let mut failures = 0;
     for ((saved, old), (new, transcript)) in &results {
-        let differences = new.differences_from(old);
+        let differences = new.differences_from(old, saved.has_regular_requests(old));
         if !differences.is_empty() {
             let operation = if old.is_daemon { "as a daemon" } else { "from cron" };
             println!("{}\n  {operation}: {differences:?}\n{transcript}\n", saved.description);
@@ -149,7 +151,9 @@ fn run_earlier_version(
     let installations = results.into_iter().filter_map(|(_, saved)| saved).collect_vec();
 
     if variable("DYNFLARE_WRITE_SAMPLES").is_some() {
-        let lines = installations.iter().map(|one| serde_json::to_string(one).expect("JSON"));
+        // Every third one still has each home and each path.
+        let sample = installations.iter().step_by(3);
+        let lines = sample.map(|one| serde_json::to_string(one).expect("JSON"));
         fs::write(SAVED, lines.map(|line| line + "\n").join("")).expect("the file can be written");
     }
     installations
@@ -219,7 +223,13 @@ impl SavedInstallation {
         installation
     }
 
-    /// Makes two checks without a change, one with new addresses, and another without a change.
+    /// The daemon's retries and its discovery start further checks, whose time depends on the
+    /// machine's speed. The requests of such a home are only compared from cron.
+    fn has_regular_requests(&self, old: &Sequel) -> bool {
+        !old.is_daemon || (old.problems.is_empty() && !self.files.contains_key(SITES))
+    }
+
+    /// Makes checks without a change, and one with new addresses.
     async fn continue_with(
         &self,
         lab: &NetworkLab,
@@ -229,8 +239,12 @@ impl SavedInstallation {
     ) -> (Sequel, String) {
         let mut installation = self.restore(lab, program);
         let mut sequel = Sequel { is_daemon, ..Sequel::default() };
+        let earlier_records = installation.records();
 
-        for (index, has_change) in [false, false, true, false].into_iter().enumerate() {
+        // A jump of the daemon's clock after the change would interrupt its notifications.
+        let changes =
+            if is_daemon { [false, false, false, true] } else { [false, false, true, false] };
+        for (index, has_change) in changes.into_iter().enumerate() {
             if has_change {
                 let changes = self.connection.changes + 1;
                 installation.line.connect(Connection { changes, ..self.connection });
@@ -240,8 +254,10 @@ impl SavedInstallation {
 
             if !is_daemon {
                 let check = installation.check().await;
-                sequel.add(format!("check {index}: failure"), usize::from(check.code != Some(0)));
-                sequel.add_messages(&check.text);
+                sequel.note_messages(&check.text);
+                if check.code != Some(0) {
+                    sequel.problems.insert(format!("check {index} fails"));
+                }
             } else if index == 0 {
                 installation.start_daemon(&clock.variables()).await;
                 installation.wait_for_checks(1).await;
@@ -252,55 +268,69 @@ impl SavedInstallation {
                 installation.wait_for_checks(checks + 1).await;
             }
 
-            for request in installation.cloudflare.log() {
-                if request.method != "GET" {
-                    sequel.add(format!("check {index}: write"), 1);
-                } else if !has_change && !request.path.contains("/verify") {
-                    // The daemon verifies its token some time after the first check.
-                    sequel.add(format!("check {index}: read"), 1);
-                }
-            }
+            let writes = installation.cloudflare.writes().len();
+            sequel.effects.insert(format!("writes in check {index}"), writes);
             if !has_change {
+                // The daemon verifies its token some time after the first check.
+                let log = installation.cloudflare.log();
+                let requests = log.iter().filter(|one| !one.path.contains("/verify")).count();
                 let lookups = installation.line.lookups() - earlier_lookups;
-                sequel.add(format!("check {index}: IP lookup"), lookups);
+                sequel
+                    .requests
+                    .insert(format!("requests to Cloudflare in check {index}"), requests);
+                sequel.requests.insert(format!("IP lookups in check {index}"), lookups);
             }
         }
 
-        sequel.add_messages(&installation.stop_daemon().await);
-        for notification in installation.notifications.borrow().iter() {
-            let event = notification["kind"].as_str().expect("an event");
-            sequel.add(format!("notification: {event}"), 1);
+        // A daemon that stops only has two seconds for its notifications.
+        let records = installation.records();
+        let changed = records.iter().filter(|record| !earlier_records.contains(record)).count();
+        let notifications = installation.notifications.clone();
+        wait_until("each change is reported", async || notifications.borrow().len() >= changed)
+            .await;
+
+        sequel.note_messages(&installation.stop_daemon().await);
+        for notification in notifications.borrow().iter() {
+            let kind = notification["kind"].as_str().expect("a kind");
+            *sequel.effects.entry(format!("notifications `{kind}`")).or_default() += 1;
         }
-        sequel.zone = describe(&installation.records());
+        sequel.zone = describe(&records);
         (sequel, installation.finish().await)
     }
 }
 
 impl Sequel {
-    fn add(&mut self, kind: String, count: usize) {
-        if count > 0 {
-            *self.counts.entry(kind).or_default() += count;
-        }
-    }
-
-    fn add_messages(&mut self, text: &str) {
-        for level in ["error", "warning"] {
-            self.add(level.to_owned(), text.matches(&format!("{level}: ")).count());
-        }
-    }
-
-    fn differences_from(&self, old: &Self) -> Vec<String> {
-        let mut differences = Vec::new();
-        for (kind, &count) in &self.counts {
-            let earlier = old.counts.get(kind).copied().unwrap_or_default();
-            if count > earlier {
-                differences.push(format!("{kind}: {count} instead of {earlier}"));
+    /// The wording may change, so only the level and the first hostname of a message count.
+    fn note_messages(&mut self, text: &str) {
+        for (line, level) in text.lines().cartesian_product(["error: ", "warning: "]) {
+            if line.contains(level) {
+                let name = line.split([' ', ':', ',']).find(|word| word.ends_with(ZONES[0]));
+                self.problems.insert(format!("{level}{}", name.unwrap_or("no hostname")));
             }
         }
+    }
 
+    fn differences_from(&self, old: &Self, compares_requests: bool) -> Vec<String> {
+        let mut differences = self.problems.difference(&old.problems).cloned().collect_vec();
+
+        differences.extend(increases(&old.effects, &self.effects));
+        if compares_requests {
+            differences.extend(increases(&old.requests, &self.requests));
+        }
         if self.zone != old.zone {
             differences.push(format!("the zone is `{}` instead of `{}`", self.zone, old.zone));
         }
         differences
     }
+}
+
+fn increases(old: &BTreeMap<String, usize>, new: &BTreeMap<String, usize>) -> Vec<String> {
+    let mut increases = Vec::new();
+    for (kind, &count) in new {
+        let earlier = old.get(kind).copied().unwrap_or_default();
+        if count > earlier {
+            increases.push(format!("{kind}: {count} instead of {earlier}"));
+        }
+    }
+    increases
 }
