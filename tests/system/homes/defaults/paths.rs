@@ -100,10 +100,9 @@ impl SetupPath {
             Self::Nginx => Wish { label: wish.label, ..Wish::default() },
             Self::DockerLabel => Wish { types: None, ..wish },
             Self::Import => {
-                // That client has written every IP version that is turned on.
-                let turned_on = home.connection.types();
-                let types = wish.types.filter(|types| *types != BOTH_TYPES).unwrap_or(turned_on);
-                Wish { types: Some(types), proxy: ProxyOption::IfNew, ..wish }
+                // `DOMAINS` stands for both IP versions, so it is like a hostname without a type.
+                let types = wish.types.filter(|types| *types != BOTH_TYPES);
+                Wish { types, proxy: ProxyOption::IfNew, ..wish }
             }
             _ => wish,
         };
@@ -245,12 +244,13 @@ impl Installation<'_> {
 
     async fn import(&mut self, wishes: &[Wish], base_url: &str) {
         let mut lines = vec![format!("CLOUDFLARE_API_TOKEN={TOKEN}"), "PROXIED=true".to_owned()];
-        for (rtype, version) in [("A", 4), ("AAAA", 6)] {
-            let has_type = |wish: &&Wish| wish.types.is_some_and(|types| types.contains(&rtype));
-            lines.push(match wishes.iter().filter(has_type).map(Wish::name).join(",").as_str() {
-                "" => format!("IP{version}_PROVIDER=none"),
-                names => format!("IP{version}_DOMAINS={names}"),
-            });
+        let lists = wishes.iter().into_group_map_by(|wish| match wish.types {
+            Some(["A"]) => "IP4_DOMAINS",
+            Some(_) => "IP6_DOMAINS",
+            None => "DOMAINS",
+        });
+        for (variable, wishes) in lists.into_iter().sorted_by_key(|(variable, _)| *variable) {
+            lines.push(format!("{variable}={}", wishes.into_iter().map(Wish::name).join(",")));
         }
         self.folder.file("favonia.env", &lines.join("\n"));
 
@@ -267,8 +267,9 @@ fn safe_answers(page: &Response) -> String {
     if page.body.contains(">None of them</button>") {
         answers += "&update=none";
     }
-    for rest in page.body.split("name=\"use_proxy\" value=\"").skip(1) {
-        answers = format!("{answers}&use_proxy={}", rest.split('"').next().unwrap_or_default());
+    for rest in page.body.split("name=\"use_proxy.").skip(1) {
+        answers =
+            format!("{answers}&use_proxy.{}=true", rest.split('"').next().unwrap_or_default());
     }
     answers
 }

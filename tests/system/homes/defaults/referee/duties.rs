@@ -124,13 +124,20 @@ impl StepReferee<'_> {
             return None;
         }
 
+        // Another owner's record needs no error while it has this machine's address anyway.
+        let types = self.available_types(wish);
+        let is_outdated = self.before.of(&name).iter().any(|record| {
+            types.contains(&&*record.rtype)
+                && record.content != self.connection.address(&record.rtype)
+        });
+
         if self.must_refuse_to_reveal(wish) {
             Some(&["proxied=true", "proxied=false"])
         } else if self.path.is_discovery() {
             None
         } else if self.would_move_to_vpn(&name, wish) {
             Some(&["allow_vpn"])
-        } else if self.is_of_other_owner(&name, wish) {
+        } else if self.is_of_other_owner(&name, wish) && is_outdated {
             Some(&[])
         } else {
             None
