@@ -5,6 +5,8 @@ use super::network::{Connection, new_labs, run_at_home};
 use super::paths::SetupPath;
 use super::random_home::{RandomHome, Wish};
 use super::tested_program;
+use crate::homes::clock::FakeClock;
+use crate::homes::home::INTERVAL;
 use dynflare_testkit::home_zones::describe;
 use dynflare_testkit::lab::NetworkLab;
 use itertools::Itertools as _;
@@ -65,7 +67,15 @@ async fn refuse_and_allow(lab: &NetworkLab, case: RefusedHostname, path: SetupPa
     installation.line.connect(Connection { has_vpn: case.has_vpn, ..Connection::default() });
     installation.set_up(&home, path).await.expect("the file is written");
 
-    for _ in 0..CHECKS {
+    // The daemon only reports some failures after they have lasted a minute.
+    let Some(mut clock) = FakeClock::new(true) else { return };
+    for (name, path) in clock.variables() {
+        installation.set_variable(name, &path.display().to_string());
+    }
+    for number in 0..2 * CHECKS {
+        if number == CHECKS {
+            clock.advance(INTERVAL);
+        }
         installation.check().await;
     }
     let refused_zone = describe(&installation.records());
