@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 /// The zone of most hostnames, and a second one.
 pub const ZONES: [&str; 2] = ["example.org", "example.net"];
 
-/// The short forms of values. `4` and `6` are the home's addresses, `44` and `66` its next ones, and
-/// `OLD4` and `OLD6` its previous ones. `444` and `666` follow after a second change.
+/// The short forms of values. `4` and `6` are the home's addresses, `44` and `66` its next ones,
+/// and `OLD4` and `OLD6` its previous ones. `444` and `666` follow after a second change.
 pub const VALUES: [(&str, &str, &str); 15] = [
     ("4", "A", "203.0.113.7"),
     ("6", "AAAA", "2001:db8:1::7"),
