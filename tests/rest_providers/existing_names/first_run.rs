@@ -125,3 +125,24 @@ async fn only_the_state_shows_that_a_hostname_without_a_mark_may_gain_ipv6() {
     assert_eq!(lab.zone.visit("vpn"), FIRST);
     assert!(lab.zone.visit("new").contains("2001:db8::1"));
 }
+
+#[dynflare_testkit::test]
+async fn an_app_does_not_get_a_record_that_is_marked_for_another_server() {
+    for (mark, settings) in [
+        ("Dynflare: Other", ""),
+        ("dynflare: other", ""),
+        ("Dynflare: Other", "discovery.take_over = true"),
+    ] {
+        let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+        let marked = dynflare_testkit::cloudflare::FakeRecord::new("A", "shop.example.org", FIRST)
+            .comment(mark);
+        lab.zone.cloudflare().add_record("example.org", marked);
+        lab.settings.push_str(settings);
+        lab.set_sites(["shop"]);
+
+        lab.run("update", 1).await;
+        lab.change_address();
+        lab.run("update", 1).await;
+        assert_eq!(lab.zone.visit("shop"), FIRST, "{mark} {settings}");
+    }
+}

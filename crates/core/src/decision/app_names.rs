@@ -149,7 +149,10 @@ fn adopt_or_fail(facts: &AppNameFacts, addresses: &[Record], family: Family) -> 
 
 fn may_adopt(facts: &AppNameFacts, records: &[Record]) -> bool {
     let belongs_to_other_owner = |record: &Record| {
-        record.key.name == *facts.name && facts.ownership_of(record) == Ownership::Others
+        let comment = record.attributes.comment.as_deref().unwrap_or_default();
+        let has_other_mark = facts.ownership_of(record) == Ownership::Others
+            || facts.owner.is_marked_as_other(comment);
+        record.key.name == *facts.name && has_other_mark
     };
     facts.rules.policy == ExistingNamePolicy::Adopt && !records.iter().any(belongs_to_other_owner)
 }

@@ -1,11 +1,12 @@
 //! Keeps Dynflare away from a hostname that the user has marked with `dynflare:other`.
 //!
 //! The user has written that mark into the record of a server elsewhere, and later lists the
-//! hostname by mistake. A second address would send half of the visitors to this machine. Instances
-//! with a named owner do share a hostname, so their marks refuse nothing.
+//! hostname by mistake, or starts an app with it. A second address would send half of the visitors
+//! to this machine. Instances with a named owner do share a hostname, so their marks are no
+//! obstacle.
 
 use crate::address::Family;
-use crate::decision::{ExistingAddress, RecordFacts, RecordRole, UpdateDecision};
+use crate::decision::{ExistingAddress, RecordFacts, UpdateDecision};
 use crate::plan::{ObservedValue, PlanRefusal, RecordChange};
 use alloc::borrow::ToOwned;
 use alloc::vec::Vec;
@@ -14,8 +15,7 @@ use alloc::vec::Vec;
 pub(super) fn refuse(facts: &RecordFacts, update: &UpdateDecision) -> Option<PlanRefusal> {
     let desired = facts.input.desired;
     let family = desired.key.rtype.family()?;
-    let is_listed = !facts.is_requested && facts.role == RecordRole::Listed;
-    if !is_listed || desired.values.is_empty() || was_published(facts, family) {
+    if facts.is_requested || desired.values.is_empty() || was_published(facts, family) {
         return None;
     }
 
