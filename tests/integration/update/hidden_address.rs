@@ -96,6 +96,17 @@ async fn proxied_sites_with_the_previous_address_hide_the_current_one() {
 }
 
 #[dynflare_testkit::test]
+async fn a_refused_hostname_stays_refused_while_the_sites_keep_an_old_address() {
+    let home = FileHome::new([hidden_site()]).await;
+
+    for address in [IPV4, "203.0.113.8", "203.0.113.9"] {
+        home.set_addresses(&[address]);
+        home.run(&[VPN], &[]).await.exits(1);
+    }
+    assert_eq!(home.addresses("vpn"), NONE);
+}
+
+#[dynflare_testkit::test]
 async fn a_saved_address_hides_neither_another_server_nor_the_other_ip_version() {
     for (entry, address) in [
         ("cloudflare:example.org:A:vpn?source=198.51.100.4", ELSEWHERE),

@@ -6,8 +6,10 @@ use crate::record::{AccountRrSetKey, RecordAttributes};
 use crate::saved_state::SavedState;
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
+use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::net::IpAddr;
 
 /// The details of one record set.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,6 +30,10 @@ pub struct RecordDetails {
     /// Whether the record is left out, because its hostname keeps only the other IP version.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub omitted: bool,
+    /// The addresses that the record was not allowed to reveal. The proxied sites can keep one of
+    /// them after this machine's address has changed.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub hidden: BTreeSet<IpAddr>,
     /// While the record fails: the values that were last read at the provider.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub values: Option<Vec<String>>,

@@ -31,6 +31,9 @@ impl SavedState {
             }
         }
 
+        let with_usual_source = self.all_details().filter(|(_, details)| details.source.is_none());
+        addresses.extend(with_usual_source.flat_map(|(_, details)| &details.hidden));
+
         addresses.retain(|address| !is_local_address(*address));
         addresses
     }

@@ -32,6 +32,7 @@ use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_provider::registry::AttributeKind;
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
+use std::net::IpAddr;
 
 /// The records of one zone that wait for its listing.
 pub(super) struct NewRecords<'a, 'z> {
@@ -121,7 +122,9 @@ impl<'a, 'z> NewRecords<'a, 'z> {
         }
         let planned = self.planned_addresses(finished);
         let earlier = self.zone.context.state().earlier_addresses();
-        let exposures = self.list_whole_zone().await.map(|zone| zone.exposures(&planned, &earlier));
+        let listed = self.list_whole_zone().await;
+        let behind_proxy = listed.as_ref().map(|zone| zone.addresses(true)).unwrap_or_default();
+        let exposures = listed.map(|zone| zone.exposures(&planned, &earlier));
 
         for held in take(&mut self.held) {
             let record = held.record;
@@ -130,6 +133,10 @@ impl<'a, 'z> NewRecords<'a, 'z> {
                 Err(_) if record.is_requested() => Verdict::Write(None),
                 Err(fault) => Verdict::Retry(fault.clone()),
             };
+
+            if matches!(verdict, Verdict::Refuse(_) | Verdict::Omit) {
+                held.note_hidden_addresses(&behind_proxy);
+            }
             judged.add(held, verdict);
         }
         judged
@@ -171,6 +178,8 @@ impl<'a, 'z> NewRecords<'a, 'z> {
         let mut planned = change.steps.planned_addresses(&change.effect, &desired.values, proxy);
         planned.has_own_source = !matches!(record.addresses, AddressInput::Pool)
             || !record.uplink_selection.names().is_empty();
+
+        planned.replaced.extend(hidden_addresses(record));
 
         planned.may_reveal_address().then_some((desired, planned))
     }
@@ -246,6 +255,17 @@ impl<'a> HeldRecord<'a> {
         admitted.ready.push((self.record, self.known));
     }
 
+    /// Saves its addresses, and keeps the earlier ones that the proxy still hides. If Dynflare does
+    /// not update the proxied sites, nothing else links them to the next address.
+    fn note_hidden_addresses(&self, behind_proxy: &BTreeSet<IpAddr>) {
+        let mut hidden = hidden_addresses(self.record);
+        hidden.retain(|address| behind_proxy.contains(address));
+        hidden.extend(&self.planned.addresses);
+
+        let key = self.record.account_rrset_key();
+        self.record.context.note(|state| state.details_mut(&key).hidden = hidden);
+    }
+
     /// Completes the event of a failure with the values that the record should have had.
     fn with_evidence(self, mut event: RecordEvent) -> RecordEvent {
         add_evidence(&mut event, self.desired, self.known);
@@ -286,6 +306,15 @@ impl<'a> RevealWarnings<'a> {
                 facts.revealed_address = Some(revealed);
             }
         }
+    }
+}
+
+/// The addresses for which earlier rounds have refused a record with the same source.
+fn hidden_addresses(record: RoundRecord) -> BTreeSet<IpAddr> {
+    let source = record.named_source().map(|source| &source.id);
+    match record.state().details(&record.account_rrset_key()) {
+        Some(details) if details.source.as_ref() == source => details.hidden.clone(),
+        _ => BTreeSet::new(),
     }
 }
 
