@@ -1,6 +1,7 @@
 """Talks with a program at a terminal: waits for each text, sends each answer; prints what the terminal was sent.
 
-Arguments: a JSON list of [text to wait for, answer], then the program. An answer "^C" is that key. If the first text is
+Arguments: a JSON list of [text to wait for, answer], then the program. An answer "^C" is that key, and "GET URL"
+requests that URL instead of answering, so that a test can act while a question is open. If the first text is
 "*", each of the other texts gets its answer whenever the output ends with it, in any order and any number of times. Writes one JSON value:
 what was shown, the exit code, and whether the terminal shows again what is typed."""
 import fcntl
@@ -12,6 +13,7 @@ import struct
 import subprocess
 import sys
 import termios
+import urllib.request
 
 # Generous: a machine may be slow, and what does not come within that does not come.
 LIMIT = 60
@@ -56,6 +58,9 @@ for text, answer in steps:
         if not more():
             sys.exit(f"ended before {text!r}: {shown.decode()}")
     seen = shown.find(text.encode(), seen) + len(text.encode())
+    if answer.startswith("GET "):
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(answer[4:]).close()
+        continue
     os.write(mine, b"\x03" if answer == "^C" else answer.encode() + b"\r")
 while more():
     pass

@@ -44,7 +44,7 @@ async fn the_page_asks_the_same_questions_and_only_applies_what_it_has_shown() {
         .shows(&["Make your IP address public?"]);
     assert_eq!(home.record("app.example.org"), None);
 
-    let first = visitor.submit(&page, "/add", "names=shop.example.org").await;
+    let first = visitor.submit(&page, "/add", "names=shop.example.org&types=A").await;
     first.shows(&["Delete the AAAA record of shop.example.org"]);
     home.lab.cloudflare.add_record(ZONE, FakeRecord::new("A", SHOP, "198.51.100.80").ttl(60));
     let second =

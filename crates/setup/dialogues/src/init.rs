@@ -296,7 +296,7 @@ async fn add_names(
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
     options.records = ask_names(&options.records, terminal).await?;
-    options.audience = terminal.audience(arguments.yes);
+    terminal.set_audience(&mut options, arguments.yes);
     let addition =
         manage::names::add(draft, &mut options, &arguments.credentials, terminal).await?;
 

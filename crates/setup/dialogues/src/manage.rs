@@ -228,9 +228,16 @@ async fn prepare(
     };
 
     edit.draft.check_writable()?;
-    let planned = terminal.plan(&mut edit).await?;
+    let mut planned = terminal.plan(&mut edit).await?;
     if !std::mem::replace(&mut answers.has_seen_options, true) {
-        Box::pin(unsaved_options::warn(command, &edit, &planned, terminal)).await?;
+        let warning = Box::pin(unsaved_options::warn(command, &edit, &planned, terminal));
+        let StepOutcome { result, has_asked } = prompt::run_step(warning).await;
+        result?;
+
+        // The records may have changed while the question was open.
+        if has_asked {
+            planned = terminal.plan(&mut edit).await?;
+        }
     }
 
     let planned = terminal.review(&mut edit, planned, command.is_confirmed()).await?;
@@ -246,7 +253,7 @@ async fn prepare_addition(
 ) -> Result<PreparedEdit, EditError> {
     draft.prefer_saved_credentials();
     let mut options = add.to_options(&draft)?;
-    options.audience = terminal.audience(add.yes);
+    terminal.set_audience(&mut options, add.yes);
     options.is_dry_run = terminal.is_dry_run();
     options.needs_new_account = answers.needs_new_account;
     options.account = answers.credentials.take();

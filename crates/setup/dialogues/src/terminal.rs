@@ -8,7 +8,7 @@ use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::Environment;
-use dynflare_edit::add::AddAudience;
+use dynflare_edit::add::{AddAudience, AddOptions};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::signals::ignore_suspension;
 use dynflare_edit::{EditError, transaction};
@@ -69,11 +69,12 @@ impl<'t> TerminalSession<'t> {
         }
     }
 
-    /// Whether a person or a script runs the command. It `is_confirmed` by the option `--yes`.
-    pub(crate) fn audience(&self, is_confirmed: bool) -> AddAudience {
+    /// Notes whether a person or a script runs the command. It `is_confirmed` by `--yes`.
+    pub(crate) fn set_audience(&self, options: &mut AddOptions, is_confirmed: bool) {
         let is_script =
             !self.has_person || is_confirmed || self.output.format == OutputFormat::Json;
-        if is_script { AddAudience::Script } else { AddAudience::Person }
+        options.audience = if is_script { AddAudience::Script } else { AddAudience::Person };
+        options.is_unattended = is_confirmed || !self.is_interactive;
     }
 
     /// Whether the command only shows its steps.

@@ -22,7 +22,9 @@ mod moves;
 mod new_entry;
 mod notes;
 pub mod questions;
+mod refusal;
 mod trial;
+mod type_split;
 mod www;
 mod zone_access;
 
@@ -54,7 +56,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Who adds hostnames.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub enum AddAudience {
-    /// Gets exactly the hostnames that it has named. What else the zone has only leads to warnings.
+    /// Gets exactly the hostnames that it has named, under the same rules as in an update check.
     #[default]
     Script,
     /// Gets entries that fit the existing records, and answers questions about the rest of the zone.
@@ -98,6 +100,8 @@ pub struct AddOptions {
     pub is_dry_run: bool,
     /// Whether the entries may differ from what was typed.
     pub audience: AddAudience,
+    /// Whether the plan is applied without any question. A script that sends answers gets some.
+    pub is_unattended: bool,
     /// Whether the names leave the account that they have.
     pub moves_names: bool,
 }
@@ -137,7 +141,7 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Additio
 
     let before = edit.draft.settings_without_secrets()?;
     let accounts = accounts::all(&edit.draft)?;
-    let requests = sort_requests(&mut edit, options, &accounts, &before)?;
+    let requests = sort_requests(&mut edit, options, &accounts, &before).await?;
 
     // The router may need a second, so it is asked while the providers are.
     let nat_check = needs_nat_check(&requests.new, options).then(|| NatCheck::start(&before));
@@ -172,6 +176,8 @@ async fn examine(
     let edit = &mut addition.typed;
     let settings = edit.round_settings()?;
     let events = edit.plan_in_advance(&settings).await?;
+    edit.check_owners(&events, &settings)?;
+
     let sources = FactSources { edit, events: &events, options, settings: &settings, before };
     addition.facts = Box::pin(sources.gather(nat_check)).await?;
     edit.note_all(notes::incomplete_search(&addition.facts.further_zones, &settings.cleaner()));

@@ -23,6 +23,7 @@ use dynflare_provider::alias_hint;
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::update_url;
 use dynflare_report::address_notes::text::describe_other_family;
+use dynflare_report::revealed_address::{OptionPlace, explain_revealed};
 use dynflare_report::words::join_some;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -113,7 +114,7 @@ pub(super) fn find(
     for change in changes {
         concerns.extend(facts.redirection(change).or_else(|| facts.private_redirection(change)));
         concerns.extend(facts.remaining_alias(change));
-        concerns.extend(facts.revealed_address(change));
+        concerns.extend(facts.revealed_address(change).or_else(|| facts.direct_record(change)));
         concerns.extend(facts.other_family(change));
     }
     concerns.extend(events.iter().filter_map(|event| facts.forgotten_source(event)));
@@ -172,6 +173,19 @@ impl Facts<'_> {
             change.name()
         );
         Some(NameConcern { kind: ConcernKind::RevealsAddress, message, hint: Some(hint) })
+    }
+
+    /// A new hostname that cannot use the proxy, and gets an address that other ones hide.
+    fn direct_record(&self, change: &AnswerChange) -> Option<NameConcern> {
+        let keys = ADDRESS_TYPES.map(|rtype| change.place.with_type(rtype).key);
+        let revealed = keys.iter().find_map(|key| self.edit.named.get(key)?.revealed.as_ref())?;
+
+        let explanation = explain_revealed(revealed, OptionPlace::Entry);
+        Some(NameConcern {
+            kind: ConcernKind::RevealsAddress,
+            message: format!("{}: {}", change.name(), explanation.cause),
+            hint: explanation.hint.map(|hint| hint.to_string()),
+        })
     }
 
     /// A name that leaves a wildcard, or loses a value at a write-only provider. The plan shows all

@@ -154,6 +154,12 @@ impl ConfigEntry<'_> {
         self.record.key().rtype.is_address()
     }
 
+    /// Whether it stands for both types, although they are not written. A hostname whose records
+    /// were made by hand then only keeps the type that it has.
+    pub fn has_automatic_types(&self) -> bool {
+        self.record.is_name_only() && self.types.len() > 1
+    }
+
     /// Its record of this type, which need not exist.
     pub(crate) fn key(&self, rtype: RecordType) -> AccountRrSetKey {
         let mut key = self.record.account_rrset_key();

@@ -78,6 +78,11 @@ impl DnsEffect {
             || self.concerns.iter().any(|concern| !known.contains(&concern.message))
     }
 
+    /// Whether the user would see the same as for an earlier plan of the same change.
+    pub fn is_same_as(&self, earlier: &Self) -> bool {
+        self.lines == earlier.lines && self.previews == earlier.previews
+    }
+
     /// Whether even a script must agree to it.
     pub fn is_destructive(&self) -> bool {
         self.replaces_address || self.deletes_records
@@ -190,6 +195,27 @@ impl PreparedEdit {
         if !self.notes.contains(&note) {
             self.notes.push(note);
         }
+    }
+
+    /// Saves that the user has agreed to this plan, if it reveals an address. Update checks would
+    /// otherwise refuse to create the records.
+    pub fn save_consent(&mut self, planned: &DnsEffect) -> Result<(), EditError> {
+        if !planned.reveals_address() {
+            return Ok(());
+        }
+        let settings = self.draft.settings_without_secrets()?;
+        let change = EntryEdit::of_options(EntryOptions::from_iter([("proxied", "false")]));
+
+        let mut edits = BTreeMap::new();
+        for record in settings.all_records() {
+            if let Some(named) = self.named.get_mut(&record.account_rrset_key())
+                && named.revealed.take().is_some()
+            {
+                named.note_options(&change.options);
+                edits.insert(record.text.clone(), change.clone());
+            }
+        }
+        if edits.is_empty() { Ok(()) } else { self.apply(&FileEdit::ChangeEntries(edits)) }
     }
 
     /// Also deletes a record of the other family, with exactly the values that the concern names.

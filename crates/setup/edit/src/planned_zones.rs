@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout_at};
 /// How long the listings of all zones may take if they only lead to a note or a warning.
 pub(crate) const TIME_FOR_NOTES: Duration = Duration::from_secs(3);
 
-/// How long they may take if questions depend on them.
+/// How long they may take if a question or a refusal depends on them.
 pub(crate) const TIME_FOR_QUESTIONS: Duration = Duration::from_secs(10);
 
 /// A zone that could not be listed.

@@ -17,7 +17,8 @@ use crate::summary::TaskSummary;
 use dynflare_config::Settings;
 use dynflare_config::record::removes_option;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::record::zone::RevealedAddress;
+use dynflare_core::record::{AccountRrSetKey, Record};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
 use dynflare_messages::hint::Hint;
@@ -102,6 +103,12 @@ pub(super) struct NamedRecord {
     pub(super) is_new_entry: bool,
     /// Whether the user has named no types for that entry.
     pub(super) has_automatic_types: bool,
+    /// Whether `add` chooses its types for a person, instead of following the rules of a round.
+    pub(super) is_decided_for_person: bool,
+    /// The records that its hostname had when the new entry was written.
+    pub(super) existing: Vec<Record>,
+    /// The hidden address that the new entry makes public. The user must agree to that.
+    pub(super) revealed: Option<RevealedAddress>,
     /// The alias that the user has typed instead of its hostname.
     pub(super) typed_alias: Option<DomainName>,
     /// Whether its hostname keeps all addresses that it has from a wildcard.

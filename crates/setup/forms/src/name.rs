@@ -37,6 +37,9 @@ const KEYS: [&str; 5] = ["confirm", "proxied", "source", "ttl", "type"];
 /// The value of a setting in which the entries of a name differ.
 const MIXED: &str = "differs between its records";
 
+/// The value of `type` if the entry has none written.
+const AUTOMATIC: &str = "Automatic";
+
 /// A name in the configuration.
 struct ConfiguredName {
     account: String,
@@ -75,13 +78,7 @@ impl ConfiguredName {
             common(proxy_option),
             common(source_option),
             common(|record| record.attributes.ttl.iter().join("")),
-            entries
-                .iter()
-                .flat_map(|entry| &entry.types)
-                .map(ToString::to_string)
-                .sorted()
-                .dedup()
-                .join("+"),
+            saved_types(&entries),
         ];
 
         Ok(Self {
@@ -126,6 +123,16 @@ fn proxy_option(record: &RecordSettings) -> String {
         return "new".to_owned();
     }
     record.attributes.proxied.iter().join("")
+}
+
+/// The value of the setting `type`.
+fn saved_types(entries: &[ConfigEntry<'_>]) -> String {
+    if entries.iter().all(ConfigEntry::has_automatic_types) {
+        return AUTOMATIC.to_owned();
+    }
+
+    let types = entries.iter().flat_map(|entry| &entry.types);
+    types.map(ToString::to_string).sorted().dedup().join("+")
 }
 
 /// The value of a record's option `source`, or an empty text.

@@ -282,13 +282,13 @@ impl TaskPages {
         // The question may have been open for long, and the user has only agreed to what it showed.
         task.edit.draft.check_unchanged()?;
         let mut planned = task.edit.plan().await?;
-        if planned.lines != shown.lines || planned.previews != shown.previews {
+        if !planned.is_same_as(&shown) {
             task.question = Some(PageQuestion::new("Continue?", "Continue"));
             task.is_asked_again = true;
             return self.review(task, page).await;
         }
 
-        if task.zone_questions().is_some_and(|one| zone_fields::lacks_selection(one, &page.form)) {
+        if task.zone_questions().is_some_and(|one| zone_fields::lacks_answer(one, &page.form)) {
             task.is_asked_again = false;
             return self.review(task, page).await;
         }
@@ -317,6 +317,8 @@ impl TaskPages {
             task.is_asked_again = false;
             return self.review(task, page).await;
         }
+
+        task.edit.save_consent(&planned)?;
         self.finish(&task, &planned, page).await
     }
 

@@ -1,10 +1,12 @@
-//! The checkboxes for the other hostnames of a zone, and for the proxy of new hostnames.
+//! The fields for the other hostnames of a zone, and for the proxy of new hostnames.
 
 use crate::form::FormData;
 use crate::layout::{self, FormPage, choice};
 use dynflare_core::name::DomainName;
 use dynflare_daemon::page::{GUIDED_FIELD, PageRoute, hidden, prose};
-use dynflare_edit::add::questions::{AddAnswers, AddQuestions, OfferedName, PROXY_EXPLANATION};
+use dynflare_edit::add::questions::{
+    AddAnswers, AddQuestions, OfferedName, PROXY_EXPLANATION, ProxyQuestion,
+};
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_net::text::idn::to_unicode;
 use maud::{Markup, html};
@@ -20,6 +22,9 @@ const NONE_OFFERED: &str = "none";
 
 /// The checkbox that turns on the proxy. Its value is the new hostname.
 const PROXY_FIELD: &str = "use_proxy";
+
+/// The values and the labels of the radio buttons that replace it if there is no default.
+const PROXY_CHOICES: [(&str, &str); 2] = [("true", "Use the proxy"), ("false", "Bypass the proxy")];
 
 /// The warnings of a change, and its questions if it adds hostnames.
 pub fn render(edit: &PreparedEdit, questions: Option<&AddQuestions>, page: &FormPage) -> Markup {
@@ -37,7 +42,7 @@ pub fn explanations(edit: &PreparedEdit) -> Markup {
 
 /// The button with this label, unless the user must decide about an offer. The Enter key presses
 /// the first button, so that one only takes the hostnames that the user sees ticked, and
-/// [needs at least one](lacks_selection).
+/// [needs at least one](lacks_answer).
 pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str) -> Markup {
     let is_open = |one: &AddQuestions| !one.offered.is_empty() && one.offer_default.is_none();
     html! {
@@ -51,9 +56,30 @@ pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str) -> Markup {
     }
 }
 
+/// Whether a question without a default is still open, so that the form must be shown again.
+pub fn lacks_answer(questions: &AddQuestions, form: &FormData) -> bool {
+    lacks_selection(questions, form) || lacks_proxy_choice(questions, form)
+}
+
+fn lacks_proxy_choice(questions: &AddQuestions, form: &FormData) -> bool {
+    questions.proxies.iter().any(|question| uses_proxy(question, form).is_none())
+}
+
+/// The answer to a question about the proxy, if the form has one.
+fn uses_proxy(question: &ProxyQuestion, form: &FormData) -> Option<bool> {
+    if question.has_default() {
+        return Some(form.has_value(PROXY_FIELD, question.name.as_str()));
+    }
+    form.text(&proxy_choice_field(question)).parse().ok()
+}
+
+fn proxy_choice_field(question: &ProxyQuestion) -> String {
+    format!("{PROXY_FIELD}.{}", question.name)
+}
+
 /// Whether the user has chosen the ticked hostnames, but has ticked none. That is usually an Enter
 /// meant for another question, which would leave every site behind, so the form is shown again.
-pub fn lacks_selection(questions: &AddQuestions, form: &FormData) -> bool {
+fn lacks_selection(questions: &AddQuestions, form: &FormData) -> bool {
     !questions.offered.is_empty()
         && form.has_value(SELECTION_FIELD, ONLY_TICKED)
         && read_answers(questions, form).selected.is_empty()
@@ -78,9 +104,9 @@ pub fn read_answers(questions: &AddQuestions, form: &FormData) -> AddAnswers {
             answers.selected.insert(name.clone());
         }
     }
-    for name in questions.proxies.iter().map(|question| &question.name) {
-        if !form.has_value(PROXY_FIELD, name.as_str()) {
-            answers.without_proxy.insert(name.clone());
+    for question in &questions.proxies {
+        if uses_proxy(question, form) == Some(false) {
+            answers.without_proxy.insert(question.name.clone());
         }
     }
     answers
@@ -107,21 +133,38 @@ fn question_fields(questions: &AddQuestions, page: &FormPage) -> Markup {
     };
 
     html! {
-        @if !questions.proxies.is_empty() { (proxy_fields(questions, &answers)) }
+        @if !questions.proxies.is_empty() { (proxy_fields(questions, &answers, page)) }
         @if !questions.offered.is_empty() { (offered_fields(questions, &answers, &page.form)) }
     }
 }
 
-fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers) -> Markup {
+fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers, page: &FormPage) -> Markup {
     html! {
+        @if is_shown_again(page) && lacks_proxy_choice(questions, &page.form) {
+            (answer_request(
+                "proxy-choice",
+                "a question about the proxy is still open",
+                "Choose for each hostname below whether it uses the proxy.",
+                &page.form,
+            ))
+        }
         fieldset.hostnames {
             legend { "Cloudflare's proxy" }
             p.quiet { (PROXY_EXPLANATION) " Without it, your address becomes public." }
             @for proxy in &questions.proxies {
                 @let name = proxy.name.as_str();
-                @let label = format!("Use the proxy for {}", to_unicode(name));
-                @let is_checked = !answers.without_proxy.contains(&proxy.name);
-                (choice("checkbox", PROXY_FIELD, name, is_checked, &label))
+                @if proxy.has_default() {
+                    @let label = format!("Use the proxy for {}", to_unicode(name));
+                    @let is_checked = !answers.without_proxy.contains(&proxy.name);
+                    (choice("checkbox", PROXY_FIELD, name, is_checked, &label))
+                } @else {
+                    @let field = proxy_choice_field(proxy);
+                    @let answer = if is_shown_again(page) { page.form.text(&field) } else { "" };
+                    @for (value, text) in PROXY_CHOICES {
+                        @let label = format!("{text} for {}", to_unicode(name));
+                        (choice("radio", &field, value, value == answer, &label))
+                    }
+                }
                 @for remark in proxy.remarks() { p.quiet { (remark) } }
             }
         }
@@ -130,7 +173,14 @@ fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers) -> Markup {
 
 fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormData) -> Markup {
     html! {
-        @if lacks_selection(questions, form) { (selection_request(form)) }
+        @if lacks_selection(questions, form) {
+            (answer_request(
+                "selection",
+                "none of the hostnames below is ticked",
+                "Tick the hostnames to update, or choose \"Update all\" or \"None of them\".",
+                form,
+            ))
+        }
         fieldset.hostnames {
             legend { "Other hostnames to update" }
             p.quiet { (questions.offer_introduction()) }
@@ -145,12 +195,12 @@ fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormDat
     }
 }
 
-/// It has the focus, so that the browser scrolls to the offer.
-fn selection_request(form: &FormData) -> Markup {
+/// It has the focus, so that the browser scrolls to the open question.
+fn answer_request(id: &str, reason: &str, advice: &str, form: &FormData) -> Markup {
     html! {
-        div.problem #selection role="alert" tabindex="-1" autofocus {
-            p { strong { "Nothing was saved yet, because none of the hostnames below is ticked" } }
-            p { "Tick the hostnames to update, or choose \"Update all\" or \"None of them\"." }
+        div.problem id=(id) role="alert" tabindex="-1" autofocus {
+            p { strong { "Nothing was saved yet, because " (reason) } }
+            p { (advice) }
             // Secrets are never sent back to the browser.
             @if !form.text("password").is_empty() { p { "Also enter your password again." } }
         }

@@ -5,7 +5,6 @@ use crate::daemon::networks::DaemonNetwork;
 use crate::support::configured_user::assert_says;
 use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeRecord, RequestFilter, ScriptedFailure};
-use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::LabHost;
 use dynflare_testkit::requirements::installed;
 use itertools::Itertools;
@@ -114,11 +113,9 @@ async fn a_later_hostname_keeps_its_ipv6_and_gets_no_second_offer() {
 }
 
 #[dynflare_testkit::test]
-async fn only_a_yes_or_an_option_reveals_the_address_and_a_script_is_warned() {
+async fn only_a_yes_or_an_option_reveals_the_address() {
     let Some(owner) = at_terminal("@=4+").await else { return };
     owner.talk("add example.org", &[], 0).await;
-    let preview = owner.run("add a.example.org --dry-run").await.exits(0);
-    assert_says(&preview, "warning: a.example.org: unlike example.org, this hostname");
 
     let line = "add a.example.org b.example.org --type A";
     owner.talk(line, &[("Bypass it for a.", "n"), ("Bypass it for b.", "y")], 0).await;
@@ -146,7 +143,7 @@ async fn a_wildcard_alias_that_leads_elsewhere_needs_a_confirmation() {
 }
 
 #[dynflare_testkit::test]
-async fn a_hostname_for_the_lan_gets_no_proxy_and_a_deep_one_a_warning() {
+async fn a_hostname_for_the_lan_needs_consent_instead_of_the_proxy_and_a_deep_one_gets_a_warning() {
     let Some(owner) = at_terminal("@=4+,6+").await else { return };
     owner.talk("add example.org", &[], 0).await;
 
@@ -155,8 +152,13 @@ async fn a_hostname_for_the_lan_gets_no_proxy_and_a_deep_one_a_warning() {
 
     let line = "add cloudflare:auto:A:lan.example.org?source=192.168.1.2 \
                 cloudflare:auto:AAAA:lan.example.org";
-    let shown = owner.talk(line, &[], 0).await;
+    let question = "This reveals the IP address behind Cloudflare's proxy. Continue?";
+    let shown = owner.talk(line, &[(question, "")], 1).await;
     assert!(shown.contains("only publish the LAN address"), "{shown}");
+    assert!(!owner.zone().contains("lan="), "{}", owner.zone());
+
+    owner.talk(line, &[(question, "y")], 0).await;
+    assert_eq!(owner.config().matches("proxied=false").count(), 2, "{}", owner.config());
     assert!(owner.zone().ends_with("lan=6,LAN"), "{}", owner.zone());
 }
 
@@ -193,15 +195,7 @@ async fn more_than_fifty_hostnames_only_get_a_note() {
 #[dynflare_testkit::test]
 async fn a_failed_listing_is_reported_and_the_typed_hostname_is_added() {
     let Some(owner) = at_terminal("@=4 www=4").await else { return };
-    let cloudflare = owner.lab.cloudflare.handler();
-    let api = TestHttpServer::http(handler(move |request| {
-        let url = request.uri().to_string();
-        let is_listing = url.contains("/dns_records?") && !url.contains("name.exact=");
-        let response = cloudflare(request);
-        async move { if is_listing { reply(500, "") } else { response.await } }
-    }))
-    .await;
-    owner.configure(api.base());
+    let _api = owner.break_listing().await;
 
     let shown = owner.talk("add example.org", &[], 0).await;
     assert!(shown.contains("warning: cannot list the other hostnames of example.org"), "{shown}");
@@ -297,8 +291,7 @@ async fn a_host_id_does_not_give_an_existing_hostname_the_address_of_the_router(
 async fn with_entry(address: &str, entry: &str) -> ZoneOwner {
     let record = FakeRecord::new("A", "nas.example.org", address).ttl(3600);
     let owner = ZoneOwner::with_records(vec![record]).await;
-    let config = owner.config().replace("records = []", &format!("records = ['{entry}']"));
-    owner.lab.folder.file("dynflare.toml", &config);
+    owner.list(&format!("'{entry}'"));
     owner
 }
 

@@ -5,7 +5,7 @@
 //! text that the user has seen.
 
 use super::open_offer::NOTHING_TICKED;
-use super::owner::{ZoneOwner, default_answers};
+use super::owner::{ZoneOwner, default_answers, proxy_choices};
 use super::random_homes::{accepted_name, sample};
 use crate::support::visitor::{Response, Visitor};
 use dynflare_core::random::Random;
@@ -105,6 +105,7 @@ impl Case {
         let rules = [
             (", or numbers]: ", selection),
             ("make the address public? [y/N]: ", bypass),
+            ("make the address public? [y/n]: ", if bypass == "y" { "y" } else { "n" }),
             ("Continue? [y/N]: ", consent),
             (")? [Y/n]: ", shorten),
             ("Enter to skip): ", ""),
@@ -177,6 +178,12 @@ impl Case {
         if is_open {
             fields.push(format!("update={button}"));
             confirmed.selected.clear();
+        }
+
+        for field in proxy_choices(page) {
+            let uses_proxy = choose(&mut self.random, &[true, false]);
+            fields.push(format!("{field}={uses_proxy}"));
+            confirmed.keeps_proxy = Some(uses_proxy);
         }
 
         for (name, value) in boxes {

@@ -12,8 +12,12 @@ use dynflare_testkit::requirements::installed;
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 
-const AGREES: [(&str, &str); 3] =
-    [("Continue? [y/N]: ", "y"), (", or numbers]: ", "n"), ("Enter to skip): ", "")];
+const AGREES: [(&str, &str); 4] = [
+    ("address public? [y/n]: ", "y"),
+    ("Continue? [y/N]: ", "y"),
+    (", or numbers]: ", "n"),
+    ("Enter to skip): ", ""),
+];
 
 #[dynflare_testkit::test]
 async fn the_result_says_once_that_www_leads_elsewhere() {

@@ -9,6 +9,7 @@ use crate::tasks::init::talk_through;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::harness::{TestOutput, TestProcess};
 use dynflare_testkit::home_zones::{self, ZONES, full_name, zone_of};
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use itertools::Itertools;
 use std::fs;
 
@@ -125,6 +126,36 @@ impl ZoneOwner {
         shown.split_whitespace().join(" ")
     }
 
+    /// Runs a command at a terminal that has received these answers in advance. Returns what the
+    /// terminal has shown, and the exit code.
+    pub(super) async fn pipe_answers(&self, line: &str, answers: &[&str]) -> (String, i64) {
+        let input = answers.join("\r");
+        let steps = [("", input.as_str())];
+        let (shown, code, _) =
+            talk_through(&AFTER_INPUT, "dumb", &self.words(line), &steps).await.expect("Python");
+        (shown, code)
+    }
+
+    /// Puts a server in front of the API, at which only the listing of a whole zone fails.
+    pub(super) async fn break_listing(&self) -> TestHttpServer {
+        let cloudflare = self.lab.cloudflare.handler();
+        let api = TestHttpServer::http(handler(move |request| {
+            let url = request.uri().to_string();
+            let is_listing = url.contains("/dns_records?") && !url.contains("name.exact=");
+            let response = cloudflare(request);
+            async move { if is_listing { reply(500, "") } else { response.await } }
+        }))
+        .await;
+        self.configure(api.base());
+        api
+    }
+
+    /// Writes these entries into a configuration that has none.
+    pub(super) fn list(&self, entries: &str) {
+        let text = self.config().replace("records = []", &format!("records = [{entries}]"));
+        self.lab.folder.file("dynflare.toml", &text);
+    }
+
     /// The daemon, a visitor who is logged in, and the first page.
     pub(super) async fn open_web_ui(&self) -> (TestProcess, Visitor, Response) {
         let (daemon, mut visitor) =
@@ -146,9 +177,8 @@ impl ZoneOwner {
             AddingMethod::WebUi => self.add_in_web_ui(&names, yes_without_default).await,
             AddingMethod::InitWithoutTerminal => drop(self.run(&init).await.exits(0)),
             AddingMethod::InitWithPipedAnswers => {
-                let talk =
-                    talk_through(&AFTER_INPUT, "dumb", &self.words(&init), &[("", "\r")]).await;
-                assert!(matches!(talk, Some((_, 0, _))), "{talk:?}");
+                let (shown, code) = self.pipe_answers(&init, &["", ""]).await;
+                assert_eq!(code, 0, "{shown}");
             }
             AddingMethod::AddWithYes => {
                 drop(self.talk(&format!("add {names} --yes"), &[], 0).await);
@@ -237,10 +267,18 @@ pub(crate) fn default_answers(page: &Response) -> String {
         .join("&")
 }
 
-/// The same, but the user chooses "Update all" if the form requires a choice.
+/// The same, but the user chooses "Update all" and the proxy if the form requires a choice.
 pub(super) fn yes_without_default(page: &Response) -> String {
     let choice = if page.body.contains(">Update all</button>") { "&update=all" } else { "" };
-    default_answers(page) + choice
+    let proxies = proxy_choices(page).into_iter().map(|field| format!("&{field}=true")).join("");
+    default_answers(page) + choice + &proxies
+}
+
+/// The fields of the questions about the proxy that have no default.
+pub(super) fn proxy_choices(page: &Response) -> Vec<String> {
+    let rests = page.body.split("name=\"use_proxy.").skip(1);
+    let names = rests.filter_map(|rest| rest.split('"').next()).unique();
+    names.map(|name| format!("use_proxy.{name}")).collect()
 }
 
 /// What a script sends, which only knows how to confirm a question.

@@ -2,14 +2,18 @@
 
 use super::answers::at_terminal;
 use super::owner::{ZoneOwner, yes_without_default};
+use crate::support::configured_user::assert_says;
 use dynflare_core::random::Random;
 use dynflare_testkit::home_zones::{ZONES, full_name, value};
 use dynflare_testkit::ordinary_homes::{LAN_LABEL, OrdinaryHome};
+use itertools::Itertools;
 
 const SAMPLE_SIZE: usize = 30;
 
 /// The user accepts each default, agrees to replace an address, and says yes if there is no default.
-const ANSWERS: [(&str, &str); 5] = [
+/// The exception is the question that would bypass the proxy.
+const ANSWERS: [(&str, &str); 6] = [
+    ("make the address public? [y/n]: ", "n"),
     ("[y/n, or numbers]: ", "y"),
     ("[Y/n, or numbers]: ", ""),
     ("Continue? [y/N]: ", "y"),
@@ -88,22 +92,26 @@ async fn every_site_follows_the_address_after_adding_in_the_web_ui() {
 
 #[dynflare_testkit::test]
 async fn the_setup_of_a_script_and_the_first_update_agree_on_a_revealed_address() {
-    let mut warnings = 0;
+    let mut refusals = 0;
     for home in sample().filter(|home| !home.records.contains(".net")) {
         let Some(owner) = owner_of(&home).await else { return };
         let mut names = vec![full_name(home.typed_target())];
-        if home.adds_lan_hostname && home.has_ipv6 {
+        // In an update check, the LAN record may already hide a wildcard when IPv6 is judged.
+        if home.adds_lan_hostname && home.has_ipv6 && home.values_of("*").is_empty() {
             let start = format!("cloudflare:{}", ZONES[0]);
             names.push(format!("{start}:A:{LAN_LABEL}?source={}", value("LAN")));
             names.push(format!("{start}:AAAA:{LAN_LABEL}"));
         }
 
-        let setup = owner.run(&owner.init_line(&names.join(" "))).await.exits(0);
-        let update = owner.run("update").await.exits(0);
-        let [in_setup, in_update] =
-            [&setup, &update].map(|ran| ran.text().contains("IP address becomes public"));
-        assert_eq!(in_setup, in_update, "{home:?}: {setup:?} {update:?}");
-        warnings += usize::from(in_setup);
+        let setup = owner.run(&owner.init_line(&names.join(" "))).await;
+        if setup.code != 0 {
+            assert_says(&setup, "Cloudflare's proxy");
+            owner.list(&names.iter().map(|name| format!("'{name}'")).join(", "));
+            refusals += 1;
+        }
+
+        let update = owner.run("update").await;
+        assert_eq!(setup.code, update.code, "{home:?}: {setup:?} {update:?}");
     }
-    assert!(warnings > 0, "no home of the sample tests the warning");
+    assert!(refusals > 0, "no home of the sample tests the refusal");
 }

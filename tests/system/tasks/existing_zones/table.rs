@@ -19,13 +19,15 @@ const FOR_PEOPLE: &str = r"
 home=6                         | home   |           | home=66
 @=4 www=>@                     | www @  |           | @=44 www=>@
 @=4 mail=4 www=>@              | www    | Y/n       | @=44 mail=44 www=>@
-app=TUNNEL+ nas=LAN shop=VPS+  | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS+
+app=TUNNEL+ nas=LAN shop=VPS   | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS
+@=OLD4+                        | home   | proxy?    | @=OLD4+ home=44+,66+
 @=4 @.net=4,6 mail=4           | @      | y/n       | @=44 @.net=44,66 mail=44
 @=6+                           | new    | y/n proxy | @=66+ new=66+
 ";
 
 const FOR_SCRIPTS: &str = r"
-@=4+ @.net=4+ home=6+ www=4+   | @ home new |       | @=44+,66+ @.net=4+ home=44+,66+ new=44,66 www=4+
+@=4+ @.net=4+ home=6+ mail=4   | @ home new |       | @=44+ @.net=4+ home=66+ mail=4 new=44,66
+@=OLD4+                        | new    |           | @=OLD4+ new=44,66
 ";
 
 async fn check(table: &str, method: AddingMethod) {
@@ -55,6 +57,7 @@ fn step(short: &str) -> (&'static str, &'static str) {
         "Y/n" => ("Update them too? [Y/n, or numbers]: ", ""),
         "y/n" => ("Update them too? [y/n, or numbers]: ", "y"),
         "proxy" => ("and make the address public? [y/N]: ", ""),
+        "proxy?" => ("and make the address public? [y/n]: ", "n"),
         _ => panic!("unknown question {short}"),
     }
 }

@@ -1,7 +1,7 @@
 //! Tasks for names that also depend on other records, or that a write-only provider refuses. They
 //! run next to those of the model, with these rules:
 //!
-//! * No hidden address becomes public without a warning.
+//! * No hidden address becomes public without the user's consent.
 //! * A foreign record of the other family stays, and the task names it.
 //! * After a failed task, all other names still follow the address.
 
@@ -62,6 +62,7 @@ impl NameTask {
             (COVERED, false) if random.chance(1, 3) => {
                 format!("add --yes {} proxied=true", entry(name))
             }
+            (COVERED | SHOP, false) => format!("add --yes {} proxied=false", entry(name)),
             (_, true) => format!("remove {name} --keep-records"),
             (_, false) => format!("add --yes {}", entry(name)),
         };
@@ -83,8 +84,8 @@ impl NameTask {
         }
 
         if self.name == COVERED && !self.was_public && is_public(machine, COVERED) {
-            machine.expect(ended.text.contains("becomes public"), || {
-                format!("{self:?} has revealed the address without a warning")
+            machine.expect(self.line.ends_with("proxied=false"), || {
+                format!("{self:?} has revealed the address without consent")
             });
         }
         if self.name == SHOP && has_succeeded {

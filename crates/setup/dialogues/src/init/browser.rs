@@ -90,8 +90,10 @@ async fn answer_requests(
     loop {
         let PageRequest { page, reply } = next_request(events).await?;
         let response = if page.frame.route == PageRoute::Save {
-            Box::pin(name_pages.repeat_for_script(&page, last_page)).await;
-            last_page.answer(&page).await
+            match Box::pin(name_pages.repeat_for_script(&page, last_page)).await {
+                Some(refusal) => SetupResponse::Continue(refusal),
+                None => last_page.answer(&page).await,
+            }
         } else {
             SetupResponse::Continue(Box::pin(name_pages.answer(page, last_page)).await)
         };

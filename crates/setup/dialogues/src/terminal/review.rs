@@ -1,6 +1,6 @@
 //! Shows what a change does to DNS, and asks for the user's consent.
 
-use crate::prompt;
+use crate::prompt::{self, StepOutcome};
 use crate::terminal::{TerminalSession, require_yes};
 use dynflare_edit::EditError;
 use dynflare_edit::concerns::NameConcern;
@@ -9,6 +9,14 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_messages::problem::{Problem, ProblemLevel};
 use dynflare_report::block::plain_text;
 use dynflare_report::words::capitalize;
+
+/// The offers that the user has accepted.
+#[derive(Default)]
+struct AcceptedOffers<'p> {
+    /// The concerns whose records are deleted.
+    deletions: Vec<&'p NameConcern>,
+    shortens_ttls: bool,
+}
 
 impl TerminalSession<'_> {
     /// Asks the providers what the change would do.
@@ -20,29 +28,75 @@ impl TerminalSession<'_> {
     pub(crate) async fn review(
         &self,
         edit: &mut PreparedEdit,
-        planned: DnsEffect,
+        mut planned: DnsEffect,
         is_confirmed: bool,
     ) -> Result<DnsEffect, EditError> {
-        let may_ask = self.may_ask(is_confirmed);
-
-        let has_question = planned.is_destructive()
-            || self.is_interactive && !planned.concerns.is_empty()
-            || self.asks_about_other_server(&planned);
-        if may_ask && has_question {
-            self.say(&plain_text(&planned.lines));
-        }
-        self.warn(&planned.concerns);
-        if may_ask {
-            self.ask_for_consent(edit, &planned).await?;
-        }
-
-        if !may_ask || !self.is_interactive {
+        if !self.may_ask(is_confirmed) {
+            self.warn(&planned.concerns);
             note_long_ttls(edit);
             return Ok(planned);
         }
-        let deletes_more = offer_deletions(edit, &planned.concerns).await?;
-        let shortens_ttls = self.offer_shorter_ttls(edit).await?;
-        if deletes_more || shortens_ttls { self.plan(edit).await } else { Ok(planned) }
+
+        loop {
+            let StepOutcome { result, has_asked } =
+                prompt::run_step(self.ask_about_plan(edit, &planned)).await;
+            let offers = result?;
+            if !has_asked {
+                note_long_ttls(edit);
+                return Ok(planned);
+            }
+
+            // A question can stay open for long, and the user has only agreed to what it showed.
+            let current = self.plan(edit).await?;
+            if current.is_same_as(&planned) {
+                return self.apply_answers(edit, &offers, current).await;
+            }
+            self.say("The records have changed in the meantime, so nothing was done yet.");
+            planned = current;
+        }
+    }
+
+    /// Shows the plan if there is a question about it. Fails unless the user agrees.
+    async fn ask_about_plan<'p>(
+        &self,
+        edit: &PreparedEdit,
+        planned: &'p DnsEffect,
+    ) -> Result<AcceptedOffers<'p>, EditError> {
+        let has_question = planned.is_destructive()
+            || self.is_interactive && !planned.concerns.is_empty()
+            || self.asks_about_other_server(planned);
+        if has_question {
+            self.say(&plain_text(&planned.lines));
+        }
+        self.warn(&planned.concerns);
+        self.ask_for_consent(edit, planned).await?;
+
+        if !self.is_interactive {
+            return Ok(AcceptedOffers::default());
+        }
+        Ok(AcceptedOffers {
+            deletions: offer_deletions(&planned.concerns).await?,
+            shortens_ttls: self.offer_shorter_ttls(edit).await?,
+        })
+    }
+
+    /// Applies the user's answers, and returns the final plan.
+    async fn apply_answers(
+        &self,
+        edit: &mut PreparedEdit,
+        offers: &AcceptedOffers<'_>,
+        planned: DnsEffect,
+    ) -> Result<DnsEffect, EditError> {
+        edit.save_consent(&planned)?;
+        for concern in &offers.deletions {
+            edit.delete_other_family(concern)?;
+        }
+        if offers.shortens_ttls {
+            edit.shorten_ttls()?;
+        }
+
+        let changes_plan = offers.shortens_ttls || !offers.deletions.is_empty();
+        if changes_plan { self.plan(edit).await } else { Ok(planned) }
     }
 
     /// Reviews a change that a daemon applies later. Scripts are not asked, and the user may ignore
@@ -69,7 +123,10 @@ impl TerminalSession<'_> {
 
         if self.is_interactive && self.may_ask(is_confirmed) {
             self.ask_for_consent(edit, &planned).await?;
-            self.offer_shorter_ttls(edit).await?;
+            edit.save_consent(&planned)?;
+            if self.offer_shorter_ttls(edit).await? {
+                edit.shorten_ttls()?;
+            }
         } else {
             note_long_ttls(edit);
         }
@@ -136,7 +193,7 @@ impl TerminalSession<'_> {
     }
 
     /// Returns whether the user has accepted the offer.
-    async fn offer_shorter_ttls(&self, edit: &mut PreparedEdit) -> Result<bool, EditError> {
+    async fn offer_shorter_ttls(&self, edit: &PreparedEdit) -> Result<bool, EditError> {
         let Some(ttl) = edit.long_ttls.first().map(|long| long.recommended) else {
             return Ok(false);
         };
@@ -144,30 +201,21 @@ impl TerminalSession<'_> {
             self.say(&long.description());
         }
 
-        let is_accepted =
-            prompt::offer(&format!("Shorten this time to {ttl} seconds (ttl={ttl})?")).await?;
-        if is_accepted {
-            edit.shorten_ttls()?;
-        }
-        Ok(is_accepted)
+        Ok(prompt::offer(&format!("Shorten this time to {ttl} seconds (ttl={ttl})?")).await?)
     }
 }
 
-/// Offers to delete each record of the other family. Returns whether the user has chosen one.
-async fn offer_deletions(
-    edit: &mut PreparedEdit,
-    concerns: &[NameConcern],
-) -> Result<bool, EditError> {
-    let mut has_chosen = false;
+/// Offers to delete each record of the other family. Returns the concerns that the user has chosen.
+async fn offer_deletions(concerns: &[NameConcern]) -> Result<Vec<&NameConcern>, EditError> {
+    let mut chosen = Vec::new();
     for concern in concerns {
         if let Some(offer) = concern.deletion_offer()
             && prompt::confirm(&format!("{offer}?")).await?
         {
-            edit.delete_other_family(concern)?;
-            has_chosen = true;
+            chosen.push(concern);
         }
     }
-    Ok(has_chosen)
+    Ok(chosen)
 }
 
 /// Tells a user who is not asked how to shorten long TTLs.

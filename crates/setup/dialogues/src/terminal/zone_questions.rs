@@ -34,6 +34,10 @@ impl TerminalSession<'_> {
             // The task is repeated without its user, who has not seen the offered hostnames.
             AddAnswers::default()
         } else if self.is_dry_run() {
+            for question in questions.proxies.iter().filter(|question| !question.has_default()) {
+                let name = &question.name;
+                self.say(&format!("note: you will be asked whether {name} should use the proxy"));
+            }
             questions.preselected_answers()
         } else {
             AddAnswers {
@@ -99,17 +103,30 @@ impl TerminalSession<'_> {
         // Only a yes reveals the address, so an `n` that was meant for another question is safe.
         let mut declined = BTreeSet::new();
         for question in questions {
-            let name = &question.name;
             for remark in question.remarks() {
                 self.say(&remark);
             }
-            if prompt::confirm(&format!("Bypass it for {name}, and make the address public?"))
-                .await?
-            {
-                declined.insert(name.clone());
+            if self.ask_to_bypass_proxy(question).await? {
+                declined.insert(question.name.clone());
             }
         }
         Ok(declined)
+    }
+
+    /// Without a default, the question is repeated until the answer is yes or no.
+    async fn ask_to_bypass_proxy(&self, question: &ProxyQuestion) -> Result<bool, EditError> {
+        let text = format!("Bypass it for {}, and make the address public?", question.name);
+        if question.has_default() {
+            return Ok(prompt::confirm(&text).await?);
+        }
+
+        loop {
+            match prompt::line(&format!("{text} [y/n]: ")).await?.to_lowercase().as_str() {
+                "y" | "yes" => return Ok(true),
+                "n" | "no" => return Ok(false),
+                _ => self.say("Enter y for a VPN, SSH, mail or games, or n for a website."),
+            }
+        }
     }
 }
 

@@ -45,6 +45,7 @@ fn change_typed_entries(
             let options = proxy_options(decided.proxy, &named);
             named.note_options(&options);
             named.has_matching_wildcard = decided.has_matching_wildcard;
+            named.revealed.clone_from(&decided.revealed);
 
             // The task updates the decided types instead of the planned ones.
             edit.named.extend(decided.types.iter().map(|rtype| (entry.key(*rtype), named.clone())));
@@ -68,9 +69,9 @@ fn take_named_record(entry: &ConfigEntry<'_>, edit: &mut PreparedEdit) -> NamedR
     named
 }
 
-/// The head for other types. It has the zone, which saves a request in each update check.
+/// The head with the decided types. It has the zone, which saves a request in each update check.
 fn new_head(decided: &DecidedEntry<'_>, entry: &ConfigEntry<'_>) -> Option<EntryHead> {
-    if decided.types == decided.hostname.planned_types() {
+    if !decided.needs_written_types() {
         return None;
     }
 
@@ -82,7 +83,7 @@ fn new_head(decided: &DecidedEntry<'_>, entry: &ConfigEntry<'_>) -> Option<Entry
     })
 }
 
-/// The file keeps the answer, because the first update check would otherwise warn.
+/// The file keeps the answer, because an update check would otherwise refuse a direct record.
 fn proxy_options(proxy: ProxyDecision, named: &NamedRecord) -> EntryOptions {
     let mut options = EntryOptions::default();
     if proxy != ProxyDecision::AsTyped {

@@ -1,10 +1,10 @@
 //! Chooses the entries for which an account is worth trying, their zones, and the types to read and
 //! to plan. The [decision](crate::add::decision) chooses the final types.
 
-use crate::add::NewEntry;
 use crate::add::account_search::with_parents;
 use crate::add::trial::{AccountTrial, TrialKind};
-use crate::lookup;
+use crate::add::{AddAudience, NewEntry};
+use crate::lookup::{self, LookupResult};
 use crate::name_answer::read_from_dns;
 use dynflare_config::Settings;
 use dynflare_core::name::DomainName;
@@ -149,16 +149,25 @@ impl AccountTrial<'_> {
     }
 
     /// Plans IPv6 after all for the candidates that have an AAAA record, because it may be ours.
-    /// Returns whether there are any.
+    /// Returns whether there are any. `results` are their A records.
     pub(super) async fn include_existing_ipv6(
         &self,
         candidates: &mut [EntryCandidate],
+        results: &[LookupResult],
         adapter: Option<&Adapter>,
         settings: &Settings,
     ) -> bool {
         let all_types = address_types(self.info);
         let mut limited = candidates.iter_mut().collect_vec();
         limited.retain(|one| one.entry.types.is_none() && one.types != all_types);
+
+        // For a script, the AAAA record only matters if the hostname would gain an A record.
+        if self.options.audience == AddAudience::Script {
+            let sets = results.iter().flatten().flatten().filter(|set| set.records.is_empty());
+            let without_ipv4: BTreeSet<_> = sets.map(|set| &set.key.name).collect();
+            limited.retain(|one| without_ipv4.contains(one.entry.name()));
+        }
+
         let places =
             limited.iter().map(|one| self.place(one, RecordType::Aaaa, adapter)).collect_vec();
 

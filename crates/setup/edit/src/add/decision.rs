@@ -7,6 +7,7 @@
 //! * whether a typed hostname needs Cloudflare's [`proxy`] to keep the address hidden
 //! * which other hostnames to [`offer`]
 
+mod exposure;
 mod offer;
 mod proxy;
 #[cfg(test)]
@@ -17,6 +18,7 @@ use crate::add::AddAudience;
 use crate::add::aliases::{AliasRefusal, RefusedAlias};
 use crate::add::facts::{AddFacts, NewHostname, NewRecordFacts, RecordContent};
 use crate::add::questions::{AddAnswers, AddQuestions};
+use crate::add::refusal::AddRefusal;
 use crate::add::www::RemainingWww;
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
@@ -44,6 +46,9 @@ pub(super) struct DecidedEntry<'f> {
     /// Why it only has one type, although it could have both.
     pub(super) limit: Option<TypeLimit>,
     pub(super) proxy: ProxyDecision,
+    /// The hidden address that it makes public, although it is not offered the proxy. The user must
+    /// then agree to a [concern](crate::concerns).
+    pub(super) revealed: Option<RevealedAddress>,
     /// Whether the hostname keeps every address that a wildcard gives it now. The user then need
     /// not confirm that it leaves the wildcard.
     pub(super) has_matching_wildcard: bool,
@@ -57,8 +62,6 @@ pub(super) enum ProxyDecision {
     On,
     /// The user has agreed to make the address public.
     Declined,
-    /// The hostname has a LAN address, or keeps a record of another server, so it gets a warning.
-    Unsuitable,
 }
 
 /// Something that the user must know. [`notes`](crate::add::notes) has the wording.
@@ -72,8 +75,6 @@ pub(super) enum AddNote<'f> {
     },
     /// This hostname has got the proxy, which the user has not typed.
     ProxyTurnedOn(&'f NewHostname),
-    /// These hostnames make a hidden address public, and the user is not asked.
-    Revealed(RevealedAddress, Vec<&'f DomainName>),
     /// This zone could not be listed, for this reason.
     UnreadZone(&'f DomainName, &'f str),
     /// These hostnames have one of our addresses, and are not added.
@@ -90,16 +91,17 @@ pub(super) fn decide<'f>(
     facts: &'f AddFacts,
     audience: AddAudience,
     answers: Option<&AddAnswers>,
-) -> Result<AddDecision<'f>, RefusedAlias> {
+) -> Result<AddDecision<'f>, AddRefusal> {
     let mut decision = AddDecision::default();
 
     for hostname in &facts.hostnames {
-        check_alias_target(hostname)?;
+        check_alias_target(hostname).map_err(AddRefusal::Alias)?;
 
         let mut entry = DecidedEntry::new(hostname);
         entry.limit_to(types::choose(hostname, facts, audience));
         decision.entries.push(entry);
     }
+    proxy::limit_local_hostnames(&mut decision.entries, facts, audience);
 
     match audience {
         AddAudience::Person => {
@@ -117,10 +119,11 @@ pub(super) fn decide<'f>(
             decision.mark_matching_wildcards(facts);
         }
         AddAudience::Script => {
-            proxy::warn(&mut decision, facts);
+            proxy::mark_revealing(&mut decision, facts);
             decision.notes.push(AddNote::Unlisted(facts.unlisted.iter().collect()));
         }
     }
+    proxy::require_consent(&decision, facts, audience)?;
 
     decision.note_limited_types(facts);
     decision.note_unread_zones(facts);
@@ -176,11 +179,11 @@ impl<'f> AddDecision<'f> {
         }
     }
 
-    /// A failed listing only matters if it could have led to a question or a warning.
+    /// A failed listing gets a warning if it could have shown further hostnames to add.
     fn note_unread_zones(&mut self, facts: &'f AddFacts) {
         let mut needed = BTreeSet::new();
         for entry in &self.entries {
-            if entry.hostname.is_first_in_zone || entry.may_reveal_address() {
+            if entry.hostname.is_first_in_zone {
                 needed.extend(&entry.hostname.zone);
             }
         }
@@ -211,6 +214,7 @@ impl<'f> DecidedEntry<'f> {
             types: hostname.planned_types(),
             limit: None,
             proxy: ProxyDecision::AsTyped,
+            revealed: None,
             has_matching_wildcard: false,
         }
     }
@@ -222,13 +226,25 @@ impl<'f> DecidedEntry<'f> {
         }
     }
 
+    /// Whether an entry without types would get other records from an update check, which gives no
+    /// second IP version to a hostname that was made by hand.
+    pub(super) fn needs_written_types(&self) -> bool {
+        let records = || self.hostname.records.values();
+        let gains_type = records().any(|record| !record.existing.is_empty())
+            && records().any(|record| record.content == RecordContent::Nothing)
+            && self.hostname.hand_made_type.is_none();
+        gains_type || self.types != self.hostname.planned_types()
+    }
+
     pub(super) fn is_proxied(&self) -> bool {
         self.hostname.is_proxied || self.proxy == ProxyDecision::On
     }
 
     fn publishes_public_ipv4(&self) -> bool {
         let ipv4 = self.hostname.records.get(&RecordType::A);
-        self.types.contains(&RecordType::A) && ipv4.is_some_and(|record| record.has_public_address)
+        self.types.contains(&RecordType::A)
+            && self.hostname.hand_made_type != Some(RecordType::Aaaa)
+            && ipv4.is_some_and(|record| record.has_public_address)
     }
 
     /// The planned records of the types that it keeps.

@@ -8,6 +8,7 @@ use crate::add::www::RemainingWww;
 use crate::further_zones::FurtherZones;
 use crate::own_addresses::OwnAddresses;
 use crate::unlisted_names::UnlistedName;
+use dynflare_core::address::is_local_address;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::{PlannedAddresses, has_proxy};
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
@@ -31,6 +32,8 @@ pub(super) struct AddFacts {
     pub(super) remaining_www: Vec<RemainingWww>,
     /// They also have an IP version that only the unlisted hostnames use.
     pub(super) addresses: OwnAddresses,
+    /// The addresses that this machine has had, according to the saved state.
+    pub(super) earlier_addresses: BTreeSet<IpAddr>,
     /// Whether an interface has a public IPv6 address, or the user's own sources may report one. This
     /// needs no request, so it is also known if no hostname has IPv6.
     pub(super) may_have_ipv6: bool,
@@ -40,6 +43,26 @@ pub(super) struct AddFacts {
     pub(super) is_address_shared: bool,
     /// Whether the user has left out IPv6 for all hostnames that are already configured.
     pub(super) others_have_only_ipv4: bool,
+    pub(super) configured: ConfiguredHostnames,
+    pub(super) task: TaskFacts,
+}
+
+/// What the configuration and the saved state say about the hostnames that are already configured.
+#[derive(Default)]
+pub(super) struct ConfiguredHostnames {
+    /// Whether one of them uses Cloudflare's proxy.
+    pub(super) has_proxy: bool,
+    /// The addresses that the others have published.
+    pub(super) direct: BTreeSet<IpAddr>,
+}
+
+/// How the task continues after the decision.
+#[derive(Default)]
+pub(super) struct TaskFacts {
+    /// Whether its plan is applied without any question.
+    pub(super) is_unattended: bool,
+    /// Whether it only saves the entries, and leaves their first update to a check.
+    pub(super) is_left_to_checks: bool,
 }
 
 /// A hostname that gets a new entry with an A record, an AAAA record or both.
@@ -54,6 +77,10 @@ pub(super) struct NewHostname {
     /// Whether it gets the public address, and the account has no hostname in its zone yet.
     pub(super) is_first_in_zone: bool,
     pub(super) type_request: TypeRequest,
+    /// The type of its records, if a script adds it, and a round would not give it the other one.
+    pub(super) hand_made_type: Option<RecordType>,
+    /// Whether its entry is only a name so far, to which each round applies that rule.
+    pub(super) is_name_only: bool,
     /// Whether it has Cloudflare's proxy without a question: by an option, or as before.
     pub(super) is_proxied: bool,
     /// The records that were planned. An automatic entry lacks AAAA if the other hostnames only
@@ -123,6 +150,17 @@ impl AddFacts {
         hostname.zone.as_ref().is_some_and(|zone| self.unread_zones.contains_key(zone))
     }
 
+    /// Whether a hostname is at Cloudflare, whose zones alone are listed.
+    pub(super) fn can_have_proxy(&self, hostname: &NewHostname) -> bool {
+        self.zone_of(hostname).is_some() || self.is_zone_unread(hostname)
+    }
+
+    /// The records of a hostname in the listing of its zone, including those of unplanned types.
+    pub(super) fn existing_records(&self, hostname: &NewHostname) -> &[Record] {
+        let zone = self.zone_of(hostname).map(|zone| &zone.listing.zone);
+        zone.and_then(|zone| zone.hostnames().get(&hostname.name)).map_or(&[], Vec::as_slice)
+    }
+
     /// Whether the Internet provider seems to share our IPv4 address among its customers.
     pub(super) fn is_behind_cgnat(&self) -> bool {
         self.nat.as_ref().is_some_and(|nat| nat.reachability == Reachability::CarrierGrade)
@@ -157,6 +195,20 @@ impl NewHostname {
     /// Whether it has no address records of its own yet.
     pub(super) fn is_new(&self) -> bool {
         self.records.values().all(|record| record.content == RecordContent::Nothing)
+    }
+}
+
+impl NewRecordFacts {
+    /// Whether it is going to have an address outside of the LAN.
+    pub(super) fn gets_public_address(&self) -> bool {
+        self.desired.iter().any(|address| !is_local_address(*address))
+    }
+
+    /// Whether it lacks that address so far, and no option decides about the proxy.
+    pub(super) fn gets_direct_address(&self) -> bool {
+        self.gets_public_address()
+            && self.content != RecordContent::OwnAddress
+            && self.first_update.proxy.is_none()
     }
 }
 

@@ -2,10 +2,10 @@
 //! [decision](crate::add::decision) may still change its types and its proxy.
 
 use crate::EditError;
-use crate::add::NewEntry;
 use crate::add::candidates::{EntryCandidate, address_types};
 use crate::add::moves::EntryMoves;
 use crate::add::trial::{AccountTrial, TrialKind};
+use crate::add::{AddAudience, NewEntry};
 use crate::entries::list_names;
 use crate::entry_parts::{EntryHead, EntryOptions};
 use crate::file_edit::FileEdit;
@@ -73,8 +73,8 @@ impl AccountTrial<'_> {
         Ok(())
     }
 
-    /// The part before the options. A name is enough if it has all types and the provider finds its
-    /// zone.
+    /// The part before the options. A name is enough if it has all types, the user has not asked
+    /// for both, and the provider finds its zone.
     pub(super) fn head(
         &self,
         EntryCandidate { entry, zone, types, .. }: &EntryCandidate,
@@ -87,7 +87,11 @@ impl AccountTrial<'_> {
 
         let account = self.account.to_owned();
         let name = entry.name().clone();
-        if has_all_types && is_zone_found && entry.record.zone.is_none() {
+        if has_all_types
+            && !entry.names_both_types()
+            && is_zone_found
+            && entry.record.zone.is_none()
+        {
             return EntryHead::Name { account: self.needs_prefix.then_some(account), name };
         }
 
@@ -122,6 +126,9 @@ impl AccountTrial<'_> {
         let mut named = NamedRecord {
             is_new_entry: true,
             has_automatic_types: entry.types.is_none(),
+            is_decided_for_person: self.options.audience == AddAudience::Person
+                && entry.moved.is_empty(),
+            existing: found.iter().flat_map(|set| set.records.clone()).collect(),
             typed_alias: entry.typed_alias.clone(),
             is_account_guessed: self.kind == TrialKind::Guessed,
             ..NamedRecord::default()

@@ -4,7 +4,8 @@
 use crate::add::account_search::with_parents;
 use crate::add::candidates::{address_types, has_only_ipv4};
 use crate::add::facts::{
-    AddFacts, NewHostname, NewRecordFacts, RecordContent, TypeRequest, ZoneFacts,
+    AddFacts, ConfiguredHostnames, NewHostname, NewRecordFacts, RecordContent, TaskFacts,
+    TypeRequest, ZoneFacts,
 };
 use crate::add::{AddAudience, AddOptions, www};
 use crate::entries::{ConfigEntries, ConfigEntry};
@@ -20,11 +21,15 @@ use dynflare_command::detection::has_public_ipv6_interface;
 use dynflare_config::{Origin, RecordSelector, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::address::parse_addresses;
+use dynflare_core::decision::ExistingAddress;
+use dynflare_core::decision::hand_made::{FamilyFacts, is_family_omitted};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, contains_content};
+use dynflare_core::record::{AccountRrSetKey, Record, RecordType, contains_content};
+use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{ExistingValues, RecordEvent};
 use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_messages::explanation::fault_cause;
+use dynflare_provider::registry::AdapterKind;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -47,7 +52,8 @@ pub(super) struct FactSources<'s> {
 impl FactSources<'_> {
     pub(super) async fn gather(&self, nat_check: Option<NatCheck>) -> Result<AddFacts, EditError> {
         let used_domains = UsedDomains::of(self.before);
-        let hostnames = self.new_hostnames(&used_domains).await;
+        let state = self.edit.saved_state()?;
+        let hostnames = self.new_hostnames(&used_domains, &state).await;
         let ((mut listings, errors), mut further) =
             tokio::join!(self.list_zones(&hostnames), self.search_further_zones());
         listings.append(&mut further.listings);
@@ -62,7 +68,6 @@ impl FactSources<'_> {
             .partition(|listing| used_domains.contains(&listing.account, listing.zone.name()));
 
         // This also looks up an IP version that only those other hostnames have.
-        let state = self.edit.saved_state()?;
         let mut addresses = OwnAddresses::of_round(self.events);
         let unlisted = unlisted_names::find(&searched, &mut addresses, self.settings, &state).await;
 
@@ -76,11 +81,17 @@ impl FactSources<'_> {
             unlisted,
             remaining_www: Vec::new(),
             addresses,
+            earlier_addresses: state.earlier_addresses(),
             may_have_ipv6: self.settings.pool.origin != Origin::Default
                 || has_public_ipv6_interface().await,
             is_address_shared: nat_warning::is_address_shared(nat.as_ref(), self.events),
             nat,
             others_have_only_ipv4: has_only_ipv4(self.before),
+            configured: configured_hostnames(self.before, &state),
+            task: TaskFacts {
+                is_unattended: self.options.is_unattended,
+                is_left_to_checks: self.edit.is_left_to_checks,
+            },
         };
 
         // Behind CGNAT, a proxied hostname needs IPv6, even if no other hostname has it.
@@ -93,7 +104,11 @@ impl FactSources<'_> {
         Ok(facts)
     }
 
-    async fn new_hostnames(&self, used_domains: &UsedDomains) -> Vec<NewHostname> {
+    async fn new_hostnames(
+        &self,
+        used_domains: &UsedDomains,
+        state: &SavedState,
+    ) -> Vec<NewHostname> {
         let entries = self.new_entries();
         let in_dns = self.ask_name_servers(&entries).await;
         let events = events_by_key(self.events);
@@ -118,11 +133,22 @@ impl FactSources<'_> {
                 is_first_in_zone: !is_zone_used
                     && planned.clone().any(|event| has_public_address(event)),
                 type_request: self.type_request(&entry, named),
+                hand_made_type: self.hand_made_type(&entry, named, state),
+                is_name_only: entry.record.is_name_only(),
                 is_proxied: entry.record.attributes.proxied.unwrap_or(has_proxy),
                 records: planned
                     .map(|event| (event.key.rtype, record_facts(event, &in_dns)))
                     .collect(),
             });
+        }
+
+        // As in a round, a hostname that has been public reveals nothing new. A person is asked.
+        if self.options.audience == AddAudience::Script {
+            for hostname in &mut hostnames {
+                if state.was_direct(&hostname.key(RecordType::A)) {
+                    hostname.records.values_mut().for_each(|one| one.first_update.is_new = false);
+                }
+            }
         }
 
         // An entry that starts paused has no planned records.
@@ -161,6 +187,38 @@ impl FactSources<'_> {
         }
     }
 
+    /// The only type that a round would give the hostname of a script, if it were only a name.
+    fn hand_made_type(
+        &self,
+        entry: &ConfigEntry<'_>,
+        named: &NamedRecord,
+        state: &SavedState,
+    ) -> Option<RecordType> {
+        if named.is_decided_for_person || !named.has_automatic_types {
+            return None;
+        }
+
+        let kept = entry.key(named.existing.first()?.key.rtype);
+        let missing = entry.selected.iter().find(|record| *record.key() != kept.key)?;
+        let known = match self.edit.draft.provider_of(&kept.account)?.adapter {
+            AdapterKind::RrSet => state.known_rrset_values(&kept),
+            _ => state.known_values(&kept),
+        };
+
+        let mut existing = Vec::new();
+        for Record { key, content, attributes, .. } in &named.existing {
+            existing.push(ExistingAddress { key, content, comment: attributes.comment.as_deref() });
+        }
+
+        let facts = FamilyFacts {
+            template: &missing.template,
+            was_published: state.was_published(&missing.account_rrset_key()),
+            existing: &existing,
+            created: &known.created,
+        };
+        is_family_omitted(&facts).then_some(kept.key.rtype)
+    }
+
     /// Only a person's choice between two planned types depends on these answers.
     async fn ask_name_servers(&self, entries: &[(ConfigEntry<'_>, &NamedRecord)]) -> DnsAnswers {
         if self.options.audience == AddAudience::Script {
@@ -179,25 +237,33 @@ impl FactSources<'_> {
 
     /// Lists the zones on which the offer, the proxy or the types of these hostnames depend.
     async fn list_zones(&self, hostnames: &[NewHostname]) -> (Vec<ZoneListing>, Vec<ListingError>) {
+        let is_person = self.options.audience == AddAudience::Person;
+        let mut time_limit = self.time_limit();
+
         let mut keys = BTreeSet::new();
         for hostname in hostnames {
-            let may_reveal_address =
-                hostname.records.values().any(|record| record.first_update.may_reveal_address());
-            let may_lose_ipv4 = self.options.audience == AddAudience::Person
-                && hostname.type_request.allows_only_ipv6()
+            let records = || hostname.records.values();
+            let may_reveal_address = records().any(|one| one.first_update.may_reveal_address());
+            let may_need_proxy =
+                !hostname.is_proxied && records().any(NewRecordFacts::gets_direct_address);
+            let may_lose_ipv4 = hostname.type_request.allows_only_ipv6()
                 && hostname.is_proxied
                 && hostname.is_new();
 
-            if hostname.is_first_in_zone || may_reveal_address || may_lose_ipv4 {
+            let may_be_asked = is_person && (may_need_proxy || may_lose_ipv4);
+            if hostname.is_first_in_zone || may_reveal_address || may_be_asked {
                 keys.extend(hostname.planned_types().into_iter().map(|rtype| hostname.key(rtype)));
+            }
+            // Without this listing, the command of a script fails.
+            if may_reveal_address {
+                time_limit = planned_zones::TIME_FOR_QUESTIONS;
             }
         }
         let mut events = self.events.to_vec();
         events.retain(|event| keys.contains(&event.account_rrset_key()));
 
         let adapters = &self.edit.draft.adapters;
-        let results =
-            planned_zones::list_zones(&events, self.settings, adapters, self.time_limit());
+        let results = planned_zones::list_zones(&events, self.settings, adapters, time_limit);
         results.await.into_iter().partition_result()
     }
 
@@ -240,6 +306,21 @@ impl UsedDomains {
     fn contains(&self, account: &str, zone: &DomainName) -> bool {
         self.0.contains(&(account.to_owned(), zone.clone()))
     }
+}
+
+fn configured_hostnames(settings: &Settings, state: &SavedState) -> ConfiguredHostnames {
+    let mut configured = ConfiguredHostnames::default();
+    for record in settings.all_records().filter(|record| record.key().rtype.is_address()) {
+        let key = record.account_rrset_key();
+        let was_proxied = state.details(&key).is_some_and(|details| details.proxied);
+
+        if was_proxied || record.attributes.proxied == Some(true) {
+            configured.has_proxy = true;
+        } else {
+            configured.direct.extend(parse_addresses(state.published(&key).unwrap_or_default()));
+        }
+    }
+    configured
 }
 
 fn record_facts(event: &RecordEvent, in_dns: &DnsAnswers) -> NewRecordFacts {

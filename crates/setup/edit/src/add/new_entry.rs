@@ -1,7 +1,9 @@
 //! Reads what the user wants to add, and separates it from what the configuration has already.
 
 use crate::EditError;
+use crate::add::type_split::TypeSplit;
 use crate::add::{AccountRefusal, AddOptions};
+use crate::draft::ConfigDraft;
 use crate::entries::{ConfigEntries, ConfigEntry, list_names};
 use crate::entry_parts::EntryOptions;
 use crate::file_edit::FileEdit;
@@ -47,7 +49,7 @@ pub(super) struct SortedRequests {
 
 /// Parses the user's records, and looks for each in the configuration. An entry that moves counts
 /// as new.
-pub(super) fn sort_requests(
+pub(super) async fn sort_requests(
     edit: &mut PreparedEdit,
     options: &AddOptions,
     accounts: &BTreeMap<String, &'static ProviderInfo>,
@@ -60,6 +62,7 @@ pub(super) fn sort_requests(
     let mut known_names = Vec::new();
     let mut further_types = Vec::new();
     let mut copies = BTreeMap::new();
+    let mut narrowed = BTreeMap::new();
     for text in &options.records {
         let entry =
             NewEntry::parse(text, options, accounts, settings).map_err(|error| match error {
@@ -96,7 +99,13 @@ pub(super) fn sort_requests(
             continue;
         };
 
-        match entry.separate_type(&found) {
+        let split = Box::pin(entry.find_split(&found, is_complete, &edit.draft)).await?;
+        if let Some(TypeSplit { kept, .. }) = split {
+            narrowed.extend(first.edits(first.change_to_types(&[kept])));
+        }
+
+        let separate = split.map(|split| split.added).or_else(|| entry.separate_type(&found));
+        match separate {
             Some(rtype) if found.iter().all(|other| other.types != [rtype]) => {
                 copies.extend(first.edits(first.change_to_types(&[rtype])));
                 edit.named.insert(first.key(rtype), NamedRecord::default());
@@ -104,12 +113,13 @@ pub(super) fn sort_requests(
             }
             _ => known_names.extend(found.iter().map(|other| other.label.clone())),
         }
-        existing.extend(entry.request_for(&found, is_complete));
+        existing.extend(entry.request_for(&found, separate, is_complete));
     }
 
     if !copies.is_empty() {
         edit.draft.check_can_change()?;
         edit.apply(&FileEdit::CopyEntries(copies))?;
+        edit.apply(&FileEdit::ChangeEntries(narrowed))?;
         edit.draft.check_valid()?;
     }
 
@@ -226,6 +236,12 @@ impl NewEntry {
         self.moved.is_empty() && self.record.key().rtype.is_address()
     }
 
+    /// Whether the user has written `A+AAAA`, now or in the entry that moves.
+    pub(super) fn names_both_types(&self) -> bool {
+        let moves_without_types = self.moved.first().is_some_and(RecordSettings::is_name_only);
+        self.types.as_ref().is_some_and(|types| types.len() > 1) && !moves_without_types
+    }
+
     pub(super) fn was_refused_by(&self, account: &str) -> bool {
         self.refusals.iter().any(|refusal| refusal.account == account)
     }
@@ -245,9 +261,29 @@ impl NewEntry {
         (has_one_account && entries.iter().all(|entry| entry.types.len() == 1)).then_some(rtype)
     }
 
+    /// Finds out whether it adds a type to an entry that has none written.
+    async fn find_split(
+        &self,
+        entries: &[ConfigEntry<'_>],
+        is_complete: bool,
+        draft: &ConfigDraft,
+    ) -> Result<Option<TypeSplit>, EditError> {
+        match (self.types.as_deref(), entries) {
+            (Some(&[rtype]), [entry]) if entry.has_automatic_types() => {
+                TypeSplit::find(entry, rtype, is_complete, draft).await
+            }
+            _ => Ok(None),
+        }
+    }
+
     /// The request that gives the options and types to the entries that the configuration has
-    /// already.
-    fn request_for(&self, entries: &[ConfigEntry<'_>], is_complete: bool) -> Option<OptionRequest> {
+    /// already. A `separate` type has its own entry.
+    fn request_for(
+        &self,
+        entries: &[ConfigEntry<'_>],
+        separate: Option<RecordType>,
+        is_complete: bool,
+    ) -> Option<OptionRequest> {
         let record = entries.first()?.record;
         let has_one_account = entries.iter().map(|entry| &entry.record.account).all_equal();
         let selector = RecordSelector {
@@ -256,7 +292,7 @@ impl NewEntry {
             types: entries.iter().flat_map(|entry| entry.types.clone()).collect(),
         };
 
-        if let Some(rtype) = self.separate_type(entries) {
+        if let Some(rtype) = separate {
             let selector = RecordSelector { types: vec![rtype], ..selector };
             return Some(OptionRequest { selector, options: self.options.clone(), types: None });
         }

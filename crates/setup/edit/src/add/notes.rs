@@ -18,8 +18,6 @@ use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::quote;
 use dynflare_provider::NEW_RECORD_TTL;
-use dynflare_report::revealed_address::{OptionPlace, explain_revealed};
-use dynflare_report::warning::record_warning;
 use dynflare_report::words::join_some;
 use itertools::Itertools as _;
 
@@ -33,10 +31,6 @@ pub(super) fn add(decision: &AddDecision<'_>, edit: &mut PreparedEdit) -> Result
                 edit.note_all(one_type(*limit, hostnames, *can_add_other));
             }
             AddNote::ProxyTurnedOn(hostname) => edit.note(proxy_turned_on(&hostname.label)),
-            AddNote::Revealed(revealed, names) => {
-                let text = explain_revealed(revealed, OptionPlace::Entry);
-                edit.warnings.push(record_warning(&list_names(names), &text.cause, text.hint));
-            }
             AddNote::UnreadZone(zone, cause) => edit.warnings.push(unread_zone(zone, cause)),
             AddNote::Unlisted(names) => {
                 let names = names.iter().copied().cloned().collect_vec();
@@ -76,12 +70,15 @@ fn one_type(limit: TypeLimit, hostnames: &[&NewHostname], can_add_other: bool) -
     }
 
     let scope = if hostnames.len() > 1 { format!(" for {first}") } else { String::new() };
-    let command = format!(
-        "to add {}{scope}, run `dynflare set {} type=A+AAAA`",
-        family.other(),
-        quote(first)
-    );
-    Some(note.and_command(command, HintAction::set(first, "type", "A+AAAA")))
+    let mut options = vec![("type", "A+AAAA".to_owned())];
+    if limit == TypeLimit::HiddenIpv6 {
+        options.push(("proxied", "false".to_owned()));
+    }
+
+    let words = options.iter().map(|(key, value)| format!("{key}={value}")).join(" ");
+    let command =
+        format!("to add {}{scope}, run `dynflare set {} {words}`", family.other(), quote(first));
+    Some(note.and_command(command, HintAction::SetOptions { selector: first.clone(), options }))
 }
 
 fn proxy_turned_on(label: &str) -> Hint {
@@ -110,8 +107,7 @@ fn remaining_www(RemainingWww { name, domain, target }: &RemainingWww, cleaner: 
 
 fn unread_zone(zone: &DomainName, cause: &str) -> Problem {
     let title = format!("cannot list the other hostnames of {zone}");
-    let hint = "check at Cloudflare whether you need to add any of them, and whether your new \
-                hostname needs the proxy to keep your IP address hidden";
+    let hint = "check at Cloudflare whether you need to add any of them";
     Problem::warning(title).with_cause(cause).with_hint(hint)
 }
 

@@ -20,7 +20,7 @@ pub struct AddQuestions {
     pub offered: Vec<OfferedName>,
     /// `None` if the user must decide about them.
     pub offer_default: Option<OfferDefault>,
-    /// The new hostnames that would reveal a hidden address.
+    /// The new hostnames that may reveal a hidden address.
     pub proxies: Vec<ProxyQuestion>,
 }
 
@@ -58,8 +58,20 @@ pub struct ProxyQuestion {
     pub(super) zone: DomainName,
     /// The hostname.
     pub name: DomainName,
+    pub(super) reason: ProxyReason,
     /// Whether it gets no A record with the proxy, but does without.
     pub(super) decides_ipv4: bool,
+}
+
+/// Why a hostname is offered the proxy.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ProxyReason {
+    /// The proxy hides the address that it gets.
+    HiddenAddress,
+    /// No direct record has that address, and the proxy may hide another server or an old address.
+    OtherProxiedNames,
+    /// The listing of its zone has failed.
+    UnreadZone,
 }
 
 impl AddQuestions {
@@ -102,14 +114,36 @@ impl AddQuestions {
 }
 
 impl ProxyQuestion {
-    /// What else depends on the answer.
+    /// Whether the proxy is on unless the user declines it. Otherwise, the user must choose,
+    /// because the facts do not tell a website from a VPN.
+    pub fn has_default(&self) -> bool {
+        self.reason == ProxyReason::HiddenAddress
+    }
+
+    /// Why a question without a default is asked, and what else depends on the answer.
     pub fn remarks(&self) -> Vec<String> {
-        let mut remarks = Vec::from_iter(self.certificate_warning());
+        let mut remarks = Vec::from_iter(self.doubt());
+        remarks.extend(self.certificate_warning());
         if self.decides_ipv4 {
             let name = &self.name;
             remarks.push(format!("{name} only gets your IPv4 address if it bypasses the proxy."));
         }
         remarks
+    }
+
+    fn doubt(&self) -> Option<String> {
+        let Self { name, zone, .. } = self;
+        match self.reason {
+            ProxyReason::HiddenAddress => None,
+            ProxyReason::OtherProxiedNames => Some(format!(
+                "You use the proxy for other hostnames, and {name} may be the first to show your \
+                 IP address."
+            )),
+            ProxyReason::UnreadZone => Some(format!(
+                "The hostnames of {zone} could not be listed, so Dynflare cannot tell whether the \
+                 proxy hides your IP address so far."
+            )),
+        }
     }
 
     /// A warning if browsers would get a TLS error through the proxy.

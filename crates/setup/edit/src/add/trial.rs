@@ -4,7 +4,7 @@
 use crate::EditError;
 use crate::add::candidates::EntryCandidate;
 use crate::add::first_entries::WrittenEntries;
-use crate::add::{AccountRefusal, AddAudience, AddOptions, NewEntry};
+use crate::add::{AccountRefusal, AddOptions, NewEntry};
 use crate::lookup::{self, LookupResult, RecordPlace};
 use crate::prepared::PreparedEdit;
 use dynflare_command::exit::Exit;
@@ -88,8 +88,8 @@ impl AccountTrial<'_> {
         Ok(rest)
     }
 
-    /// Reads the records of the candidates, after aliases are resolved. For a person, existing AAAA
-    /// records are included.
+    /// Reads the records of the candidates, after aliases are resolved. Existing AAAA records are
+    /// included.
     async fn read_and_adapt(
         &self,
         edit: &mut PreparedEdit,
@@ -109,8 +109,8 @@ impl AccountTrial<'_> {
         }
 
         let has_other_names = self.resolve_aliases(edit, candidates, adapter, settings).await?;
-        let has_more_types = self.options.audience == AddAudience::Person
-            && self.include_existing_ipv6(candidates, adapter, settings).await;
+        let has_more_types =
+            self.include_existing_ipv6(candidates, &results, adapter, settings).await;
         if has_other_names || has_more_types {
             return Ok(self.read_records(candidates, adapter).await);
         }

@@ -11,6 +11,7 @@ use crate::options::{OptionRequest, TYPE};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::removal::{self, RemovalKind};
 use dynflare_core::record::RecordType;
+use dynflare_core::saved_state::SavedState;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,30 +33,51 @@ fn address_entries<'s>(
     Ok(found)
 }
 
-/// Gives an entry both types if its name lacks a requested one.
+/// Gives an entry both types if its name lacks a requested one, or if the user asks for both and
+/// they are not written yet.
 pub(super) fn add_types(
     edit: &mut PreparedEdit,
     requests: &[OptionRequest],
 ) -> Result<(), EditError> {
     let settings = edit.draft.settings_without_secrets()?;
     let entries = ConfigEntries::new(&settings);
+    let state = edit.saved_state()?;
 
     let mut heads = BTreeMap::new();
     for request in requests {
         let Some(types) = &request.types else { continue };
         let found = address_entries(&entries, request)?;
-        let is_missing =
-            |rtype: &RecordType| found.iter().all(|entry| !entry.types.contains(rtype));
-        let Some(rtype) = types.iter().copied().find(is_missing) else { continue };
-
+        let added = added_types(types, &found, &state);
         let entry = &found[0];
-        let head = entry.head_with_types(&[RecordType::A, RecordType::Aaaa]);
-        heads.extend(entry.edits(EntryEdit::of_head(head)));
+        let needs_written_types = entry.has_automatic_types() && types.len() > 1;
+        if added.is_empty() && !needs_written_types {
+            continue;
+        }
 
+        heads.extend(entry.edits(EntryEdit::of_head(entry.head_with_types(&ADDRESS_TYPES))));
         let named = NamedRecord { options: vec![TYPE.to_owned()], ..NamedRecord::default() };
-        edit.named.insert(entry.key(rtype), named);
+        edit.named.extend(added.into_iter().map(|rtype| (entry.key(rtype), named.clone())));
     }
     if heads.is_empty() { Ok(()) } else { edit.apply(&FileEdit::ChangeEntries(heads)) }
+}
+
+/// The requested types that these entries may not have updated so far.
+fn added_types(
+    requested: &[RecordType],
+    entries: &[ConfigEntry<'_>],
+    state: &SavedState,
+) -> Vec<RecordType> {
+    let updates = |entry: &ConfigEntry<'_>, rtype| {
+        if entry.has_automatic_types() && requested.len() > 1 {
+            !state.managed_values(&entry.key(rtype)).is_empty()
+        } else {
+            entry.types.contains(&rtype)
+        }
+    };
+
+    let mut added = requested.to_vec();
+    added.retain(|rtype| !entries.iter().any(|entry| updates(entry, *rtype)));
+    added
 }
 
 /// Replaces separate entries for A and AAAA with one for both. A separate AAAA entry fails while

@@ -7,7 +7,7 @@ use dynflare_command::exit::Exit;
 use dynflare_config::Settings;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
-use dynflare_core::plan::{PlanNote, UnmanagedReason};
+use dynflare_core::plan::{PlanNote, PlanRefusal, UnmanagedReason};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::RoundMode;
@@ -72,6 +72,20 @@ impl PreparedEdit {
         }
     }
 
+    /// Fails if one of these hostnames is marked for another owner. That also ends a task which
+    /// tolerates other failures, because it has new credentials or only saves the entries.
+    pub(crate) fn check_owners(
+        &self,
+        events: &[RecordEvent],
+        settings: &Settings,
+    ) -> Result<(), EditError> {
+        let marked = events.iter().filter(|event| has_other_owner(event)).cloned().collect_vec();
+        if !marked.is_empty() {
+            self.describe(&marked, RoundMode::Plan, settings)?;
+        }
+        Ok(())
+    }
+
     /// The notes about further values of added names. The other family of a name is a
     /// [concern](crate::concerns) instead, unless it comes from an entry such as a template.
     pub(crate) fn address_notes(
@@ -102,7 +116,10 @@ impl PreparedEdit {
 
         // One mistyped name or one alias must not keep all others from getting working credentials.
         if self.new_credentials.is_some() && events.iter().any(has_reached_provider) {
-            relevant.retain(|event| !fails_with_any_credentials(event, &state));
+            relevant.retain(|event| {
+                let is_refused_entry = self.kind == TaskKind::Add && has_other_owner(event);
+                is_refused_entry || !fails_with_any_credentials(event, &state)
+            });
         }
         Ok(relevant)
     }
@@ -122,6 +139,10 @@ impl PreparedEdit {
     }
 }
 
+fn has_other_owner(event: &RecordEvent) -> bool {
+    matches!(event.outcome, RecordOutcome::Refused(PlanRefusal::OtherOwner(_)))
+}
+
 fn fault_class(event: &RecordEvent) -> Option<FaultClass> {
     event.outcome.fault().map(|fault| fault.class)
 }
@@ -130,7 +151,12 @@ fn names_with_address(events: &[RecordEvent]) -> BTreeSet<&DomainName> {
     events
         .iter()
         .filter(|event| {
-            !matches!(event.outcome, RecordOutcome::NotAgreed(_) | RecordOutcome::Absent(_))
+            !matches!(
+                event.outcome,
+                RecordOutcome::NotAgreed(_)
+                    | RecordOutcome::Absent(_)
+                    | RecordOutcome::LeftAlone(_)
+            )
         })
         .map(|event| &event.key.name)
         .collect()

@@ -83,15 +83,17 @@ impl PreparedEdit {
         events
     }
 
-    /// `add` chooses the types and the proxy of its new entries itself, and with a new `source`,
-    /// the user has asked for another address. All other records get the defaults of any round.
+    /// `add` decides about the proxy of its new entries itself, and for a person also about their
+    /// types. With a new `source`, the user has asked for another address. All other records get
+    /// the defaults of any round, also those that move.
     fn with_own_decisions(&self, mut record: ManagedRecord, state: &StateHandle) -> ManagedRecord {
         let key = record.account_rrset_key();
         let Some(named) = self.named.get(&key) else { return record };
 
         let has_new_source = !named.keeps_values && state.lock().was_published(&key);
-        record.is_exposure_settled = named.is_new_entry || has_new_source;
-        record.has_automatic_types &= !named.is_new_entry;
+        let is_added = named.is_new_entry && !self.moved.contains_key(&key.key.name);
+        record.is_exposure_settled = is_added || has_new_source;
+        record.has_automatic_types &= !named.is_decided_for_person;
         record
     }
 

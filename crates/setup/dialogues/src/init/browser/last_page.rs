@@ -61,7 +61,7 @@ impl LastPage<'_> {
             return SetupResponse::Continue(layout::redirect(PageRoute::Add.address()));
         };
         let questions = &prepared.addition.questions;
-        if !page.is_submitted || zone_fields::lacks_selection(questions, &page.form) {
+        if !page.is_submitted || zone_fields::lacks_answer(questions, &page.form) {
             return SetupResponse::Continue(self.render(page, prepared, &[]));
         }
 
@@ -81,12 +81,15 @@ impl LastPage<'_> {
 
     async fn save(
         &self,
-        PlannedNames { addition, edit: shown, .. }: &PlannedNames,
+        PlannedNames { addition, edit: shown, planned }: &PlannedNames,
         page: &FormPage,
     ) -> Result<SetupResult, EditError> {
         let form = &page.form;
         let mut edit =
             addition.answer(zone_fields::read_answers(&addition.questions, form)).await?;
+        if let Ok(planned) = planned {
+            edit.save_consent(planned)?;
+        }
         edit.limit_ttl_offer(&shown.long_ttls);
         if form.has("shorten_ttl") {
             edit.shorten_ttls()?;

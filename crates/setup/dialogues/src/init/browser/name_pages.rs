@@ -37,7 +37,10 @@ impl NamePages {
         }
 
         let draft = self.draft.clone();
-        let answered = add::answer(draft, self.options.clone(), &page, &mut self.kept_account);
+        // Saving the last page is no consent of a script, because it does that in any case.
+        let is_unattended = !page.form.has(GUIDED_FIELD);
+        let options = AddOptions { is_unattended, ..self.options.clone() };
+        let answered = add::answer(draft, options, &page, &mut self.kept_account);
         let addition = match answered.await {
             Ok(addition) => addition,
             Err(question) => return question,
@@ -51,17 +54,21 @@ impl NamePages {
     }
 
     /// If the pages were skipped, only the `last_form` shows that a script uses the setup. The
-    /// hostnames are then prepared again, exactly as they were given.
+    /// hostnames are then prepared again, exactly as they were given. Returns the page with the
+    /// error if they are refused.
     pub(super) async fn repeat_for_script(
         &mut self,
         last_form: &FormPage,
         last_page: &mut LastPage<'_>,
-    ) {
-        if self.were_skipped && last_form.is_submitted && !last_form.form.has(GUIDED_FIELD) {
-            last_page.prepared = None;
-            let form = FormData::from(vec![self.given_names()]);
-            self.answer(FormPage { form, ..last_form.clone() }, last_page).await;
+    ) -> Option<ServerResponse> {
+        if !self.were_skipped || !last_form.is_submitted || last_form.form.has(GUIDED_FIELD) {
+            return None;
         }
+
+        last_page.prepared = None;
+        let form = FormData::from(vec![self.given_names()]);
+        let response = self.answer(FormPage { form, ..last_form.clone() }, last_page).await;
+        last_page.prepared.is_none().then_some(response)
     }
 
     /// The field of the first page, with the names among the arguments.

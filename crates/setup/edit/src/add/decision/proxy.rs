@@ -1,64 +1,41 @@
 //! A user types `vpn.example.org`, and all hostnames that lead to their home use Cloudflare's proxy.
 //! The new record would make the address public, which cannot be undone.
 //!
-//! A person is therefore asked whether the new hostname should use the proxy too, and a script gets
-//! a warning. [`ZoneView::exposures`] finds these hostnames, as it does for each update.
+//! A person is therefore asked whether the new hostname should use the proxy too, and the command
+//! of a script is refused. [`exposure`] finds these hostnames.
 
-use crate::add::decision::{AddDecision, AddNote, DecidedEntry, ProxyDecision, TypeLimit, types};
-use crate::add::facts::{AddFacts, TypeRequest};
-use crate::add::questions::{AddAnswers, ProxyQuestion};
+use crate::add::AddAudience;
+use crate::add::decision::{
+    AddDecision, AddNote, DecidedEntry, ProxyDecision, TypeLimit, exposure, types,
+};
+use crate::add::facts::{AddFacts, NewHostname, TypeRequest};
+use crate::add::questions::{AddAnswers, ProxyQuestion, ProxyReason};
+use crate::add::refusal::AddRefusal;
 use dynflare_core::address::is_local_address;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_core::record::zone::{Exposure, RevealedAddress, ZoneView, has_proxy};
+use dynflare_core::record::zone::has_proxy;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The revealing hostnames, each with its zone.
-type RevealingNames<'f> = BTreeMap<&'f DomainName, (RevealedAddress, &'f ZoneView)>;
-
-/// Adds a question for each revealing hostname. It gets the proxy unless the user has declined.
-pub(super) fn ask<'f>(
-    decision: &mut AddDecision<'f>,
-    facts: &'f AddFacts,
-    answers: Option<&AddAnswers>,
-) {
-    limit_local_hostnames(&mut decision.entries, facts);
-    let revealing = find_revealing(&decision.entries, facts);
-    let mut warned = RevealingNames::new();
-
-    // The proxy applies to a whole hostname, which can have one entry for each type.
-    for entry in decision.entries.iter_mut().filter(|one| facts.zone_of(one.hostname).is_some()) {
-        let name = &entry.hostname.name;
-        let Some((revealed, zone)) = revealing.get(name) else { continue };
-        let mut existing = zone.hostnames().get(name).into_iter().flatten();
-        let keeps_other_record = existing.any(|record| !entry.types.contains(&record.key.rtype));
-
-        if revealed.has_local_address || keeps_other_record {
-            entry.proxy = ProxyDecision::Unsuitable;
-            warned.insert(name, revealing[name].clone());
-        } else {
-            let is_declined = answers.is_some_and(|answers| answers.without_proxy.contains(name));
-            entry.proxy = if is_declined { ProxyDecision::Declined } else { ProxyDecision::On };
-            decision.questions.proxies.push(ProxyQuestion {
-                zone: zone.name().clone(),
-                name: name.clone(),
-                decides_ipv4: types::choose_for_proxy(entry.hostname, facts).is_some(),
-            });
-        }
-    }
-
-    let questions = &mut decision.questions.proxies;
-    *questions = questions.drain(..).unique_by(|question| question.name.clone()).collect();
-    add_warnings(decision, warned);
-}
-
 /// A LAN interface can also have a public IPv6 address. Cloudflare cannot proxy such a hostname, so
-/// it only gets its A record if the connection is hidden, even if only IPv4 is behind the proxy.
-fn limit_local_hostnames<'f>(entries: &mut [DecidedEntry<'f>], facts: &'f AddFacts) {
+/// it only gets its A record if IPv6 would reveal an address. For a person, that is also so if only
+/// IPv4 is behind the proxy.
+pub(super) fn limit_local_hostnames<'f>(
+    entries: &mut [DecidedEntry<'f>],
+    facts: &'f AddFacts,
+    audience: AddAudience,
+) {
+    let revealing = exposure::find_revealing(entries, facts, audience);
     // Another new hostname may also be about to put the IPv6 address behind the proxy.
-    let is_connection_hidden = facts.hides_everywhere(&facts.addresses.current)
-        || !find_revealing(entries, facts).is_empty();
+    let may_get_proxy = || {
+        let unsuitable = find_unsuitable(entries, facts);
+        exposure::find_doubtful(entries, facts).keys().any(|name| !unsuitable.contains(name))
+    };
+    let is_connection_hidden = audience == AddAudience::Person
+        && (facts.hides_everywhere(&facts.addresses.current)
+            || !revealing.is_empty()
+            || may_get_proxy());
 
     for entry in entries.iter_mut().filter(|one| facts.zone_of(one.hostname).is_some()) {
         let hostname = entry.hostname;
@@ -66,11 +43,72 @@ fn limit_local_hostnames<'f>(entries: &mut [DecidedEntry<'f>], facts: &'f AddFac
         if ipv4.is_some_and(|record| record.desired.iter().copied().any(is_local_address))
             && hostname.type_request == TypeRequest::Automatic
             && entry.may_reveal_address()
-            && is_connection_hidden
+            && (is_connection_hidden || revealing.contains_key(&hostname.name))
         {
             entry.limit_to(Some(TypeLimit::HiddenIpv6));
         }
     }
+}
+
+/// Adds a question for each hostname that may reveal an address, and can use the proxy. It gets the
+/// proxy unless the user has declined.
+pub(super) fn ask<'f>(
+    decision: &mut AddDecision<'f>,
+    facts: &'f AddFacts,
+    answers: Option<&AddAnswers>,
+) {
+    let revealing = exposure::find_revealing(&decision.entries, facts, AddAudience::Person);
+    let unsuitable = find_unsuitable(&decision.entries, facts);
+    let mut reasons = BTreeMap::new();
+    if !facts.task.is_unattended {
+        reasons = exposure::find_doubtful(&decision.entries, facts);
+    }
+    reasons.extend(revealing.keys().map(|name| (*name, ProxyReason::HiddenAddress)));
+
+    // The proxy applies to a whole hostname, which can have one entry for each type.
+    for entry in decision.entries.iter_mut().filter(|one| facts.can_have_proxy(one.hostname)) {
+        let NewHostname { name, zone: Some(zone), .. } = entry.hostname else { continue };
+        let Some(&reason) = reasons.get(name) else { continue };
+        if unsuitable.contains(name) {
+            entry.revealed = revealing.get(name).cloned();
+            continue;
+        }
+
+        let is_declined = answers.is_some_and(|answers| answers.without_proxy.contains(name));
+        entry.proxy = if is_declined { ProxyDecision::Declined } else { ProxyDecision::On };
+        decision.questions.proxies.push(ProxyQuestion {
+            zone: zone.clone(),
+            name: name.clone(),
+            reason,
+            decides_ipv4: types::choose_for_proxy(entry.hostname, facts).is_some(),
+        });
+    }
+
+    let questions = &mut decision.questions.proxies;
+    *questions = questions.drain(..).unique_by(|question| question.name.clone()).collect();
+}
+
+/// The hostnames that cannot use the proxy, because they get a LAN address, or keep a record that
+/// may be that of another server.
+fn find_unsuitable<'f>(entries: &[DecidedEntry<'f>], facts: &AddFacts) -> BTreeSet<&'f DomainName> {
+    let at_cloudflare = entries.iter().filter(|entry| facts.can_have_proxy(entry.hostname));
+
+    let mut unsuitable = BTreeSet::new();
+    for (name, entries) in at_cloudflare.into_group_map_by(|entry| &entry.hostname.name) {
+        let records = entries.iter().flat_map(|entry| entry.records());
+        let mut addresses = records.flat_map(|record| {
+            if record.desired.is_empty() { &record.existing } else { &record.desired }
+        });
+
+        let is_updated = |rtype| entries.iter().any(|entry| entry.types.contains(rtype));
+        let existing = facts.existing_records(entries[0].hostname);
+        if addresses.any(|address| is_local_address(*address))
+            || existing.iter().any(|record| !is_updated(&record.key.rtype))
+        {
+            unsuitable.insert(name);
+        }
+    }
+    unsuitable
 }
 
 /// Says which hostnames have got the proxy, because it does not forward every port.
@@ -80,50 +118,73 @@ pub(super) fn note_result(decision: &mut AddDecision<'_>) {
     decision.notes.extend(hostnames.map(AddNote::ProxyTurnedOn));
 }
 
-/// Adds the warnings for a script.
-pub(super) fn warn<'f>(decision: &mut AddDecision<'f>, facts: &'f AddFacts) {
-    add_warnings(decision, find_revealing(&decision.entries, facts));
+/// Marks the revealing hostnames of a script, which is not offered the proxy.
+pub(super) fn mark_revealing<'f>(decision: &mut AddDecision<'f>, facts: &'f AddFacts) {
+    let revealing = exposure::find_revealing(&decision.entries, facts, AddAudience::Script);
+    for entry in decision.entries.iter_mut().filter(|one| facts.zone_of(one.hostname).is_some()) {
+        entry.revealed = revealing.get(&entry.hostname.name).cloned();
+    }
 }
 
-fn add_warnings<'f>(decision: &mut AddDecision<'f>, revealing: RevealingNames<'f>) {
-    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for (name, (revealed, zone)) in revealing {
-        // The plan has its own warning for a hostname that loses the proxy of a wildcard.
-        if !zone.answer(name).wildcard().is_some_and(has_proxy) {
-            groups.entry(revealed).or_default().push(name);
+/// Fails if a hostname may reveal an address, and the user is not asked about that.
+pub(super) fn require_consent(
+    decision: &AddDecision<'_>,
+    facts: &AddFacts,
+    audience: AddAudience,
+) -> Result<(), AddRefusal> {
+    let mut refused: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for entry in &decision.entries {
+        if let Some(revealed) = &entry.revealed
+            && !is_asked_for_consent(entry.hostname, facts, audience)
+        {
+            refused.entry(revealed.clone()).or_default().push(entry.hostname.name.clone());
         }
     }
-    decision.notes.extend(groups.into_iter().map(|(one, names)| AddNote::Revealed(one, names)));
+    if !refused.is_empty() {
+        return Err(AddRefusal::RevealsAddress(refused));
+    }
+
+    // An update check waits for the missing facts by itself.
+    if facts.task.is_left_to_checks {
+        return Ok(());
+    }
+    let is_undecided =
+        |entry: &&DecidedEntry<'_>| entry.proxy == ProxyDecision::AsTyped && !entry.is_proxied();
+    let mut undecided = decision.entries.iter().filter(is_undecided);
+    undecided.try_for_each(|entry| require_facts(entry, facts))
 }
 
-/// If the zone of a hostname does not have its connection at all, the other zones count.
-fn find_revealing<'f>(entries: &[DecidedEntry<'f>], facts: &'f AddFacts) -> RevealingNames<'f> {
-    let listed = || entries.iter().filter_map(|one| Some((one, facts.zone_of(one.hostname)?)));
-    let records = listed().flat_map(|(entry, _)| entry.records());
-    let planned = records.map(|record| record.first_update.clone()).collect_vec();
+/// A script that sends its answers in advance only expects the question about leaving a proxied
+/// wildcard. Any other one would get an answer that was meant for something else.
+fn is_asked_for_consent(hostname: &NewHostname, facts: &AddFacts, audience: AddAudience) -> bool {
+    let leaves_wildcard = facts.zone_of(hostname).is_some_and(|zone| {
+        zone.listing.zone.answer(&hostname.name).wildcard().is_some_and(has_proxy)
+    });
+    !facts.task.is_unattended && (audience == AddAudience::Person || leaves_wildcard)
+}
 
-    let listings = facts.zones.iter().map(|zone| &zone.listing);
-    let by_zone: BTreeMap<_, _> = listings
-        .map(|one| {
-            ((&one.account, one.zone.name()), one.zone.exposures(&planned, &BTreeSet::new()))
-        })
-        .collect();
-
-    let mut revealing = RevealingNames::new();
-    for (entry, zone) in listed() {
-        let name = &entry.hostname.name;
-        let listing = &zone.listing;
-        let mut all = by_zone.values().filter_map(|exposures| exposures.get(name));
-
-        let exposure = match by_zone[&(&listing.account, listing.zone.name())].get(name) {
-            Some(Exposure::Absent) if !all.clone().contains(&Exposure::Public) => {
-                all.find(|exposure| **exposure != Exposure::Absent)
-            }
-            own => own,
-        };
-        if let Some(Exposure::Hidden(revealed) | Exposure::BehindWildcard(revealed)) = exposure {
-            revealing.insert(name, (revealed.clone(), &listing.zone));
-        }
+/// Fails if it is unknown whether a new direct record reveals an address.
+fn require_facts(entry: &DecidedEntry<'_>, facts: &AddFacts) -> Result<(), AddRefusal> {
+    let hostname = entry.hostname;
+    if !entry.may_reveal_address() {
+        return Ok(());
     }
-    revealing
+
+    if let Some((zone, cause)) =
+        hostname.zone.as_ref().and_then(|zone| facts.unread_zones.get_key_value(zone))
+    {
+        let name = hostname.name.clone();
+        return Err(AddRefusal::UnreadZone { name, zone: zone.clone(), cause: cause.clone() });
+    }
+
+    // The proxy may only have the IPv4 address of this connection.
+    let lacks_ipv4 = entry.types.contains(&RecordType::A)
+        && hostname.records.get(&RecordType::A).is_some_and(|record| record.finds_no_address);
+    let may_be_hidden = facts.zone_of(hostname).is_some_and(|zone| {
+        !zone.proxied.is_empty() && entry.records().all(|one| one.desired.is_disjoint(&zone.direct))
+    });
+    if lacks_ipv4 && may_be_hidden {
+        return Err(AddRefusal::UnknownIpv4(hostname.name.clone()));
+    }
+    Ok(())
 }

@@ -41,41 +41,42 @@ impl TypeLimit {
 }
 
 /// The first limit that applies: that of the existing records, of the other hostnames, or of a
-/// broken IPv6.
+/// broken IPv6. A script's hostname keeps its type under the same rule as in a round.
 pub(super) fn choose(
     hostname: &NewHostname,
     facts: &AddFacts,
     audience: AddAudience,
 ) -> Option<TypeLimit> {
-    if hostname.type_request == TypeRequest::WithIpv6 {
-        // An A record would lead to the router, and not to the device with this host ID.
-        let has_only_ipv6 = hostname.content(RecordType::A) == RecordContent::Nothing
-            && matches!(
-                hostname.content(RecordType::Aaaa),
-                RecordContent::OwnAddress | RecordContent::OtherAddress
-            );
-        let keeps_type = audience == AddAudience::Person && has_only_ipv6;
-        return keeps_type.then_some(TypeLimit::AsBefore(RecordType::Aaaa));
+    if let Some(rtype) = hostname.hand_made_type {
+        // An entry that is only a name stays so, and does not limit the hostnames added later.
+        return (!hostname.is_name_only).then_some(TypeLimit::AsBefore(rtype));
     }
 
-    if hostname.type_request == TypeRequest::Automatic {
-        if audience == AddAudience::Person
-            && let Some(limit) = for_existing_records(hostname, facts)
-        {
-            return Some(limit);
+    let is_person = audience == AddAudience::Person;
+    match hostname.type_request {
+        TypeRequest::Given | TypeRequest::Implied => None,
+        TypeRequest::WithIpv6 => {
+            // An A record would lead to the router, and not to the device with this host ID.
+            let has_only_ipv6 = hostname.content(RecordType::A) == RecordContent::Nothing
+                && matches!(
+                    hostname.content(RecordType::Aaaa),
+                    RecordContent::OwnAddress | RecordContent::OtherAddress
+                );
+            (is_person && has_only_ipv6).then_some(TypeLimit::AsBefore(RecordType::Aaaa))
         }
-
-        let has_own_ipv6 = hostname.content(RecordType::Aaaa) == RecordContent::OwnAddress;
-        if facts.others_have_only_ipv4 && !has_own_ipv6 {
-            return Some(TypeLimit::LikeOtherNames);
+        TypeRequest::Automatic if is_person => {
+            for_existing_records(hostname, facts).or_else(|| for_this_machine(hostname, facts))
         }
+        TypeRequest::Automatic => for_this_machine(hostname, facts),
     }
+}
 
-    // Broken IPv6 only overrules a given A+AAAA if the same command also leaves some types open.
-    if has_broken_ipv6(hostname) && facts.has_hostname_without_types() {
-        return Some(TypeLimit::BrokenIpv6);
+fn for_this_machine(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimit> {
+    let has_own_ipv6 = hostname.content(RecordType::Aaaa) == RecordContent::OwnAddress;
+    if facts.others_have_only_ipv4 && !has_own_ipv6 {
+        return Some(TypeLimit::LikeOtherNames);
     }
-    None
+    has_broken_ipv6(hostname).then_some(TypeLimit::BrokenIpv6)
 }
 
 /// The limit for a hostname that a person adds with the proxy. It replaces that of [`choose`].

@@ -74,6 +74,17 @@ impl Home {
         }
     }
 
+    /// The same for a script that is asked nothing. Its entries need their zones and types.
+    pub(super) fn unattended_facts(&self, typed: &str) -> AddFacts {
+        let mut facts = self.facts(typed);
+        facts.task.is_unattended = true;
+        for hostname in &mut facts.hostnames {
+            let existing = hostname.records.iter().filter(|(_, one)| !one.existing.is_empty());
+            hostname.hand_made_type = existing.map(|(rtype, _)| *rtype).exactly_one().ok();
+        }
+        facts
+    }
+
     /// Updates the decided entries after both addresses have changed.
     pub(super) fn change_addresses(&mut self, decision: &AddDecision<'_>) {
         for entry in &decision.entries {
@@ -122,6 +133,8 @@ impl Home {
             zone: zone_of(&name).map(parse_name),
             is_first_in_zone: true,
             type_request: TypeRequest::Automatic,
+            hand_made_type: None,
+            is_name_only: false,
             records: ADDRESS_TYPES.map(|rtype| (rtype, self.record_facts(&name, rtype))).into(),
             label: name,
         }

@@ -5,8 +5,9 @@ use crate::add::decision::tests::home::Home;
 use crate::add::decision::{AddDecision, AddNote, ProxyDecision, decide};
 use crate::add::facts::AddFacts;
 use crate::add::questions::{AddAnswers, OfferDefault};
+use crate::add::refusal::AddRefusal;
 use dynflare_core::random::Random;
-use dynflare_core::record::zone::{Exposure, PlannedAddresses, has_proxy};
+use dynflare_core::record::zone::{Exposure, PlannedAddresses};
 use dynflare_testkit::home_zones::{describe, full_name};
 use dynflare_testkit::ordinary_homes::{LAN_LABEL, OrdinaryHome};
 use std::collections::BTreeSet;
@@ -25,16 +26,17 @@ fn generate(seed: u64) -> (OrdinaryHome, Home) {
     (ordinary, home)
 }
 
-fn facts_for(label: &str, ordinary: &OrdinaryHome, home: &Home) -> AddFacts {
-    if ordinary.adds_lan_hostname {
-        return home.facts(&format!("{label} {LAN_LABEL}"));
-    }
-    home.facts(label)
+fn typed_labels(label: &str, ordinary: &OrdinaryHome) -> String {
+    if ordinary.adds_lan_hostname { format!("{label} {LAN_LABEL}") } else { label.to_owned() }
 }
 
-/// The hostnames about which the first update check warns, once the decided entries are saved.
-fn warned_by_update(decision: &AddDecision<'_>, facts: &AddFacts) -> BTreeSet<String> {
-    let mut warned = BTreeSet::new();
+fn facts_for(label: &str, ordinary: &OrdinaryHome, home: &Home) -> AddFacts {
+    home.facts(&typed_labels(label, ordinary))
+}
+
+/// The hostnames that the first update check refuses, once the decided entries are saved.
+fn refused_by_update(decision: &AddDecision<'_>, facts: &AddFacts) -> BTreeSet<String> {
+    let mut refused = BTreeSet::new();
     for zone in facts.zones.iter().map(|zone| &zone.listing.zone) {
         let mut planned = Vec::new();
         for entry in decision.entries.iter().filter(|one| one.hostname.name.is_within(zone.name()))
@@ -47,32 +49,12 @@ fn warned_by_update(decision: &AddDecision<'_>, facts: &AddFacts) -> BTreeSet<St
         }
 
         for (name, exposure) in zone.exposures(&planned, &BTreeSet::new()) {
-            if matches!(exposure, Exposure::Hidden(_) | Exposure::BehindWildcard(_)) {
-                warned.insert(name.to_string());
+            if matches!(exposure, Exposure::Hidden(_)) {
+                refused.insert(name.to_string());
             }
         }
     }
-    warned
-}
-
-/// The hostnames about which a script is warned: by the decision, or by the plan if they leave a
-/// proxied wildcard.
-fn warned_by_add(decision: &AddDecision<'_>, facts: &AddFacts) -> BTreeSet<String> {
-    let mut warned = BTreeSet::new();
-    for note in &decision.notes {
-        if let AddNote::Revealed(_, names) = note {
-            warned.extend(names.iter().map(ToString::to_string));
-        }
-    }
-
-    for entry in decision.entries.iter().filter(|entry| entry.may_reveal_address()) {
-        let zone = facts.zone_of(entry.hostname).expect("it is listed");
-        if entry.hostname.is_new() && zone.wildcard_for(&entry.hostname.name).is_some_and(has_proxy)
-        {
-            warned.insert(entry.hostname.name.to_string());
-        }
-    }
-    warned
+    refused
 }
 
 /// If an alias is refused, the user follows the hint, and types its target.
@@ -80,10 +62,11 @@ fn accepted_facts(ordinary: &OrdinaryHome, home: &Home) -> AddFacts {
     let facts = facts_for(&ordinary.typed, ordinary, home);
     match decide(&facts, AddAudience::Person, None).map(drop) {
         Ok(()) => facts,
-        Err(refused) => {
+        Err(AddRefusal::Alias(refused)) => {
             assert_eq!(refused.target.as_str(), full_name(ordinary.typed_target()));
             facts_for(ordinary.typed_target(), ordinary, home)
         }
+        Err(refusal) => panic!("{ordinary:?}: {refusal:?}"),
     }
 }
 
@@ -112,38 +95,42 @@ fn every_site_follows_the_address_if_the_user_accepts_the_defaults_and_otherwise
         home.change_addresses(&decision);
         ordinary.check(&home.records, &names_left_out(&decision));
 
-        assert_eq!(warned_by_update(&decision, &facts), BTreeSet::new(), "{ordinary:?}");
+        assert_eq!(refused_by_update(&decision, &facts), BTreeSet::new(), "{ordinary:?}");
         answers.without_proxy.extend(questions.proxies.into_iter().map(|one| one.name));
         let declined = decide(&facts, AddAudience::Person, Some(&answers)).expect("accepted");
-        assert_eq!(warned_by_update(&declined, &facts), BTreeSet::new(), "{ordinary:?}");
+        assert_eq!(refused_by_update(&declined, &facts), BTreeSet::new(), "{ordinary:?}");
     }
 }
 
 #[test]
-fn in_one_zone_a_script_and_the_first_update_warn_about_the_same_revealed_addresses() {
-    let mut revealing_homes = 0;
+fn in_one_zone_a_script_is_refused_or_reveals_nothing_and_passes_the_first_update() {
+    let mut refused_homes = 0;
     for (ordinary, mut home) in SEEDS.map(generate) {
         if ordinary.records.contains(".net") {
             continue;
         }
         let label = ordinary.typed_target();
-        let facts = facts_for(label, &ordinary, &home);
-        let decision = decide(&facts, AddAudience::Script, None).expect("accepted");
+        let facts = home.unattended_facts(&typed_labels(label, &ordinary));
 
-        let warned = warned_by_add(&decision, &facts);
-        assert_eq!(warned, warned_by_update(&decision, &facts), "{ordinary:?}");
-        let was_public = ["4", "6", "4,6"].contains(&ordinary.values_of(label));
-        assert!(!was_public || !warned.contains(&full_name(label)), "{ordinary:?}");
+        let decision = match decide(&facts, AddAudience::Script, None) {
+            Ok(decision) => decision,
+            Err(refusal) => {
+                assert!(matches!(refusal, AddRefusal::RevealsAddress(_)), "{ordinary:?}");
+                assert_eq!(ordinary.values_of(label), "", "{ordinary:?}");
+                refused_homes += 1;
+                continue;
+            }
+        };
+        assert_eq!(refused_by_update(&decision, &facts), BTreeSet::new(), "{ordinary:?}");
 
         // The proxy has not hidden the IPv6 address of a LAN hostname if the zone only has IPv4.
         home.change_addresses(&decision);
-        if !decision.entries[0].is_proxied() || ordinary.records.contains("6+") {
-            let is_revealed = ordinary.is_revealed_by(&home.records);
-            revealing_homes += usize::from(is_revealed);
-            assert!(!is_revealed || !warned.is_empty(), "{ordinary:?}");
+        let hides_ipv6 = ["=6+", ",6+"].iter().any(|value| ordinary.records.contains(value));
+        if !ordinary.adds_lan_hostname || hides_ipv6 {
+            assert!(!ordinary.is_revealed_by(&home.records), "{ordinary:?}");
         }
     }
-    assert!(revealing_homes > 20, "only {revealing_homes} homes test the warning");
+    assert!(refused_homes > 20, "only {refused_homes} homes test the refusal");
 }
 
 #[test]

@@ -1,16 +1,18 @@
 //! Tables of existing zones. The user accepts every default, says yes if there is none, and then
 //! both addresses change.
 //!
-//! The columns are the zone, the typed hostnames, the questions, and the zone at the end.
+//! The columns are the zone, the typed hostnames, the questions, and the zone at the end. The
+//! question `proxy?` has no default, and the user chooses the proxy.
 
 use crate::add::AddAudience;
 use crate::add::decision::tests::home::Home;
 use crate::add::decision::{AddNote, decide};
-use crate::add::facts::AddFacts;
+use crate::add::facts::{AddFacts, TypeRequest};
 use crate::add::questions::{AddQuestions, OfferDefault};
+use crate::add::refusal::AddRefusal;
 use crate::unlisted_names::MAX_OFFERED;
 use dynflare_core::record::RecordType;
-use dynflare_testkit::home_zones::{describe, parse};
+use dynflare_testkit::home_zones::{describe, parse, value};
 use itertools::Itertools as _;
 
 const FOR_PEOPLE: &str = r"
@@ -23,7 +25,18 @@ const FOR_PEOPLE: &str = r"
 *=>@ @=4                       | nas    | y/n       | *=>@ @=44 nas=44,66
 home=4                         | home   |           | home=44
 home=6                         | home   |           | home=66
-app=TUNNEL+ nas=LAN shop=VPS+  | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS+
+app=TUNNEL+ nas=LAN shop=VPS   | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS
+shop=VPS+                      | home   | proxy?    | home=44+,66+ shop=VPS+
+@=OLD4+                        | new    | proxy?    | @=OLD4+ new=44+,66+
+@=OLD4+                        | lan    |           | @=OLD4+ lan=66,LAN
+@=OLD4+                        | a lan  | proxy?    | @=OLD4+ a=44+,66+ lan=LAN
+@=OLD4+ mail=4                 | new    | y/n       | @=OLD4+ mail=44 new=44,66
+@=OLD4+ vpn=OLD4               | vpn    | y/n       | @=44+ vpn=44
+@=OLD4+ vpn=OLD4               | vpn a  | y/n       | @=44+ a=44,66 vpn=44
+@=OLD4+ mail=OLD4              | @ a    | y/n       | @=44+ a=44,66 mail=44
+@=4+ old=VPS                   | old    | y/n proxy? | @=44+ old=44+
+@=4+ vpn=4                     | vpn    | Y/n       | @=44+ vpn=44
+@.net=OLD4+                    | @.net a | proxy    | @.net=44+ a=44+,66+
 @=4 mail=4                     | home   | y/n       | @=44 home=44,66 mail=44
 @=4 mail=4 nas=6               | @      | y/n       | @=44 mail=44 nas=66
 @=OLD4 mail=OLD4 shop=VPS      | @      | y/n       | @=44 mail=44 shop=VPS
@@ -63,7 +76,12 @@ home=4                         | home   |           | home=44
 ";
 
 const FOR_SCRIPTS: &str = r"
-@=4+ home=6+ www=4+            | @ home new |       | @=44+,66+ home=44+,66+ new=44,66 www=4+
+@=4+ home=6+ mail=4            | @ home new |       | @=44+ home=66+ mail=4 new=44,66
+vpn=OLD4                       | vpn    |           | vpn=44
+@=4+,6+                        | lan    |           | @=4+,6+ lan=LAN
+@=4+                           | lan    |           | @=4+ lan=66,LAN
+@=OLD4+                        | new    |           | @=OLD4+ new=44,66
+@=4+ old=VPS                   | old    |           | @=4+ old=44
 ";
 
 fn check(table: &str, audience: AddAudience, connection: &Home) {
@@ -71,7 +89,10 @@ fn check(table: &str, audience: AddAudience, connection: &Home) {
         let (zone, typed, expected_questions, expected_zone) =
             row.split('|').map(str::trim).collect_tuple().expect("four columns");
         let mut home = Home { records: parse(zone), ..*connection };
-        let facts = home.facts(typed);
+        let facts = match audience {
+            AddAudience::Person => home.facts(typed),
+            AddAudience::Script => home.unattended_facts(typed),
+        };
 
         let questions = decide(&facts, audience, None).expect(row).questions;
         assert_eq!(short_form(&questions), expected_questions, "{row}");
@@ -94,7 +115,9 @@ fn short_form(questions: &AddQuestions) -> String {
             None => "y/n",
         });
     }
-    words.extend(questions.proxies.iter().map(|_| "proxy"));
+    for question in &questions.proxies {
+        words.push(if question.has_default() { "proxy" } else { "proxy?" });
+    }
     words.join(" ")
 }
 
@@ -121,7 +144,8 @@ fn a_script_gets_exactly_the_hostnames_that_it_names() {
 fn an_alias_is_refused_unless_its_target_has_our_address() {
     for zone in ["@=VPS www=>@", "@=OLD4 www=>@", "www=>@"] {
         let facts = Home::new(zone).facts("www");
-        let refused = decide(&facts, AddAudience::Person, None).err().expect(zone);
+        let refusal = decide(&facts, AddAudience::Person, None).err();
+        let Some(AddRefusal::Alias(refused)) = refusal else { panic!("{zone}: {refusal:?}") };
         assert_eq!(refused.target.as_str(), "example.org");
     }
 }
@@ -162,30 +186,98 @@ fn a_hostname_only_leaves_a_wildcard_silently_if_it_keeps_all_addresses() {
 }
 
 #[test]
-fn a_script_is_warned_about_a_revealed_address() {
+fn a_script_is_refused_if_it_would_reveal_an_address() {
     for (zone, typed, expected) in [
         ("@=4+", "vpn", true),
-        ("@=4+,6+", "lan", true),
+        ("@=4+", "@ vpn", true),
+        ("*=VPS+", "vpn", true),
+        ("@=4+ nas=LAN", "nas", true),
         ("@=4+,6+ vpn=4", "vpn", false),
         ("@=OLD4+ mail=OLD4", "@ vpn", false),
     ] {
-        let facts = Home::new(zone).facts(typed);
-        let notes = decide(&facts, AddAudience::Script, None).expect("accepted").notes;
-        let is_warned = notes.iter().any(|note| matches!(note, AddNote::Revealed(..)));
-        assert_eq!(is_warned, expected, "{zone}");
+        let facts = Home::new(zone).unattended_facts(typed);
+        let refusal = decide(&facts, AddAudience::Script, None).err();
+        assert_eq!(matches!(refusal, Some(AddRefusal::RevealsAddress(_))), expected, "{zone}");
     }
 }
 
 #[test]
-fn a_hostname_that_shows_our_ipv4_address_gains_ipv6_without_a_warning() {
+fn a_script_with_answers_is_only_asked_about_leaving_a_proxied_wildcard() {
+    let facts = Home::new("*=4+").facts("vpn");
+    let decision = decide(&facts, AddAudience::Script, None).expect("accepted");
+    assert!(decision.entries[0].revealed.is_some());
+
+    let refusal = decide(&Home::new("@=4+").facts("vpn"), AddAudience::Script, None).err();
+    assert!(matches!(refusal, Some(AddRefusal::RevealsAddress(_))), "{refusal:?}");
+}
+
+#[test]
+fn a_script_must_try_again_if_the_zone_or_the_ipv4_address_is_unknown() {
+    let mut without_zone = Home::new("").unattended_facts("vpn");
+    let zone = without_zone.zones.remove(0).listing.zone;
+    without_zone.unread_zones.insert(zone.name().clone(), String::new());
+    let refusal = decide(&without_zone, AddAudience::Script, None).err();
+    assert!(matches!(refusal, Some(AddRefusal::UnreadZone { .. })), "{refusal:?}");
+
+    without_zone.task.is_left_to_checks = true;
+    assert!(decide(&without_zone, AddAudience::Script, None).is_ok());
+
+    for (zone, expected) in [("@=4+", true), ("@=4", false)] {
+        let mut facts = Home::new(zone).unattended_facts("vpn");
+        let ipv4 = facts.hostnames[0].records.get_mut(&RecordType::A).expect("it is planned");
+        ipv4.finds_no_address = true;
+        ipv4.desired.clear();
+        ipv4.first_update.addresses.clear();
+
+        let refusal = decide(&facts, AddAudience::Script, None).err();
+        assert_eq!(matches!(refusal, Some(AddRefusal::UnknownIpv4(_))), expected, "{zone}");
+    }
+}
+
+#[test]
+fn a_configured_hostname_with_the_proxy_leads_to_a_question_unless_another_shows_the_address() {
+    for (direct, expected) in [("VPS", "proxy?"), ("4", "")] {
+        let mut facts = Home::new("").facts("new");
+        facts.configured.has_proxy = true;
+        facts.configured.direct.insert(value(direct).parse().expect("an address"));
+
+        let questions = decide(&facts, AddAudience::Person, None).expect("accepted").questions;
+        assert_eq!(short_form(&questions), expected);
+    }
+}
+
+#[test]
+fn a_hostname_that_shows_our_ipv4_address_gains_ipv6_without_a_question() {
     for (zone, expected) in [("@=4+,6+ vpn=4", false), ("@=4+,6+ vpn=VPS", true)] {
         let mut facts = Home::new(zone).facts("vpn");
         facts.hostnames[0].records.remove(&RecordType::A);
 
         let decision = decide(&facts, AddAudience::Person, None).expect("accepted");
-        let is_warned = decision.notes.iter().any(|note| matches!(note, AddNote::Revealed(..)));
-        assert_eq!((is_warned, decision.questions.proxies.len()), (expected, 0), "{zone}");
+        let needs_consent = decision.entries[0].revealed.is_some();
+        assert_eq!((needs_consent, decision.questions.proxies.len()), (expected, 0), "{zone}");
     }
+}
+
+#[test]
+fn both_types_are_written_if_a_person_gives_a_hostname_its_second_one() {
+    for (zone, expected) in [("home=4", true), ("home=4,6", false), ("", false)] {
+        let facts = Home { is_behind_cgnat: true, ..Home::new(zone) }.facts("home");
+        let entries = decide(&facts, AddAudience::Person, None).expect("accepted").entries;
+        assert_eq!((entries[0].types.len(), entries[0].needs_written_types()), (2, expected));
+    }
+}
+
+#[test]
+fn broken_ipv6_does_not_overrule_the_types_that_the_user_has_given() {
+    let mut facts = Home::new("").facts("given automatic");
+    facts.hostnames[0].type_request = TypeRequest::Given;
+    for ipv6 in facts.hostnames.iter_mut().filter_map(|one| one.records.get_mut(&RecordType::Aaaa))
+    {
+        ipv6.finds_no_address = true;
+    }
+
+    let entries = decide(&facts, AddAudience::Script, None).expect("accepted").entries;
+    assert_eq!(entries.iter().map(|entry| entry.types.len()).collect_vec(), [2, 1]);
 }
 
 #[test]
