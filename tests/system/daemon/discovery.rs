@@ -34,11 +34,13 @@ async fn run_until(lab: &Lab, platform: &str, expected: &[&str]) {
 async fn a_container_has_a_record_while_it_runs() {
     let Some(host) = ContainerHost::start() else { return };
     let mut daemon = daemon(lab().await, &format!("docker = \"{}\"", host.address()));
+    // A direct hostname after the proxied ones would be refused.
+    host.run("blog", &[("external-dns.alpha.kubernetes.io/hostname", "blog.example.org")]);
+    reaches(&daemon.lab, &["blog.example.org"]).await;
     host.run(
         "web",
         &[("dynflare.name", "web.example.org, www.example.org"), ("dynflare.proxied", "true")],
     );
-    host.run("blog", &[("external-dns.alpha.kubernetes.io/hostname", "blog.example.org")]);
     reaches(&daemon.lab, &["blog.example.org", "web.example.org", "www.example.org"]).await;
     let records = daemon.lab.cloudflare.records("example.org");
     let record = records.iter().find(|record| record.name == "web.example.org").expect("it exists");

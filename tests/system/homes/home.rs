@@ -115,7 +115,9 @@ impl SimulatedHome {
     /// Runs the first update, and starts the daemon if the home has one.
     pub(super) fn add_name(&mut self) {
         if self.provider.kind == ProviderKind::Proxied {
-            self.provider.add_proxied_record(&self.network.addresses(&self.lab)[0].to_string());
+            for address in self.network.addresses(&self.lab) {
+                self.provider.add_proxied_record(&address.to_string());
+            }
         }
 
         let added = self.run(&["update"]);

@@ -343,7 +343,7 @@ async fn add_notes_the_old_addresses_next_to_the_current_one() {
 async fn the_address_of_a_skipped_family_is_taken_over_once_the_machine_has_one() {
     let Some(mut home) = SimulatedHome::new(BothFamilies, Direct, Cron) else { return };
     home.provider.add_address(&home.lab, OTHER_IPV6);
-    home.set_record(&format!("{NAME}?source={}", home.lab.wan()));
+    home.set_record(&format!("cloudflare:auto:A+AAAA:{NAME}?source={}", home.lab.wan()));
     home.add_name();
     assert!(home.run(&["status"]).text().starts_with(HEADLINE));
 
