@@ -75,13 +75,13 @@ fn the_compose_file_of_a_clone_has_all_settings_of_the_generated_one() {
 }
 
 #[test]
-fn the_compose_file_of_the_guide_has_all_settings_of_that_of_a_clone() {
-    let guide = document("docs/guide/containers.md");
-    let of_guide: Vec<&str> = blocks(&guide, "yaml")[0].lines().collect();
+fn the_compose_file_of_the_readme_has_all_settings_of_that_of_a_clone() {
+    let readme = document("README.md");
+    let of_readme: Vec<&str> = blocks(&readme, "yaml")[0].lines().collect();
     let of_clone = document("compose.yaml").replace("context: .", "context: source");
     for line in of_clone.lines().filter(|line| !line.trim_start().starts_with('#')) {
         let is_in_env_file = line.trim() == "environment:" || line.contains("PASSWORD");
-        assert!(of_guide.contains(&line) || is_in_env_file, "{line}");
+        assert!(of_readme.contains(&line) || is_in_env_file, "{line}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Checks the guides: links have existing targets, and quoted messages exist in the program.
 //! `tests/system/cli/documented` checks commands and configurations.
 
-use crate::examples::{blocks, document};
+use crate::examples::document;
 use crate::{files, root};
 use std::collections::BTreeSet;
 
@@ -64,7 +64,7 @@ fn the_program_contains_every_message_explained_in_the_guide() {
     let sources: Vec<String> = sources.iter().map(|(_, text)| join_lines(text)).collect();
     let page = document("docs/guide/troubleshooting.md");
     let headings = page.lines().filter(|line| line.starts_with("### "));
-    let rare = document("docs/reference/messages.md");
+    let (_, rare) = page.split_once("\n## More messages\n").expect("the page has the heading");
     let first_cells = rare.lines().filter_map(|row| row.split('|').nth(1));
     let quotes = headings.chain(first_cells);
     let messages: Vec<&str> = quotes.flat_map(|text| text.split('`').skip(1).step_by(2)).collect();
@@ -81,13 +81,6 @@ fn the_program_contains_every_message_explained_in_the_guide() {
 fn the_example_for_contributors_is_a_real_test() {
     let test = document("tests/integration/update/first_run.rs");
     assert!(document("CONTRIBUTING.md").contains(&format!("```rust\n{test}```")));
-}
-
-#[test]
-fn the_readme_and_the_guide_show_the_same_compose_file() {
-    let readme = document("README.md");
-    let guide = document("docs/guide/containers.md");
-    assert_eq!(blocks(&readme, "yaml")[0], blocks(&guide, "yaml")[0]);
 }
 
 #[test]

@@ -461,7 +461,7 @@ async fn the_guide_leads_from_an_empty_folder_to_an_updated_name_at_another_port
     let clone = block(GUIDE, "git clone");
     host.replace_image_by_clone(clone.split_whitespace().last().expect("a folder"));
 
-    let file = block(GUIDE, "services:");
+    let file = block(README, "services:");
     let port = span(GUIDE, "DYNFLARE_LISTEN=");
     host.docker.write(".env", &format!("{}{port}\n", env_with_password(GUIDE)));
     host.up(&file);

@@ -13,7 +13,7 @@ use std::process::{Command, Stdio};
 const PROMTOOL: &str = "/usr/bin/promtool";
 
 /// The page of the manual with the example for nginx.
-const REFERENCE: &str = include_str!("../../../docs/reference/protection.md");
+const GUIDE: &str = include_str!("../../../docs/guide/status-page.md");
 
 #[test]
 fn promtool_accepts_the_metrics() {
@@ -50,7 +50,7 @@ async fn the_nginx_example_in_the_manual_protects_the_page_with_a_password() {
     let stage = Stage::new("127.0.0.1:0");
     let folder = Folder::new();
     let users = folder.file("htpasswd", "me:{PLAIN}secret\n");
-    let shown = REFERENCE.split("```nginx\n").nth(1).and_then(|rest| rest.split("```").next());
+    let shown = GUIDE.split("```nginx\n").nth(1).and_then(|rest| rest.split("```").next());
     let location = shown
         .expect("the manual shows it")
         .replace("127.0.0.1:9153", &stage.server.address().to_string())

@@ -250,9 +250,9 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
 pub(crate) const FOREIGN: &[Foreign] = &[
     ("docs/development/systems.md", "printf '#!/bin/sh", CROSS, OTHER_SYSTEMS),
     ("docs/development/systems.md", "export CC_aarch64_apple_darwin=", CROSS, OTHER_SYSTEMS),
-    ("docs/reference/port-tests.md", "ssh-keygen ", "it writes to the system", None),
-    ("docs/reference/port-tests.md", "chown dynflare ", "it writes to the system", None),
-    ("docs/reference/port-tests.md", "ssh-keyscan ", "it needs the reader's server", None),
+    ("docs/guide/reach.md", "ssh-keygen ", "it writes to the system", None),
+    ("docs/guide/reach.md", "chown dynflare ", "it writes to the system", None),
+    ("docs/guide/reach.md", "ssh-keyscan ", "it needs the reader's server", None),
     ("", "git clone ", DOWNLOAD, None),
     ("", "install -m 755 target/quick/dynflare /usr/local/bin/$", "it writes to the system", None),
     (
@@ -417,13 +417,13 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         Some(("tests/integration/import/guides.rs", "sudo cat /etc/ddclient.conf")),
     ),
     (
-        "docs/reference/port-tests.md",
+        "docs/guide/reach.md",
         "ssh -N -R ",
         SEPARATE_SYSTEM,
         Some((REACH, "recipes(\"Carrier-grade NAT\")")),
     ),
     (
-        "docs/reference/port-tests.md",
+        "docs/guide/reach.md",
         "wg set ",
         SEPARATE_SYSTEM,
         Some((REACH, "recipes(\"Let WireGuard follow the name\")")),

@@ -9,7 +9,6 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 const GUIDE: &str = include_str!("../../../../docs/guide/reach.md");
-const RECIPES: &str = include_str!("../../../../docs/reference/port-tests.md");
 
 /// What the guide asks users to set in their router: a forwarding for IPv4, and a rule for the
 /// second half of the IPv6 address.
@@ -21,7 +20,7 @@ const OPEN_THE_PORT: &str = "\
 
 /// The code blocks of a section, without their first line.
 fn recipes(heading: &str) -> Vec<&'static str> {
-    let section = RECIPES
+    let section = GUIDE
         .split("\n## ")
         .find(|section| section.starts_with(heading))
         .expect("the heading exists");
@@ -105,7 +104,7 @@ fn the_tunnel_leads_visitors_through_carrier_grade_nat() {
         lab.enter(LabHost::HOME, || TcpListener::bind("[::]:443")).expect("the port is free");
     // The test's own command has the options for its keys.
     let forwarding =
-        recipes("Carrier-grade NAT")[0].split(' ').skip_while(|word| *word != "-R").nth(1);
+        recipes("Carrier-grade NAT")[1].split(' ').skip_while(|word| *word != "-R").nth(1);
     let command = server
         .command(8443)
         .replace("127.0.0.1:8443:127.0.0.1:{port}", forwarding.expect("an argument"));
