@@ -14,6 +14,26 @@
 //!
 //! After a failure ping, no success follows while one of its records still fails, even after a
 //! restart. Skipped and paused records, a hold for a VPN and a standby replica are no failures.
+//!
+//! # Delivery
+//!
+//! * Records with the same event share a message if they arrive within five seconds.
+//! * A target that asks for a later attempt gets it, after at most an hour.
+//! * An alarm that certainly did not arrive is repeated hourly with its current cause, and so is
+//!   the message about hostnames that were left behind. A program that has run has received its
+//!   message.
+//! * For people, a recovery cancels its alarm if that has not arrived, and a lost recovery is
+//!   repeated hourly for a day. While the machine is offline, an alarm is only repeated directly
+//!   after a failed check: after three minutes, and then hourly.
+//! * Up to 16 messages wait for each target, and two more for each record. They survive a reload,
+//!   but get only one more attempt if their target has changed.
+//! * The warning about a lost message leaves out the target's reply, which can contain a secret,
+//!   and ends within a day after a temporary fault. A lasting refusal is sent once to the other
+//!   targets for people. A monitor's refusal is lasting after 15 minutes, and a program's if it
+//!   cannot start.
+//! * Healthchecks gets at most five pings a minute.
+//! * A stopping daemon sends for up to two seconds. A single run waits for up to 15 seconds, and
+//!   longer while a target accepts another message every second.
 
 mod alarm_log;
 pub mod channel;

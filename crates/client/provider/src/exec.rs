@@ -1,5 +1,5 @@
 //! A provider that is a program of the user: it reads one JSON request from standard input and
-//! writes one JSON response to standard output. `docs/reference/own-provider.md` describes both.
+//! writes one JSON response to standard output. `docs/guide/own-provider.md` describes both.
 //!
 //! The program is started for every request and need not remember earlier ones. Before an RRset is
 //! replaced, it is read again, and the request contains the expected values so that the program can

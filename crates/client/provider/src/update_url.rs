@@ -1,6 +1,6 @@
 //! Providers that need only one GET or POST request per update, described by TOML files.
 //!
-//! A provider is a TOML file in this folder. `docs/reference/own-provider.md` describes the
+//! A provider is a TOML file in this folder. `docs/guide/own-provider.md` describes the
 //! format, and `docs/development/providers.md` the additional keys.
 //! The caller decides which updates are needed.
 //!

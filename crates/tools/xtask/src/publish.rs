@@ -96,7 +96,7 @@ fn parts_in(files: &[String]) -> impl Iterator<Item = Part> {
 fn notes(repository: Repository, files: &[String]) -> String {
     let pages = format!("https://github.com/{}/blob/{}", repository.0, VERSION.tag());
     let mut notes = format!(
-        "[Changes]({pages}/CHANGELOG.md) · [Upgrading]({pages}/docs/reference/upgrading.md)\n\n\
+        "[Changes and upgrade steps]({pages}/CHANGELOG.md)\n\n\
          `{LICENSES}` has the licence notices of the programs.\n"
     );
 

@@ -29,7 +29,7 @@ pub(crate) fn version(new: &str) -> Result<(), String> {
     run_command(
         Command::new("cargo").args(["update", "--quiet", "--workspace"]).current_dir(root()),
     )?;
-    println!("next: describe {new} in CHANGELOG.md and docs/reference/upgrading.md");
+    println!("next: describe {new} in CHANGELOG.md, with its upgrade steps");
     Ok(())
 }
 

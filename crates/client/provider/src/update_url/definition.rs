@@ -1,7 +1,7 @@
 //! The definition of a provider that needs one request per update, as data.
 //!
 //! `load` creates it from the TOML structure in `stored_definition`, which
-//! `docs/reference/own-provider.md` explains.
+//! `docs/guide/own-provider.md` explains.
 
 use crate::push::PushFamilyScope;
 use crate::update_url::request_variant::{PerFamily, RequestVariant, UrlBase, WildcardHandling};

@@ -1,7 +1,7 @@
 //! The TOML structure of a definition, before its content is checked.
 //!
 //! Parts that need no conversion have the types of `request_variant` and `reply_rule`, and are used
-//! from here. Unknown keys are errors. `docs/reference/own-provider.md` explains the common keys.
+//! from here. Unknown keys are errors. `docs/guide/own-provider.md` explains the common keys.
 
 use crate::info::ProviderFeature;
 use crate::push::PushFamilyScope;

@@ -10,7 +10,7 @@ all settings, and where each was set.
 The file is in TOML format and starts with `version = 1`. Each setting in the groups from \
 *Records* to *Files* is also an environment variable: `interval` is `DYNFLARE_INTERVAL`. Variables \
 override the file, and options override both. `DYNFLARE_DEBUG` is no setting; it \
-[prints the requests](debug.md).";
+[prints the requests](../guide/troubleshooting.md#see-the-requests).";
 
 /// The keys of `[serve]` that are tables with sections of their own.
 const SERVE_TABLES: &[&str] = &["accounts", "keys", "limits", "secondaries", "tls", "zones"];

@@ -52,57 +52,22 @@ get [messages about hostnames](../guide/notifications.md#what-you-receive).
 const DELIVERY: &str = "
 ## Delivery and retries
 
-* A failing record is reported once: after several failures in a row (`failing_after`), which \
-must last a minute in the daemon, or immediately if trying again cannot help. If a reported \
-outage turns into a problem that you have to solve, the event `refused` says so. The last message \
-follows when the record is up to date again, or skipped. Runs from cron count together.
-* Each alarm about an A or AAAA record says whether its address is outdated, and has that in the \
-JSON field [`impact`](health.md#whether-a-failing-record-is-outdated). If the address only becomes \
-outdated after the alarm, one more event of the same kind follows: at once if you have to act, \
-and otherwise after five minutes. It also replaces an alarm that has not arrived.
-* For people, the last message names the hostnames, and also their address if the target receives \
-`changed`. It names the latest error that needed your action, or that has occurred twice in a row.
-* If the state file cannot be saved, for example on a full disk, runs from cron cannot count their \
-failures. They then send no alarm during an outage, and no message when it ends.
-* Records that fail for the same reason within five seconds share a message. So do records that \
-have changed, or are up to date again. People get the changes and recoveries of one check in one \
-message, which waits up to two minutes for a slow provider. Programs, MQTT brokers and [some \
-webhooks](#placeholders) receive a message for each record, without this delay.
-* If a target cannot be reached, Dynflare tries again up to four times, within about three \
-minutes. If the target asks for a later attempt, Dynflare waits for up to one hour.
-* A message that may have arrived is not sent again, unless the target can recognize duplicates.
-* If an alarm certainly did not arrive, Dynflare tries that target again every hour, with the \
-current cause, until the message arrives or the problem ends. Alarms are the messages about an \
-invalid configuration, and about the problems that `status` shows for a record or a platform. A \
-program that has run has received its message. Single runs only do this if the state can be \
-saved.
-* The message about hostnames that still have your old IP address is repeated in the same way, \
-while `status` lists them.
-* For people, a recovery cancels the report of its failure if that has not arrived yet. A \
-recovery that did not reach them is repeated hourly for a day, unless a new failure replaces it.
-* If an alarm cannot reach people while the machine is offline, it is only repeated directly \
-after a failed check: after three minutes, and then hourly. When the connection is back, it is \
-sent if a check still fails a minute later; from cron, in the first run that fails.
-* Up to 16 messages wait for each target, and two more for each record, including the unlisted \
-ones that have just followed your address. If there are more, the oldest are dropped.
-* Waiting messages are kept when the configuration is reloaded. If their target was changed or \
-removed, there is only one more attempt.
-* Targets do not delay each other, or the updates. The daemon logs once which target it cannot \
-reach, and when it reaches it again.
-* A target that has lost a message is a warning in `status`, `doctor`, `notify list` and in the \
-web UI, until a message or `dynflare notify test` succeeds. After a temporary fault, the warning \
-also ends within a day. A lasting refusal is sent once to the other targets for people as the \
-event `refused`, if the state can be saved. Health and the exit code of `update` do not change.
-* A monitor's refusal is lasting after 15 minutes, and a program's only if it cannot start. The \
-warning leaves out the target's reply, which can contain a secret; `dynflare notify test` shows it.
+* A failing record is reported once: after several failures in a row (`failing_after`), which must \
+last a minute in the daemon, or immediately if trying again cannot help. A further alarm follows \
+if you now have to act, or if the address \
+[becomes outdated](health.md#whether-a-failing-record-is-outdated). Runs from cron need a writable \
+state file to count their failures.
+* Records with the same event share a message, which can wait up to two minutes for a slow \
+provider. Programs, MQTT brokers and [some webhooks](#placeholders) receive a message for each \
+record, without this delay.
+* If a target cannot be reached, Dynflare tries again up to four times within about three minutes, \
+and repeats an alarm every hour until the problem ends. A message that may have arrived is not \
+sent again, unless the target can recognize duplicates.
+* A target that has lost a message is a warning in `status`, `doctor`, `notify list` and the web \
+UI, until a message or `dynflare notify test` succeeds. Health and the exit code of `update` do \
+not change.
 * A response with status 200 is a refusal if its JSON has `\"ok\": false`, or an `errcode` other \
-than 0 and 200.
-* Healthchecks gets at most five pings a minute. At Matrix, only tests and messages that need your \
-action make the phone ring.
-* When the daemon stops, it tries for up to two seconds to send the waiting messages. A single \
-run, such as from cron, waits for up to 15 seconds, and longer while a target accepts another \
-message every second.
-* HTTP redirects are not followed.
+than 0 and 200. HTTP redirects are not followed.
 * If a target has its own `proxy`, it replaces the [setting of this name](configuration.md#proxy).
 
 ## Settings of each target

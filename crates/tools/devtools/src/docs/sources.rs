@@ -101,7 +101,7 @@ separated by `&`:
 ### Tunnel
 
 Dynflare sends itself a request through a tunnel, and the tunnel's server reports where the request came from. There is
-[a complete example with `ssh -R`](port-tests.md#find-your-address-through-an-ssh-tunnel).
+[a complete example with `ssh -R`](../guide/reach.md#find-your-address-through-an-ssh-tunnel).
 
 | form | tunnel |
 |---|---|
