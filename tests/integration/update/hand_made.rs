@@ -5,7 +5,7 @@ use dynflare_testkit::signal::Signal;
 use serde_json::Value;
 
 const VPN: &str = "vpn.example.org";
-const NOTE: &str = "vpn.example.org at cloudflare: gets no AAAA record, because it only had an A";
+const NOTE: &str = "vpn.example.org at cloudflare: no AAAA record is added, because there was only";
 const OTHER_IPV6: &str = "2001:db8:1::8";
 
 #[dynflare_testkit::test]
@@ -60,6 +60,17 @@ async fn only_the_kept_version_must_have_an_address() {
     assert!(with_type.stderr.contains("vpn.example.org A"), "{with_type:?}");
     assert_eq!(home.run(&[VPN], &["plan"]).await.stderr, with_type.stderr);
     assert_eq!(home.addresses("vpn"), [IPV4]);
+}
+
+#[dynflare_testkit::test]
+async fn without_ipv6_the_error_about_an_aaaa_hostname_always_names_the_way_to_ipv4() {
+    let home = FileHome::new([record("vpn", OTHER_IPV6)]).await;
+    home.set_addresses(&[IPV4]);
+
+    for _ in 0..2 {
+        let ran = home.run(&[VPN], &[]).await.exits(3);
+        assert!(ran.stderr.contains("give it the type `A+AAAA`"), "{ran:?}");
+    }
 }
 
 #[dynflare_testkit::test]

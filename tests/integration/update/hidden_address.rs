@@ -169,7 +169,7 @@ async fn a_lan_hostname_only_gets_its_a_record_and_one_note() {
     let lan = home.lab.folder.file("lan", &format!("192.168.1.2\n{IPV6}"));
     home.settings = format!("sources.lan.spec = \"file:{}\"", lan.display());
     let entry = "nas.example.org?source=lan";
-    let note = "nas.example.org at cloudflare: gets no AAAA record, because that would reveal";
+    let note = "nas.example.org at cloudflare: no AAAA record is added, because that would reveal";
 
     let ran = home.run(&[entry], &[]).await.exits(0);
     assert!(ran.stdout.contains(note), "{ran:?}");

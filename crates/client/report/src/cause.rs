@@ -261,6 +261,10 @@ fn with_ipv6_remedy(mut explanation: Explanation, record: &RecordEvent) -> Expla
     let name = record.key.name.as_str();
 
     let step = match &record.entry.ipv6_remedy {
+        _ if record.entry.is_only_family && record.key.rtype == Family::V6.into() => {
+            "the hostname only has an AAAA record; to publish IPv4 too, give it the type `A+AAAA`"
+                .into()
+        }
         Some(Ipv6Remedy::JoinEntries) if is_absent => Hint::command(
             format!("to make IPv6 optional, run `dynflare set {} type=A+AAAA`", quote(name)),
             HintAction::set(name, "type", "A+AAAA"),

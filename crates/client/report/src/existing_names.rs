@@ -71,7 +71,7 @@ pub fn hostname_text(event: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
 /// already covers an app.
 fn single_family_text(event: &RecordEvent, left: &LeftName) -> Option<String> {
     if left.reason == LeftReason::HiddenAddress {
-        let text = "gets no AAAA record, because that would reveal the IP address that \
+        let text = "no AAAA record is added, because that would reveal the IP address that \
                     Cloudflare's proxy hides; to publish IPv6 anyway, set `proxied=false`";
         return Some(text.to_owned());
     }
@@ -79,15 +79,15 @@ fn single_family_text(event: &RecordEvent, left: &LeftName) -> Option<String> {
         return None;
     }
 
-    let step = format!("write it as `{}:auto:A+AAAA:HOSTNAME`", event.account);
+    let step = format!("write the hostname as `{}:auto:A+AAAA:HOSTNAME`", event.account);
     Some(match event.key.rtype.family()? {
         Family::V6 => format!(
-            "gets no AAAA record, because it only had an A record; to publish IPv6 too, which \
-             visitors need if you are behind CGNAT, {step}"
+            "no AAAA record is added, because there was only an A record; to publish IPv6 too, for \
+             example behind CGNAT, {step}"
         ),
         Family::V4 => format!(
-            "gets no A record, because it only had an AAAA record; to publish IPv4 too, {step}, \
-             unless you are behind CGNAT, where an A record leads nowhere"
+            "no A record is added, because there was only an AAAA record; to publish IPv4 too, \
+             {step}, unless you are behind CGNAT, where an A record leads nowhere"
         ),
     })
 }

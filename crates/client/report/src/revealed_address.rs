@@ -31,9 +31,10 @@ pub(crate) fn refusal_cause(revealed: &RevealedAddress) -> String {
 
 pub(crate) fn choices(revealed: &RevealedAddress, place: OptionPlace) -> String {
     let (turn_on, leave_off) = match place {
-        OptionPlace::Entry => {
-            ("give it the option `proxied=true`".to_owned(), "give it `proxied=false`")
-        }
+        OptionPlace::Entry => (
+            "give it the option `proxied=true`".to_owned(),
+            "give it `proxied=false`, as in `HOSTNAME?proxied=false`",
+        ),
         OptionPlace::App => (option_step_for_app("proxied"), "use `proxied=false` instead"),
         OptionPlace::Dashboard => {
             ("turn on the proxy for this record at Cloudflare".to_owned(), "leave the proxy off")

@@ -40,7 +40,7 @@ async fn the_types_of_other_hostnames_and_of_a_hand_made_one_do_not_affect_each_
     assert_eq!(owner.zone(), "mail=4 vpn=6");
 
     let owner = ZoneOwner::new("vpn=4").await;
-    assert_says(&owner.run("add vpn.example.org").await.exits(0), "gets no AAAA record");
+    assert_says(&owner.run("add vpn.example.org").await.exits(0), "no AAAA record is added");
     owner.run("add new.example.org").await.exits(0);
     assert_eq!(owner.zone(), "new=4,6 vpn=4");
 }

@@ -18,6 +18,8 @@ pub struct EntryFacts {
     pub has_ended: bool,
     /// Where the configuration has other settings for the name than the command line.
     pub overridden: Option<String>,
+    /// Whether it is the only IP version of a hand-made hostname, which is listed without a type.
+    pub is_only_family: bool,
     /// How the user can do without this AAAA record.
     pub ipv6_remedy: Option<Ipv6Remedy>,
 }

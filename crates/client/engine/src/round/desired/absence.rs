@@ -49,7 +49,10 @@ pub(crate) fn missing_address_event(
     } else {
         RecordOutcome::Absent(family)
     };
-    RecordEvent { detections, ..record.event(outcome) }
+
+    let mut event = RecordEvent { detections, ..record.event(outcome) };
+    event.entry.is_only_family = record.is_only_family();
+    event
 }
 
 fn skipped_outcome(record: RoundRecord, family: Family, left_values: Vec<String>) -> RecordOutcome {
