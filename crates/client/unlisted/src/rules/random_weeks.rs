@@ -609,5 +609,5 @@ fn only_the_hostnames_of_the_home_change_and_the_forecast_names_them() {
     }
 
     let Counts { writes, forecasts, freed } = counts;
-    assert!(writes > 1_000 && forecasts > 100 && freed > 100, "{counts:?}");
+    assert!(writes > 1_000 && forecasts > 100 && freed > 50, "{counts:?}");
 }

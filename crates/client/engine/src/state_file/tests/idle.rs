@@ -37,7 +37,8 @@ fn home() -> AccountRrSetKey {
 fn fail(state: &mut SavedState, cause: &str, now: u64) {
     let times = state.troubles.of(&home()).map_or(1, |entry| entry.times + 1);
     let known = if times < 3 { SentNotification::Nothing } else { SentNotification::Failing };
-    state.troubles.note(&home(), Incident { times, known, ..Incident::begin(START) }, cause, now);
+    let incident = Incident { times, known, needs_user: true, ..Incident::begin(START) };
+    state.troubles.note(&home(), incident, cause, now);
 }
 
 #[test]
