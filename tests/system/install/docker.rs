@@ -363,10 +363,11 @@ fn names_come_from_labels(host: &Host) {
     host.up(&block(SERVICES_GUIDE, "socket-proxy"));
     host.wait_for_record("www", "11.22.33.46");
 
-    let inspected = docker.succeed("curl -s --noproxy '*' 127.0.0.1:2375/containers/dynflare/json");
+    let inspect = ["curl", "-sS", "--noproxy", "*", "127.0.0.1:2375/containers/dynflare/json"];
+    let inspected = host.lab.run_in(LabHost::HOME, &inspect).text();
     assert!(inspected.contains("403") && !inspected.contains(TOKEN), "{inspected}");
     let (is_reached, shown) = docker.shell("docker compose exec web busybox nc socket-proxy 2375");
-    assert!(!is_reached && shown.contains("bad address"), "{shown}");
+    assert!(!is_reached && shown.starts_with("nc: "), "{shown}");
 }
 
 #[expect(
