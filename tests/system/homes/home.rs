@@ -115,8 +115,11 @@ impl SimulatedHome {
     /// Runs the first update, and starts the daemon if the home has one.
     pub(super) fn add_name(&mut self) {
         if self.provider.kind == ProviderKind::Proxied {
-            for address in self.network.addresses(&self.lab) {
-                self.provider.add_proxied_record(&address.to_string());
+            let existing = self.provider.records();
+            for address in self.network.addresses(&self.lab).iter().map(ToString::to_string) {
+                if existing.iter().all(|record| record.content != address) {
+                    self.provider.add_proxied_record(&address);
+                }
             }
         }
 
