@@ -21,6 +21,7 @@ async fn commands_of_root_share_the_configuration_credentials_and_state_of_the_s
     let run = |arguments: &[&str]| run_as(&machine, "root", arguments);
     machine.run_checked(&["systemctl", "start", UNIT]);
     machine.wait_until("the record is created", |_| world.contents("home") == ["203.0.113.5"]);
+    machine.wait_until("the first check has ended", |_| run(&["status"]).1.contains("up to date"));
     // Only the running service has the credential, as with `LoadCredentialEncrypted=`.
     machine.run_checked(&["rm", "/etc/dynflare/cloudflare-token"]);
 
