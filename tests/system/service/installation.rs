@@ -190,6 +190,9 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
     succeed(&machine, "dynflare service install");
     machine.write("etc/dynflare/dynflare.toml", &config);
     succeed(&machine, "rm /root/token; systemctl restart dynflare");
+    machine.wait_until("the first check has ended", |machine| {
+        shell(machine, "dynflare status").1.contains("up to date")
+    });
 
     // A link to a file that the service cannot see is reported before the next start.
     succeed(&machine, "cd /etc/dynflare; cp -p ntfy-topic /root; ln -sf /root/ntfy-topic .");
