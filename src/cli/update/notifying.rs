@@ -65,8 +65,9 @@ pub(super) fn notify(
         events.extend(remembered_events);
     } else {
         // Earlier runs may have published another address than the one in the file.
-        for impact in events.iter_mut().filter_map(|event| event.impact.as_mut()) {
-            *impact = FailureImpact::Unknown;
+        for alarm in events.iter_mut().filter(|event| event.impact.is_some()) {
+            alarm.impact = Some(FailureImpact::Unknown);
+            alarm.outdated = None;
         }
     }
     notifications.note_check(&status);

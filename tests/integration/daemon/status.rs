@@ -126,7 +126,7 @@ async fn status_says_when_the_address_changes_while_the_token_is_revoked() {
 
     set_address(&daemon.lab, "203.0.113.9");
     daemon.asked(&["kick"]).await.exits(0);
-    daemon.shows("\nDynflare has been unable to publish your IP address").await;
+    daemon.shows("\nhome.example.org should have 203.0.113.9, but last had 203.0.113.8").await;
     let shown = daemon.asked(&["status", "--json"]).await.stdout;
     assert!(!shown.contains("or_earlier"), "the daemon has seen the change: {shown}");
 
@@ -153,8 +153,8 @@ async fn a_restart_keeps_the_time_since_when_the_address_is_wrong() {
     pass_time(&daemon.state, 3 * 60 * 60);
     daemon.again(&[]);
     daemon.shows("IPv4 203.0.113.8").await;
-    let shown = daemon.shows("\nDynflare has been unable to publish your IP address").await;
-    assert!(shown.contains("your IP address for 3 hours\n"), "{shown}");
+    let shown = daemon.shows("\nhome.example.org should have 203.0.113.8").await;
+    assert!(shown.contains("last had 203.0.113.7 (outdated for 3 hours)\n"), "{shown}");
 }
 
 #[dynflare_testkit::test]
@@ -168,7 +168,7 @@ async fn the_log_and_the_history_say_when_the_address_changes_after_an_alarm() {
 
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     daemon.asked(&["kick"]).await.exits(0);
-    let outdated = "; Dynflare has been unable to publish your IPv4 address";
+    let outdated = "; home.example.org should have 203.0.113.8, but last had 203.0.113.7";
     daemon.process.warns(outdated).await;
     let shown = wait_for(async || history(&daemon).await, |shown| shown.contains(outdated)).await;
     assert_eq!(shown.matches(": failing for ").count(), 2, "{shown}");

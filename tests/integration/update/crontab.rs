@@ -224,19 +224,17 @@ async fn status_says_whether_failed_runs_leave_an_outdated_address() {
     }
 
     world.says("203.0.113.8");
-    assert!(impact_after_run().await.starts_with("Dynflare has been unable to publish your IP"));
+    let outdated = "home.example.org should have 203.0.113.8, but last had 203.0.113.7";
+    assert!(impact_after_run().await.starts_with(outdated));
 
     pass_time(&world.lab.folder.path().join("state"), 3 * 60 * 60);
-    assert_eq!(
-        impact_after_run().await,
-        "Dynflare has been unable to publish your IP address for at least 3 hours"
-    );
+    assert_eq!(impact_after_run().await, format!("{outdated} (outdated for at least 3 hours)"));
 
     // A run that cannot look up the address does not restart that time.
     world.says("no address");
     world.run("", REVOKED, &[]).await;
     world.says("203.0.113.8");
-    assert!(impact_after_run().await.ends_with("for at least 3 hours"));
+    assert!(impact_after_run().await.ends_with("for at least 3 hours)"));
     let json = world.run("", TOKEN, &["status", "--json"]).await.exits(0);
     let status: serde_json::Value = serde_json::from_str(&json.stdout).expect("one object");
     assert_eq!(status["records"][0]["impact"]["result"], "wrong-address");
@@ -278,7 +276,7 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
     let lines: Vec<&str> = shown.stdout.lines().collect();
     assert!(lines[0].starts_with("1 hostname failing · last run "), "{shown:?}");
-    assert!(lines[1].starts_with("Dynflare has been unable to publish"), "{shown:?}");
+    assert!(lines[1].starts_with("home.example.org should have 203.0.113.8"), "{shown:?}");
     assert_eq!(lines[2], "error: cannot update home.example.org A at cloudflare");
     assert!(lines[3].starts_with("  cause: your Cloudflare token has expired"), "{shown:?}");
     assert!(lines[4].starts_with("  hint: replace the credentials"), "{shown:?}");

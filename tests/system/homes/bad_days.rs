@@ -278,10 +278,10 @@ fn without_times(text: &str) -> String {
 
     // An outdated address has no duration in its first minute.
     let outdated_for =
-        Regex::new(&format!("address for (at least )?{duration}")).expect("a pattern");
+        Regex::new(&format!(r" \(outdated for (at least )?{duration}\)")).expect("a pattern");
 
     let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let words = outdated_for.replace_all(&words, "address");
+    let words = outdated_for.replace_all(&words, "");
     Regex::new(&times).expect("a pattern").replace_all(&words, "…").into_owned()
 }
 

@@ -36,6 +36,7 @@ use dynflare_report::status::{
 };
 use dynflare_report::warning::explain_warnings;
 use dynflare_report::words::clean_all;
+use std::net::IpAddr;
 
 /// How many seconds must be between two notifications that a change waits. An address can alternate
 /// for hours.
@@ -287,6 +288,11 @@ impl RecordTracker {
             (_, Some(existing)) => Some(clean_all(&existing.values, cleaner)),
             (_, None) => details.values.take(),
         };
+        if self.status.condition() != RecordCondition::Failing {
+            details.desired.clear();
+        } else if event.is_address() && event.desired.is_some() {
+            details.desired = event.desired_values().to_vec();
+        }
         let must_wait =
             matches!(&event.outcome, RecordOutcome::Guarded(refusal) if refusal.wait().is_some());
         if must_wait
@@ -334,6 +340,18 @@ impl RecordTracker {
         self.delays_address = self.status.condition() == RecordCondition::Failing
             && !is_held
             && !self.is_harmless_failure(event);
+    }
+
+    /// Notes that the public address has changed since the last result of a failing record.
+    pub(super) fn note_new_address(&mut self, previous: IpAddr, address: IpAddr, now: u64) {
+        self.impact.note_new_address(now);
+
+        // With `host_id`, only the next result shows the address of the record.
+        let has_public_address = self.details.desired == [previous.to_string()];
+        self.details.desired.clear();
+        if has_public_address {
+            self.details.desired.push(address.to_string());
+        }
     }
 
     /// Whether the last result is a temporary failure, and the record has the address anyway.

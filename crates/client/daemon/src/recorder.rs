@@ -258,9 +258,8 @@ impl Recorder {
         let previous = status.address;
         status.note_detection(report, now, cleaner);
         let is_agreed = status.verdict == AddressVerdict::Agreed;
-        if previous.is_none() || (is_agreed && status.address == previous) {
-            return;
-        }
+        let agreed = status.address.filter(|_| is_agreed);
+        let Some(previous) = previous.filter(|previous| agreed != Some(*previous)) else { return };
 
         let rtype = if status.family == 6 { "AAAA" } else { "A" };
         let is_affected = |record: &&mut RecordTracker| {
@@ -271,10 +270,9 @@ impl Recorder {
         // Only the next result shows which of several uplinks a record uses.
         let has_uplinks = self.addresses.values().any(|address| address.uplink.is_some());
         for record in self.records.iter_mut().filter(is_affected) {
-            if is_agreed && !has_uplinks {
-                record.impact.note_new_address(now);
-            } else {
-                record.impact.note_unknown_address();
+            match agreed {
+                Some(address) if !has_uplinks => record.note_new_address(previous, address, now),
+                _ => record.impact.note_unknown_address(),
             }
         }
     }

@@ -29,6 +29,7 @@ pub(crate) struct CheckContext {
 
 /// The circumstances of one record.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent of each other")]
 pub(crate) struct RecordContext {
     pub(crate) ended_failure: Option<EndedFailure>,
     /// Whether it fails, and the user can only wait.
@@ -39,6 +40,8 @@ pub(crate) struct RecordContext {
     pub(crate) is_hostname_outdated: bool,
     /// Its address, if it has exactly one, and the target may learn it.
     pub(crate) address: Option<IpAddr>,
+    /// Whether the target must not learn its addresses.
+    pub(crate) hides_addresses: bool,
 }
 
 impl CheckContext {
@@ -57,6 +60,7 @@ impl CheckContext {
                     is_dual_stack,
                     is_hostname_outdated,
                     address: only_address(record),
+                    hides_addresses: false,
                 };
                 records.insert(record.record.clone(), context);
             }
@@ -92,6 +96,7 @@ impl CheckContext {
         for (record, context) in &mut self.records {
             if is_hidden(record) {
                 context.address = None;
+                context.hides_addresses = true;
             }
         }
     }

@@ -308,7 +308,12 @@ fn has_hints_for_each_name(events: &[HistoryEvent]) -> bool {
 fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
     // The facts for the web UI's timeline are no part of a message.
     let plain = HistoryEvent::new(event.at, event.record.clone(), event.details.clone());
-    let mut event = HistoryEvent { ballots: event.ballots.clone(), impact: event.impact, ..plain };
+    let mut event = HistoryEvent {
+        ballots: event.ballots.clone(),
+        impact: event.impact,
+        outdated: event.outdated.clone(),
+        ..plain
+    };
 
     let texts: Vec<&mut String> = match &mut event.details {
         HistoryEventDetails::Changed { from, to } => from.iter_mut().flatten().chain(to).collect(),
@@ -322,7 +327,9 @@ fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
         | HistoryEventDetails::Config { cause } => vec![cause],
         HistoryEventDetails::Recovered { .. } | HistoryEventDetails::ConfigRight => Vec::new(),
     };
-    for text in texts.into_iter().chain(event.ballots.iter_mut().map(|ballot| &mut ballot.said)) {
+    let answers = event.ballots.iter_mut().map(|ballot| &mut ballot.said);
+    let last_values = event.outdated.iter_mut().flat_map(|mismatch| &mut mismatch.last);
+    for text in texts.into_iter().chain(answers).chain(last_values) {
         *text = cleaner.clean(text);
     }
     event

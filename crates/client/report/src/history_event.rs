@@ -5,7 +5,7 @@
 //! They contain no secrets, because causes are cleaned before.
 
 use crate::detection::{DetectionReport, SourceOutcome, SourceReport};
-use crate::impact::{ImpactGroup, IpVersions};
+use crate::impact::{AddressMismatch, ImpactGroup, IpVersions, RecordImpact};
 use crate::words;
 use dynflare_core::address::Family;
 use dynflare_core::incident::impact::FailureImpact;
@@ -47,6 +47,9 @@ pub struct HistoryEvent {
     /// of earlier versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub impact: Option<FailureImpact>,
+    /// For an alarm about an outdated record, the addresses that it should have and last had.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outdated: Option<AddressMismatch>,
     /// For a change, whether it has replaced an address that this machine is not known to have had,
     /// such as an outdated one at the first start. Missing in events of earlier versions.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -73,6 +76,7 @@ impl HistoryEvent {
             ballots: Vec::new(),
             short_cause: None,
             impact: None,
+            outdated: None,
             is_correction: false,
             is_further_alarm: false,
             had_ballots: false,
@@ -146,6 +150,18 @@ impl HistoryEvent {
         }
     }
 
+    /// Adds to an alarm what the status says about the address of its record.
+    pub fn note_impact(&mut self, impact: Option<&RecordImpact<'_>>) {
+        self.impact = impact.map(|one| one.impact);
+        self.outdated = impact.and_then(|one| one.mismatch.clone());
+    }
+
+    /// What an alarm says about the address of its record.
+    pub fn record_impact(&self) -> Option<RecordImpact<'_>> {
+        let impact = RecordImpact::new(self.record.as_ref()?, self.impact?);
+        Some(RecordImpact { mismatch: self.outdated.clone(), ..impact })
+    }
+
     /// Whether it is an alarm about a record that lacks its address.
     pub fn has_wrong_address(&self) -> bool {
         self.impact.is_some_and(FailureImpact::is_wrong_address)
@@ -163,8 +179,7 @@ impl HistoryEvent {
         events: impl IntoIterator<Item = &'a Self>,
         versions: IpVersions,
     ) -> Vec<ImpactGroup<'a>> {
-        let impact = |event: &'a Self| Some((event.record.as_ref()?, event.impact?));
-        ImpactGroup::of_records(events.into_iter().filter_map(impact), versions)
+        ImpactGroup::of_records(events.into_iter().filter_map(Self::record_impact), versions)
     }
 }
 

@@ -37,7 +37,7 @@ mod states;
 mod tests;
 pub mod text;
 
-pub use crate::impact::{ImpactGroup, IpVersions};
+pub use crate::impact::{AddressMismatch, ImpactGroup, IpVersions, RecordImpact};
 pub use condition::RecordCondition;
 pub use dynflare_core::incident::impact::FailureImpact;
 pub use dynflare_engine::confirm::{Confirmation, ConfirmationState};
@@ -489,6 +489,9 @@ pub struct RecordStatus {
     pub is_write_only: bool,
     /// The last known values. `None` if they were never read or written.
     pub values: Option<Vec<String>>,
+    /// The addresses that an A or AAAA record should have. Only set while it fails.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub desired: Vec<String>,
     /// The outcome of the last round, or why there is none.
     pub state: RecordState,
     /// Whether the record is up to date, or needs no update.
@@ -611,6 +614,7 @@ impl RecordStatus {
             self.right = !self.warnings.iter().any(|warning| warning.differs);
         } else if self.cause.is_some() {
             self.values = details.values.clone().or(self.values);
+            self.desired.clone_from(&details.desired);
             self.hint = self.hint.or_else(|| details.hint.clone());
         }
         self

@@ -111,7 +111,9 @@ fn a_new_address_causes_an_alarm_although_an_earlier_one_was_about_an_overwritte
         home.live_through(&[NewAddress(V4)], 15 * MINUTE);
         let messages = home.take_messages();
         let [alarm] = &messages[..] else { panic!("{messages:#?}") };
-        assert!(alarm.starts_with("Cannot publish your IPv4 address for 2 hostnames"), "{alarm}");
+        let start = "Cannot publish your IPv4 address for 2 hostnames: 2 hostnames should have \
+                     203.0.113.2, but last had 203.0.113.1";
+        assert!(alarm.starts_with(start), "{alarm}");
     });
 }
 

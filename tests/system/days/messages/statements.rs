@@ -2,10 +2,12 @@
 
 use crate::days::clock::{HOUR, MINUTE, SECOND, Time};
 use dynflare_core::address::Family;
+use itertools::Itertools as _;
 use serde_json::Value;
+use std::net::IpAddr;
 use std::ops::Range;
 
-const UNABLE: &str = "has been unable to publish your ";
+const SHOULD_HAVE: &str = " should have ";
 const IS_SAME: &str = "address is the same as at the last update";
 const WAS_SAME: &str = "address was the same as at the last update";
 
@@ -34,7 +36,7 @@ impl Verdict {
 #[derive(Clone, Debug)]
 pub(super) struct Statement {
     pub(super) verdict: Verdict,
-    /// The IP version that it calls unpublished, unless it says "IP address".
+    /// The IP version of the addresses that it calls unpublished, unless it has both.
     pub(super) family: Option<Family>,
     /// The times that are rounded to the one that it names.
     pub(super) duration: Option<Range<Time>>,
@@ -49,10 +51,9 @@ impl Statement {
             |verdict| Self { verdict, family: None, duration: None, is_in_past_tense: false };
 
         let mut statements = Vec::new();
-        for rest in text.split(UNABLE).skip(1) {
-            let sentence = rest.lines().next().unwrap_or_default();
-            let family = named_family(sentence.split(' ').next().unwrap_or_default());
-            let duration = parse_duration(sentence);
+        for line in text.lines().filter(|line| line.contains(SHOULD_HAVE)) {
+            let family = desired_addresses(line).map(Family::of).all_equal_value().ok();
+            let duration = parse_duration(line);
             statements.push(Self { family, duration, ..plain(Verdict::Unpublished) });
         }
         if text.contains("cannot tell") {
@@ -78,10 +79,17 @@ pub(super) fn named_family(text: &str) -> Option<Family> {
     names.into_iter().find(|(name, _)| text.contains(name)).map(|(_, family)| family)
 }
 
-/// Reads `ip address for at least 25 minutes`.
+/// The addresses that hostnames should have according to a text.
+fn desired_addresses(text: &str) -> impl Iterator<Item = IpAddr> {
+    let clauses = text.split(SHOULD_HAVE).skip(1);
+    let lists = clauses.filter_map(|clause| Some(clause.split_once(", but last had ")?.0));
+    lists.flat_map(|list| list.split(" and ")).map(|address| address.parse().expect("an address"))
+}
+
+/// Reads `(outdated for at least 25 minutes)`.
 fn parse_duration(text: &str) -> Option<Range<Time>> {
-    let (_, rest) = text.split_once(' ')?;
-    let rest = rest.strip_prefix("address for ")?.trim_start_matches("at least ");
+    let (_, rest) = text.split_once("(outdated for ")?;
+    let rest = rest.trim_start_matches("at least ");
     let (number, rest) = rest.split_once(' ')?;
     let number: u64 = number.parse().ok()?;
 

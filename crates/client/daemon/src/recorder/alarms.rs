@@ -162,7 +162,7 @@ impl Recorder {
         let status = self.status(now);
         let impacts = record_impacts(&status);
         for alarm in alarms {
-            alarm.impact = alarm.record.as_ref().and_then(|record| impacts.get(record)).copied();
+            alarm.note_impact(alarm.record.as_ref().and_then(|record| impacts.get(record)));
         }
     }
 }

@@ -248,8 +248,8 @@ impl MessageLosses {
                 {
                     alarm.schedule = AlarmSchedule::hourly(None, now);
                     if event.details.is_alarm() {
-                        let impact = identity.and_then(|identity| impacts.get(identity));
-                        event.impact = impact.copied().map(at_least);
+                        event.note_impact(identity.and_then(|identity| impacts.get(identity)));
+                        event.impact = event.impact.map(at_least);
                     }
                     let repetition = DueAlarm { event, ended_failure: alarm.ended_failure() };
                     due.entry(alarm.target.clone()).or_default().push(repetition);

@@ -243,7 +243,16 @@ impl News<'_> {
     fn impacts(&self) -> Vec<ImpactGroup<'_>> {
         let is_dual_stack = self.contexts().any(|record| record.is_dual_stack);
         let versions = if is_dual_stack { IpVersions::Both } else { IpVersions::OnlyIpv4 };
-        HistoryEvent::impacts(self.events.iter().copied(), versions)
+
+        let mut impacts = Vec::new();
+        for event in &self.events {
+            let Some(mut impact) = event.record_impact() else { continue };
+            if self.context.record(event).is_some_and(|record| record.hides_addresses) {
+                impact.mismatch = None;
+            }
+            impacts.push(impact);
+        }
+        ImpactGroup::of_records(impacts, versions)
     }
 
     /// An outdated address has its own title, so that it does not look like the alarm which the
@@ -258,7 +267,7 @@ impl News<'_> {
     }
 
     /// The cause, what it means for the address, what to do, and the hostnames unless the title has
-    /// the only one.
+    /// the only one. An outdated address comes first, because an earlier alarm has had the cause.
     fn problem(&self, cause: &str, hint: Option<&str>) -> String {
         let first = self.events[0];
         let only_needs_time = first.details.is_failing()
@@ -267,7 +276,8 @@ impl News<'_> {
 
         let mut sentences = vec![sentence(cause)];
         for impact in self.impacts() {
-            sentences.push(sentence(&impact.sentence(first.at)));
+            let position = if impact.impact.is_wrong_address() { 0 } else { sentences.len() };
+            sentences.insert(position, sentence(&impact.sentence(first.at)));
         }
         sentences.extend(advice.map(sentence));
 

@@ -1,6 +1,6 @@
 //! Finds the [impact](crate::impact) of failing updates in a status.
 
-use crate::impact::{ImpactGroup, IpVersions, RecordImpact};
+use crate::impact::{AddressMismatch, ImpactGroup, IpVersions, RecordImpact};
 use crate::status::{DaemonStatus, RecordCondition, RecordStatus};
 use crate::words::group;
 use dynflare_core::incident::impact::FailureImpact;
@@ -11,9 +11,10 @@ use std::collections::BTreeMap;
 mod tests;
 
 /// The impact of each record that matters for a hostname whose update fails.
-pub fn record_impacts(status: &DaemonStatus) -> BTreeMap<&RecordIdentity, FailureImpact> {
+pub fn record_impacts(status: &DaemonStatus) -> BTreeMap<&RecordIdentity, RecordImpact<'_>> {
     let by_name = group(status.records.iter().map(|one| (one.record.name.as_str(), one)));
-    by_name.iter().flat_map(|(_, records)| hostname_impacts(records)).collect()
+    let impacts = by_name.iter().flat_map(|(_, records)| hostname_impacts(records));
+    impacts.map(|impact| (impact.record, impact)).collect()
 }
 
 /// The same for the records of one hostname.
@@ -28,12 +29,12 @@ fn hostname_impacts<'a>(records: &[&'a RecordStatus]) -> Vec<RecordImpact<'a>> {
     let mut up_to_date = Vec::new();
     for record in addresses {
         match record_impact(record) {
-            Some(FailureImpact::Unknown) if !record.has_values() => {
-                without_values.push((&record.record, FailureImpact::Unknown));
+            Some(impact) if impact.impact == FailureImpact::Unknown && !record.has_values() => {
+                without_values.push(impact);
             }
-            Some(impact) => impacts.push((&record.record, impact)),
+            Some(impact) => impacts.push(impact),
             None if record.condition().is_accepted() => {
-                up_to_date.push((&record.record, FailureImpact::RightAddress));
+                up_to_date.push(RecordImpact::new(&record.record, FailureImpact::RightAddress));
             }
             None => {}
         }
@@ -46,19 +47,33 @@ fn hostname_impacts<'a>(records: &[&'a RecordStatus]) -> Vec<RecordImpact<'a>> {
         .unwrap_or_default()
 }
 
-fn record_impact(record: &RecordStatus) -> Option<FailureImpact> {
+fn record_impact(record: &RecordStatus) -> Option<RecordImpact<'_>> {
+    let plain = |impact| RecordImpact::new(&record.record, impact);
+    let outdated = |impact, desired: &[String], last: &[String]| {
+        let mismatch = AddressMismatch { desired: desired.to_vec(), last: last.to_vec() };
+        RecordImpact { mismatch: (!desired.is_empty()).then_some(mismatch), ..plain(impact) }
+    };
+
+    let values = record.values.as_deref().unwrap_or_default();
     let difference = record.dns.as_ref().and_then(|finding| finding.difference());
-    let in_dns =
-        difference.map(|one| FailureImpact::WrongAddress { since: one.since, or_earlier: true });
+    let in_dns = difference.map(|one| {
+        let impact = FailureImpact::WrongAddress { since: one.since, or_earlier: true };
+        outdated(impact, values, &one.values)
+    });
 
     match (record.condition(), record.impact) {
         // It does not help visitors that the provider has the right address.
-        (RecordCondition::Failing, Some(FailureImpact::RightAddress)) => in_dns.or(record.impact),
-        (RecordCondition::Failing, impact) => Some(impact.unwrap_or(FailureImpact::Unknown)),
-        (RecordCondition::WrongInDns, _) => in_dns,
-        (RecordCondition::Outdated | RecordCondition::AddressGone, _) => {
-            Some(FailureImpact::Unknown)
+        (RecordCondition::Failing, Some(FailureImpact::RightAddress)) => {
+            in_dns.or(Some(plain(FailureImpact::RightAddress)))
         }
+        (RecordCondition::Failing, Some(impact @ FailureImpact::WrongAddress { .. })) => {
+            Some(outdated(impact, &record.desired, values))
+        }
+        (RecordCondition::WrongInDns, _) => in_dns,
+        (
+            RecordCondition::Failing | RecordCondition::Outdated | RecordCondition::AddressGone,
+            _,
+        ) => Some(plain(FailureImpact::Unknown)),
         _ => None,
     }
 }
@@ -77,7 +92,8 @@ impl IpVersions {
 impl<'a> ImpactGroup<'a> {
     /// The groups of a status, the worst first. There are none unless an update fails.
     pub fn all(status: &'a DaemonStatus) -> Vec<Self> {
-        let mut groups = Self::of_records(record_impacts(status), IpVersions::of(status));
+        let impacts = record_impacts(status).into_values();
+        let mut groups = Self::of_records(impacts, IpVersions::of(status));
 
         let hostnames = status.name_conditions().len();
         for group in &mut groups {

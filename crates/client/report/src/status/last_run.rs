@@ -237,6 +237,7 @@ impl KnownRecord {
                 })
             });
         let RecordStatus {
+            desired,
             state,
             right,
             dns,
@@ -260,6 +261,9 @@ impl KnownRecord {
         });
         if let Some(reason) = left_alone {
             value["left_alone"] = json!(reason);
+        }
+        if !desired.is_empty() {
+            value["desired"] = json!(desired);
         }
         if let Some(impact) = impact {
             value["impact"] = json!(impact);

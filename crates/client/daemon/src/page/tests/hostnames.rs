@@ -63,7 +63,7 @@ fn only_the_page_of_a_proxied_hostname_says_when_it_was_verified() {
 }
 
 fn with_impact(name: &str, impact: FailureImpact) -> RecordStatus {
-    RecordStatus { impact: Some(impact), ..failing(name) }
+    RecordStatus { impact: Some(impact), desired: vec!["203.0.113.8".into()], ..failing(name) }
 }
 
 fn as_ipv6(mut record: RecordStatus) -> RecordStatus {
@@ -88,7 +88,7 @@ fn the_headline_and_the_rows_tell_a_harmless_failure_from_an_outdated_address() 
             "Cannot publish your IP address for 1 of 2 hostnames",
             false,
             [
-                "For b.example.org, Dynflare has been unable to publish your IP address for 70",
+                "b.example.org should have 203.0.113.8, but last had 203.0.113.7 (outdated for 70",
                 "b.example.org 203.0.113.7 IP address not published",
             ],
         ),
@@ -102,7 +102,7 @@ fn the_headline_and_the_rows_tell_a_harmless_failure_from_an_outdated_address() 
             vec![up_to_date("b"), as_ipv6(wrong)],
             "Cannot publish your IPv6 address for the hostname",
             false,
-            ["unable to publish your IPv6 address for 70", "IPv6 address not published"],
+            ["should have 203.0.113.8, but last had", "IPv6 address not published"],
         ),
     ] {
         let page = shown(&checked(records), &[]);

@@ -4,7 +4,7 @@ use super::*;
 use crate::message::NotificationMessage;
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::status::{
-    DaemonStatus, EndedFailure, FailureImpact, RecordState, RecordStatus,
+    AddressMismatch, DaemonStatus, EndedFailure, FailureImpact, RecordState, RecordStatus,
 };
 
 const NAMES: [&str; 3] = ["example.org", "home.example.org", "nas.example.org"];
@@ -204,18 +204,12 @@ fn a_lan_address_is_not_announced_like_the_public_one() {
 }
 
 #[test]
-fn an_alarm_says_whether_the_address_is_outdated() {
-    let wrong = FailureImpact::WrongAddress { since: 0, or_earlier: true };
+fn an_alarm_says_whether_the_address_may_be_outdated() {
     for (impact, title, sentence) in [
         (
             FailureImpact::RightAddress,
             "Cannot update 3 hostnames",
             "Your IP address is the same as at the last update",
-        ),
-        (
-            wrong,
-            "Cannot publish your IP address for 3 hostnames",
-            "Dynflare has been unable to publish your IP address for at least 2 minutes",
         ),
         (
             FailureImpact::Unknown,
@@ -236,4 +230,38 @@ fn an_alarm_says_whether_the_address_is_outdated() {
         let for_program = NotificationMessage::of(&alarms[0], &Cleaner::default()).text;
         assert!(for_program.contains("it is down; ") && for_program.contains("IPv4 address"));
     }
+}
+
+fn outdated_alarms() -> Vec<HistoryEvent> {
+    let mismatch =
+        AddressMismatch { desired: vec!["203.0.113.8".into()], last: vec!["203.0.113.7".into()] };
+
+    let mut alarms = failing("A", "log in");
+    for alarm in &mut alarms {
+        alarm.impact = Some(FailureImpact::WrongAddress { since: 0, or_earlier: true });
+        alarm.outdated = Some(mismatch.clone());
+    }
+    alarms
+}
+
+#[test]
+fn an_alarm_about_outdated_records_opens_with_both_addresses() {
+    assert_eq!(
+        message(&outdated_alarms(), &[("A", broken(Some("log in")))]),
+        format!(
+            "Cannot publish your IP address for 3 hostnames\n3 hostnames should have 203.0.113.8, \
+             but last had 203.0.113.7 (outdated for at least 2 minutes). It is down. Log in. \
+             Affected: {LIST}."
+        )
+    );
+}
+
+#[test]
+fn a_target_that_gets_no_changes_learns_no_address_from_an_alarm() {
+    let records = NAMES.map(|name| (record(name, "A"), RecordContext::default())).into();
+    let mut context = CheckContext { records, ..CheckContext::default() };
+    context.hide_addresses(|_| true);
+
+    let (_, text) = title_and_text(&outdated_alarms(), None, &context);
+    assert!(text.starts_with("3 hostnames should have another IP address than they"), "{text}");
 }

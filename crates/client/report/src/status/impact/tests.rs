@@ -17,7 +17,8 @@ fn failing(name: &str, rtype: &str, impact: impl Into<Option<FailureImpact>>) ->
         record: RecordIdentity { account: "cloudflare".into(), name, rtype: rtype.into() },
         state: RecordState::Failed,
         cause: Some("the token was rejected".into()),
-        values: Some(vec!["an address".into()]),
+        values: Some(vec![format!("old {rtype}")]),
+        desired: vec![format!("new {rtype}")],
         impact: impact.into(),
         ..RecordStatus::default()
     }
@@ -41,8 +42,7 @@ fn each_hostname_counts_with_its_worst_record_and_the_worst_come_first() {
     assert_eq!(
         sentences(records),
         [
-            "for c.example.org, Dynflare has been unable to publish your IPv6 address for 10 \
-             minutes",
+            "c.example.org should have new AAAA, but last had old AAAA (outdated for 10 minutes)",
             "Dynflare cannot tell whether b.example.org still has the right IPv4 address",
             "for a.example.org, your IPv4 address is the same as at the last update",
         ]
@@ -53,7 +53,8 @@ fn each_hostname_counts_with_its_worst_record_and_the_worst_come_first() {
 fn the_duration_of_several_hostnames_is_true_for_each() {
     for (earliest, duration) in [(399, "for 10 minutes"), (100, "for at least 10 minutes")] {
         let records = vec![failing("a", "A", wrong(400)), failing("b", "A", wrong(earliest))];
-        let expected = format!("Dynflare has been unable to publish your IP address {duration}");
+        let expected =
+            format!("2 hostnames should have new A, but last had old A (outdated {duration})");
         assert_eq!(sentences(records), [expected]);
     }
 }
@@ -64,7 +65,7 @@ fn an_address_that_was_just_found_to_be_wrong_has_no_duration() {
 
     assert_eq!(
         sentences(vec![failing("a", "A", found)]),
-        ["Dynflare has been unable to publish your IP address"]
+        ["a.example.org should have new A, but last had old A"]
     );
 
     let record = failing("a", "A", found);
@@ -74,12 +75,40 @@ fn an_address_that_was_just_found_to_be_wrong_has_no_duration() {
 }
 
 #[test]
-fn the_ip_version_is_only_named_if_the_other_one_is_not_affected() {
+fn only_the_addresses_of_the_affected_ip_versions_are_named() {
     let both = vec![failing("a", "A", wrong(1_000)), failing("a", "AAAA", wrong(1_000))];
-    assert_eq!(sentences(both), ["Dynflare has been unable to publish your IP address"]);
+    assert_eq!(
+        sentences(both),
+        ["a.example.org should have new A and new AAAA, but last had old A and old AAAA"]
+    );
 
     let ipv4 = vec![failing("a", "A", wrong(1_000)), failing("a", "AAAA", RIGHT)];
-    assert_eq!(sentences(ipv4), ["Dynflare has been unable to publish your IPv4 address"]);
+    assert_eq!(sentences(ipv4), ["a.example.org should have new A, but last had old A"]);
+}
+
+#[test]
+fn hostnames_that_need_different_addresses_are_named_with_their_own() {
+    let host = |number: u8| RecordStatus {
+        desired: vec![format!("::{number}")],
+        ..failing(&format!("h{number}"), "AAAA", wrong(1_000))
+    };
+
+    assert_eq!(
+        sentences(vec![host(1), host(2)]),
+        ["h1.example.org should have ::1, but last had old AAAA; h2.example.org should have ::2, \
+          but last had old AAAA"]
+    );
+    let many = sentences((1..=8).map(host).collect());
+    assert!(many[0].ends_with("has the addresses of 3 more hostnames"), "{many:?}");
+}
+
+#[test]
+fn an_outdated_record_without_a_saved_address_is_still_called_outdated() {
+    let record = RecordStatus { desired: Vec::new(), ..failing("a", "A", wrong(1_000)) };
+    assert_eq!(
+        sentences(vec![record]),
+        ["a.example.org should have another IP address than it last had"]
+    );
 }
 
 #[test]
@@ -104,7 +133,11 @@ fn the_right_address_at_the_provider_is_not_enough() {
     let difference = DnsDifference { values: Vec::new(), since: 400, is_sent_again: false };
     let dns = Some(DnsFinding::Differs(difference));
     let not_in_dns = sentences(vec![RecordStatus { dns, ..failing("a", "A", RIGHT) }]);
-    assert!(not_in_dns[0].contains("publish your IP address for at least 10 minutes"));
+    assert_eq!(
+        not_in_dns,
+        ["a.example.org should have old A, but last had no address (outdated for at least 10 \
+          minutes)"]
+    );
 
     let lost = RecordStatus { state: RecordState::LeftOver, ..failing("a", "AAAA", None) };
     assert!(sentences(vec![failing("a", "A", RIGHT), lost])[0].contains("cannot tell"));
