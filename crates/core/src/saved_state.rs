@@ -42,6 +42,7 @@ mod refusals;
 mod release;
 #[cfg(feature = "serde")]
 mod stored_form;
+mod takeovers;
 #[cfg(test)]
 mod tests;
 mod unfinished;
@@ -56,6 +57,7 @@ pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 pub use push::{LastPush, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 pub use refusals::{FailedUpdate, FailureSubject, ReportedWait};
 pub use release::ReleaseScope;
+pub use takeovers::ReplacedAddress;
 pub use unlisted::{AddressDoubt, LeftBehindName, RecordListKind, UnlistedState, ZoneFindings};
 pub use wide_votes::WideVoteResults;
 
@@ -299,6 +301,9 @@ impl SavedState {
     /// use [`Self::note_known`].
     pub fn note_published(&mut self, key: &AccountRrSetKey, values: &[String], now: u64) {
         self.shared.dropped.remove(key);
+        if values.is_empty() {
+            self.shared.takeovers.remove(key);
+        }
 
         let entry = self.entry_mut(key);
         entry.published = values.to_vec();

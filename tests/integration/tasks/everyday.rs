@@ -277,3 +277,26 @@ async fn the_removal_of_one_type_does_not_claim_that_the_name_is_removed() {
     let ran = home.run(&["remove", "home.example.org:AAAA", "--keep-records"]).await.exits(0);
     assert!(ran.stdout.contains("removed home.example.org AAAA"), "{ran:?}");
 }
+
+#[dynflare_testkit::test]
+async fn removing_a_mistyped_hostname_names_the_address_that_it_had() {
+    let home = ConfiguredUser::new().await;
+    let takeover = "pointed to 198.51.100.4 until Dynflare took it over on 2";
+    let without_www = home.read("dynflare.toml");
+    home.run(&["add", "www.example.org", "--type", "A", "--yes"]).await.exits(0);
+
+    // The address outlasts the changes that follow.
+    (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
+    home.run(&["update"]).await;
+    assert_eq!(home.addresses("www.example.org"), ["203.0.113.8"]);
+
+    home.lab.folder.file("dynflare.toml", &without_www);
+    let status = home.run(&["status"]).await.exits(0);
+    assert!(status.stdout.contains(&format!("203.0.113.8; it {takeover}")), "{status:?}");
+
+    let removal = home.run(&["remove", "www.example.org", "--delete-records"]).await.exits(0);
+    assert!(removal.stderr.contains(&format!("www.example.org {takeover}")), "{removal:?}");
+
+    let own = home.run(&["remove", "home.example.org", "--keep-records"]).await.exits(0);
+    assert!(!own.stderr.contains("pointed to"), "{own:?}");
+}

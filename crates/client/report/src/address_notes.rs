@@ -26,7 +26,7 @@ use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey, contains_content};
 use dynflare_core::saved_state::dns_finding::DnsFinding;
-use dynflare_core::saved_state::{SavedRrSetState, SavedState, SeenAddresses};
+use dynflare_core::saved_state::{ReplacedAddress, SavedRrSetState, SavedState, SeenAddresses};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_provider::ProviderEntry;
@@ -57,6 +57,9 @@ pub struct AddressNote {
     /// When Dynflare last wrote them, in seconds since 1970-01-01 UTC, if it did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub written: Option<u64>,
+    /// The address of another machine from which Dynflare has taken a removed record over.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaced: Option<ReplacedAddress>,
     /// How to delete them, and how to keep them.
     pub hint: String,
     /// Whether the configuration still has another record of a removed record's name.
@@ -145,6 +148,7 @@ fn seen_note(key: &AccountRrSetKey, seen: &SeenAddresses) -> AddressNote {
         term: seen.term.clone(),
         proxied: seen.is_proxied,
         written: None,
+        replaced: None,
         hint: seen.hint.clone(),
         name_configured: false,
         page_advice: String::new(),
@@ -322,6 +326,7 @@ impl<'a> ConfiguredKeys<'a> {
                     written: entry
                         .written
                         .filter(|_| entry.sent.is_some() || !entry.changes.is_empty()),
+                    replaced: self.state.replaced_address(key),
                     hint: removed.hint(self.settings),
                     name_configured: configured_names.contains(name),
                     page_advice: removed.page_advice(self.settings),
@@ -383,6 +388,7 @@ impl<'a> ConfiguredKeys<'a> {
             term: None,
             proxied: found.is_proxied || self.is_name_proxied(key),
             written: None,
+            replaced: None,
             hint: advice::for_missing_family(configured, key.key.rtype, self.settings),
             name_configured: false,
             page_advice: String::new(),

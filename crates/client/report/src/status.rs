@@ -199,7 +199,9 @@ impl DaemonStatus {
         let mut status = Cow::Borrowed(self);
         for (index, note) in self.other_addresses.iter().enumerate() {
             if note.proxied {
-                status.to_mut().other_addresses[index].values.clear();
+                let note = &mut status.to_mut().other_addresses[index];
+                note.values.clear();
+                note.replaced = None;
             }
         }
         status

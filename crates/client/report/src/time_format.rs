@@ -35,6 +35,11 @@ impl TimeFormatter {
         self.format(at).chars().take("2026-11-23 05:49".len()).collect()
     }
 
+    /// Formats seconds since 1970-01-01 UTC as a date: `2026-11-23`.
+    pub fn format_date(&self, at: u64) -> String {
+        self.format(at).chars().take("2026-11-23".len()).collect()
+    }
+
     /// Formats seconds since 1970-01-01 UTC without date and offset: `05:49:08`.
     pub fn format_time_of_day(&self, at: u64) -> String {
         self.format(at).chars().skip("2026-11-23 ".len()).take("05:49:08".len()).collect()

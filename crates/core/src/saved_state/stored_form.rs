@@ -21,6 +21,7 @@ use crate::saved_state::left_name::LeftName;
 use crate::saved_state::other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use crate::saved_state::outdated::OutdatedWarning;
 use crate::saved_state::refusals::{FailedUpdate, ReportedWait};
+use crate::saved_state::takeovers::ReplacedAddress;
 use crate::saved_state::{SavedRrSetState, SavedState, UnlistedState, WideVoteResults};
 use crate::serialization::is_default;
 use crate::service_names::ServiceNames;
@@ -109,6 +110,8 @@ struct StoredState<'a> {
     large_zones: Rows<'a, LargeZone, ZoneQuery>,
     #[serde(default, skip_serializing_if = "is_default")]
     watch: Cow<'a, UnlistedState>,
+    #[serde(with = "borrowed_rows", default, skip_serializing_if = "BTreeMap::is_empty")]
+    takeovers: Rows<'a, ReplacedAddress>,
 }
 
 impl Serialize for SavedState {
@@ -140,6 +143,7 @@ impl Serialize for SavedState {
             left_alone: Cow::Borrowed(&self.left_alone),
             large_zones: Cow::Borrowed(&self.large_zones),
             watch: Cow::Borrowed(&self.unlisted),
+            takeovers: Cow::Borrowed(&self.shared.takeovers),
         };
         stored.serialize(serializer)
     }
@@ -172,6 +176,7 @@ impl<'de> Deserialize<'de> for SavedState {
                 details: stored.details.into_owned(),
                 wordings: stored.wordings.into_owned(),
                 unmanaged: stored.unmanaged.into_owned(),
+                takeovers: stored.takeovers.into_owned(),
                 kept: stored.kept.into_owned(),
                 dropped: stored.dropped.into_owned(),
             },

@@ -17,6 +17,8 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_net::text::suggest::quoted_list;
 use dynflare_provider::registry::AdapterKind;
 use dynflare_report::address_notes::may_have_other_job;
+use dynflare_report::address_notes::text::describe_takeover;
+use dynflare_report::words::group;
 use dynflare_round_setup as round_setup;
 use itertools::Itertools as _;
 use std::cell::LazyCell;
@@ -64,6 +66,7 @@ pub fn remove(
         edit.note(format!("the DNS records of {names} keep their last IP address"));
     }
     keep_shared_records(&mut edit)?;
+    note_takeovers(&mut edit, &settings);
 
     if !selection.labels.is_empty() {
         edit.summary = TaskSummary::of_names("removed", list_names(&selection.labels));
@@ -223,6 +226,20 @@ fn note_leftovers(
         clauses.push(format!("another Dynflare job may still update {pronoun}"));
     }
     edit.note(clauses.join("; "));
+}
+
+/// Names the addresses that the removed records had before Dynflare took them over. The user may be
+/// undoing a typing mistake.
+fn note_takeovers(edit: &mut PreparedEdit, settings: &Settings) {
+    let state = round_setup::read_saved_state(settings).saved_state;
+    let with_address =
+        |key: &AccountRrSetKey| Some((key.key.name.to_string(), state.replaced_address(key)?));
+
+    for (name, replaced) in group(edit.removed.iter().filter_map(with_address)) {
+        if let Some(text) = describe_takeover(&name, &replaced) {
+            edit.note(text);
+        }
+    }
 }
 
 /// Removes the selected records of these entries. An entry with another type stays.

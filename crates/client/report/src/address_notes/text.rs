@@ -4,8 +4,10 @@ use crate::address_notes::group::NoteGroup;
 use crate::address_notes::{AddressNote, AddressNoteKind};
 use crate::block::Block;
 use crate::human::DetailLevel;
-use crate::words::{join_some, pluralize};
+use crate::time_format::TimeFormatter;
+use crate::words::{join_and, join_some, pluralize};
 use dynflare_core::record::RecordType;
+use dynflare_core::saved_state::ReplacedAddress;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use itertools::Itertools;
@@ -38,7 +40,10 @@ impl NoteGroup<'_> {
                 let was_written = self.notes().iter().all(|note| note.written.is_some());
                 let verb = if was_written { "set to" } else { "seen as" };
                 let subject = self.subject();
-                format!("{subject} is no longer updated, and was last {verb} {values}")
+                let state = format!("{subject} is no longer updated, and was last {verb} {values}");
+
+                let replaced = self.notes().iter().filter_map(|note| note.replaced).collect_vec();
+                std::iter::once(state).chain(describe_takeover("it", &replaced)).join("; ")
             }
             AddressNoteKind::Unmanaged => {
                 let effect =
@@ -72,6 +77,18 @@ impl NoteGroup<'_> {
     pub fn problem(&self) -> Problem {
         Problem::note(self.message()).with_hint(Cleaner::default().clean(&self.first().hint))
     }
+}
+
+/// Names the addresses from which Dynflare has taken over the records of a hostname, if there are
+/// any, so that the user can undo a mistake.
+pub fn describe_takeover(subject: &str, replaced: &[ReplacedAddress]) -> Option<String> {
+    let date = TimeFormatter::local().format_date(replaced.iter().map(|one| one.at).max()?);
+    let addresses = join_and(&replaced.iter().map(|one| one.address).collect_vec());
+
+    Some(format!(
+        "{subject} pointed to {addresses} until Dynflare took it over on {date}, and you can \
+         restore that at your DNS provider"
+    ))
 }
 
 const PROXY_EFFECT: &str = "Cloudflare's proxy may send visitors there";

@@ -73,8 +73,22 @@ pub fn read_each(folder: &Path, mut receive: impl FnMut(HistoryEvent)) -> io::Re
 struct SeenChanges {
     hasher: RandomState,
     all: BTreeSet<u64>,
-    /// The values of each record's last change, if that has the answers of the sources.
-    last_written: BTreeMap<u64, u64>,
+    /// Each record's last change, if that has the answers of the sources.
+    last_written: BTreeMap<u64, HashedChange>,
+}
+
+#[derive(Clone, Copy)]
+struct HashedChange {
+    /// `None` if the previous values are unknown.
+    from: Option<u64>,
+    to: u64,
+}
+
+impl HashedChange {
+    /// A change to the same values is another one if it has replaced something else.
+    fn may_repeat(self, earlier: Self) -> bool {
+        self.to == earlier.to && self.from.zip(earlier.from).is_none_or(|(one, other)| one == other)
+    }
 }
 
 impl SeenChanges {
@@ -82,15 +96,19 @@ impl SeenChanges {
     /// again, without the answers of the sources. If it has found the change at the provider, the
     /// time differs, too.
     fn is_repeated(&mut self, event: &HistoryEvent) -> bool {
-        let HistoryEventDetails::Changed { to, .. } = &event.details else { return false };
+        let HistoryEventDetails::Changed { from, to } = &event.details else { return false };
         let record = self.hasher.hash_one(&event.record);
-        let values = self.hasher.hash_one(to);
-        let is_known = !self.all.insert(self.hasher.hash_one((event.at, record, values)));
+        let change = HashedChange {
+            from: from.as_ref().map(|values| self.hasher.hash_one(values)),
+            to: self.hasher.hash_one(to),
+        };
+        let is_known = !self.all.insert(self.hasher.hash_one((event.at, record, change.to)));
 
         if event.ballots.is_empty() {
-            return self.last_written.remove(&record) == Some(values) || is_known;
+            let last = self.last_written.remove(&record);
+            return is_known || last.is_some_and(|last| change.may_repeat(last));
         }
-        self.last_written.insert(record, values);
+        self.last_written.insert(record, change);
         false
     }
 }

@@ -235,6 +235,29 @@ fn a_change_that_was_saved_twice_is_read_once() {
 }
 
 #[test]
+fn a_change_to_the_same_address_is_kept_if_it_has_replaced_another_one() {
+    let (_parent, folder) = missing_folder();
+    let change = |at, from: &str| {
+        let to = vec!["203.0.113.7".to_owned()];
+        let details = HistoryEventDetails::Changed { from: Some(vec![from.to_owned()]), to };
+        HistoryEvent { details, ..event(at) }
+    };
+    let ballot = StoredBallot {
+        source: "ipify".into(),
+        operator: "ipify".into(),
+        family: 4,
+        said: "203.0.113.7".into(),
+        took_ms: None,
+    };
+
+    // A task saves its change without the answers of the sources.
+    let by_check = HistoryEvent { ballots: vec![ballot], ..change(1, "203.0.113.5") };
+    let saved = [by_check, change(2, "198.51.100.9")];
+    assert!(History::open(&folder).extend(&saved).is_none());
+    assert_eq!(read(&folder).expect("the history can be read").events, saved);
+}
+
+#[test]
 fn an_event_of_a_newer_version_without_a_line_break_is_kept() {
     let (_parent, folder) = missing_folder();
     fs::create_dir_all(&folder).expect("a folder");

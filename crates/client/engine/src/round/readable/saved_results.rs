@@ -36,9 +36,10 @@ pub(super) async fn forget_deleted_values(
 /// Notes the changes that were made to a record, and returns its event.
 pub(super) fn note_changed(target: &RecordTarget, change: PlannedChange) -> RecordEvent {
     let record = target.record;
+    let key = record.account_rrset_key();
+    record.context.note(|state| state.note_takeover(&key, &change, record.now()));
     set_managed_values(record, &change.after);
     note_options(target);
-    let key = record.account_rrset_key();
     record.state().note_change(&key, &change.effect, record.now());
     note_creation(&key, &target.desired, &change, &mut record.state());
 
