@@ -12,6 +12,7 @@ mod record_policies;
 mod refusing_providers;
 mod restoration;
 mod saved_state;
+mod second_resolver;
 mod suspensions;
 mod temporary_ipv6;
 mod unlisted_addresses;

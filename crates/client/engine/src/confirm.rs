@@ -31,7 +31,7 @@ pub use confirmation::{Confirmation, ConfirmationState};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::Network;
-use servers::{RecentSearches, ServerSearchOutcome, ServerSearchScope};
+use servers::{FallbackZones, RecentSearches, ServerSearchOutcome, ServerSearchScope};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -102,6 +102,7 @@ pub struct Confirmer {
     options: ConfirmationSettings,
     permits: Arc<Semaphore>,
     searches: RecentSearches,
+    fallback_zones: FallbackZones,
     reuse_time: Duration,
 }
 
@@ -115,7 +116,14 @@ impl Confirmer {
     /// Creates a confirmer. Opens no connection.
     pub fn new(network: Network, options: ConfirmationSettings) -> Self {
         let permits = Arc::new(Semaphore::new(MAX_PARALLEL));
-        Self { network, options, permits, searches: Arc::default(), reuse_time: REUSE_TIME }
+        Self {
+            network,
+            options,
+            permits,
+            searches: Arc::default(),
+            fallback_zones: Arc::default(),
+            reuse_time: REUSE_TIME,
+        }
     }
 
     /// Uses the servers of a zone for this long before it searches them again.

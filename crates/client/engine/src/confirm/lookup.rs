@@ -14,6 +14,7 @@ use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_net::NetError;
 use dynflare_net::dns::{answer_values, delegated_zone, encode_name};
 use itertools::Itertools;
+use std::iter::successors;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -62,6 +63,11 @@ pub trait NameServers: Send + Sync {
     /// The name that has the addresses of this one, after following its aliases. `None` if the
     /// resolvers do not answer.
     async fn canonical_name(&self, key: &RrSetKey) -> Option<DomainName>;
+
+    /// Whether only a later resolver has named the servers that were last asked for this name.
+    fn is_fallback(&self, _name: &DomainName) -> bool {
+        false
+    }
 }
 
 /// How the servers of one zone have responded.
@@ -98,6 +104,11 @@ impl NameServers for Confirmer {
 
     async fn canonical_name(&self, key: &RrSetKey) -> Option<DomainName> {
         Some(self.resolve(key).await.ok()?.name)
+    }
+
+    fn is_fallback(&self, name: &DomainName) -> bool {
+        let zones = self.fallback_zones.lock();
+        successors(Some(name.clone()), DomainName::parent).any(|zone| zones.contains(&zone))
     }
 
     /// The resolvers are not asked for the name. They would remember for a while that it does not

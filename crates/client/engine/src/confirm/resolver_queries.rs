@@ -31,6 +31,15 @@ const EMPTY_ANSWER_DELAY: Duration = Duration::from_secs(1);
 
 type ResolverResult = Result<Message<Vec<u8>>, ResolverError>;
 
+type RaceResult = Result<RaceAnswer, ResolverError>;
+
+/// The answer that has won a race between resolvers.
+pub(super) struct RaceAnswer {
+    pub(super) message: Message<Vec<u8>>,
+    /// Whether the first resolver has not given it. That one may have a local copy of the zone.
+    pub(super) is_from_later_resolver: bool,
+}
+
 /// Why no resolver has answered a query.
 #[derive(Clone, Debug)]
 pub(super) struct ResolverError {
@@ -69,7 +78,7 @@ impl Confirmer {
     }
 
     /// The same, but a slow resolver does not keep the next one from being asked.
-    pub(super) async fn race_resolvers(&self, name: &EncodedName, rtype: Rtype) -> ResolverResult {
+    pub(super) async fn race_resolvers(&self, name: &EncodedName, rtype: Rtype) -> RaceResult {
         let resolvers = self.options.resolvers.addresses().await.map_err(ResolverError::new)?;
         self.race(&resolvers, name, rtype).await
     }
@@ -80,15 +89,23 @@ impl Confirmer {
         resolvers: &'a [SocketAddr],
         name: &'a EncodedName,
         rtype: Rtype,
-    ) -> BoxFuture<'a, ResolverResult> {
+    ) -> BoxFuture<'a, RaceResult> {
         Box::pin(async move {
             let (first, others) =
                 resolvers.split_first().ok_or_else(ResolverError::without_resolvers)?;
-            let first = self.ask_resolver(*first, name, rtype);
+            let first = async {
+                let message = self.ask_resolver(*first, name, rtype).await?;
+                Ok(RaceAnswer { message, is_from_later_resolver: false })
+            };
             if others.is_empty() {
                 return first.await;
             }
-            prefer_first(first, self.race(others, name, rtype)).await
+
+            let later = async {
+                let answer = self.race(others, name, rtype).await?;
+                Ok(RaceAnswer { is_from_later_resolver: true, ..answer })
+            };
+            prefer_first(first, later).await
         })
     }
 
@@ -117,9 +134,9 @@ impl Confirmer {
 
 /// The answer to one of two queries. The second is only sent if the first fails or is slow.
 async fn prefer_first(
-    first: impl Future<Output = ResolverResult>,
-    second: impl Future<Output = ResolverResult>,
-) -> ResolverResult {
+    first: impl Future<Output = RaceResult>,
+    second: impl Future<Output = RaceResult>,
+) -> RaceResult {
     let mut first = pin!(first);
     let mut second = pin!(second);
 
@@ -134,20 +151,20 @@ async fn prefer_first(
     };
 
     match first_result {
-        Ok(message) => Ok(message),
+        Ok(answer) => Ok(answer),
         Err(failure) => second.await.map_err(|later| failure.followed_by(later)),
     }
 }
 
 /// The answer if the second query has ended while the first is still open.
 async fn after_faster_second(
-    second: ResolverResult,
-    first: impl Future<Output = ResolverResult>,
-) -> ResolverResult {
+    second: RaceResult,
+    first: impl Future<Output = RaceResult>,
+) -> RaceResult {
     match second {
-        Ok(message) if message.header_counts().ancount() > 0 => Ok(message),
+        Ok(answer) if answer.message.header_counts().ancount() > 0 => Ok(answer),
         Ok(empty) => match timeout(EMPTY_ANSWER_DELAY, first).await {
-            Ok(Ok(message)) => Ok(message),
+            Ok(Ok(answer)) => Ok(answer),
             Ok(Err(_)) | Err(_) => Ok(empty),
         },
         Err(later) => first.await.map_err(|failure| failure.followed_by(later)),

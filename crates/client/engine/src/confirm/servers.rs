@@ -14,7 +14,7 @@ use dynflare_net::dns::{EncodedName, encode_name};
 use futures_util::{StreamExt, stream};
 use itertools::Itertools;
 use parking_lot::Mutex;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;
 use std::sync::Arc;
@@ -39,6 +39,16 @@ pub(super) type ServerList = Vec<(SocketAddr, String)>;
 
 /// The results of searches by zone, with their times.
 pub(super) type RecentSearches = Arc<Mutex<BTreeMap<DomainName, (Instant, ServerSearchOutcome)>>>;
+
+/// The zones whose last search has used an answer of a later resolver.
+pub(super) type FallbackZones = Arc<Mutex<BTreeSet<DomainName>>>;
+
+/// The addresses of one server.
+#[derive(Clone)]
+struct ServerAddresses {
+    addresses: Vec<IpAddr>,
+    is_from_later_resolver: bool,
+}
 
 /// Which servers a search waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -153,11 +163,13 @@ impl Confirmer {
         scope: ServerSearchScope,
     ) -> ServerSearchOutcome {
         let encoded = encode_name(zone);
-        let names = match self.race_resolvers(&encoded, Rtype::NS).await {
-            Ok(message) => names(&message, &encoded),
+        let answer = match self.race_resolvers(&encoded, Rtype::NS).await {
+            Ok(answer) => answer,
             Err(error) => return ServerSearchOutcome::Failed(error),
         };
+        let names = names(&answer.message, &encoded);
         if names.is_empty() {
+            self.note_fallback(zone, false);
             return ServerSearchOutcome::NoServers(format!(
                 "the resolver returned no name servers for {zone}"
             ));
@@ -167,6 +179,10 @@ impl Confirmer {
             names.iter().take(MAX_SERVERS).cartesian_product([Rtype::A, Rtype::AAAA]).collect_vec();
         let results = self.find_addresses(&questions, scope).await;
 
+        let is_fallback = answer.is_from_later_resolver
+            || results.iter().flatten().any(|found| found.is_from_later_resolver);
+        self.note_fallback(zone, is_fallback);
+
         let mut servers = Vec::new();
         let mut failure = None;
         for ((name, _), result) in questions.iter().zip(results) {
@@ -174,7 +190,7 @@ impl Confirmer {
             let label = name.to_string().to_lowercase();
             let server = |address| (SocketAddr::new(address, self.options.port), label.clone());
             match result {
-                Ok(addresses) => servers.extend(addresses.into_iter().map(server)),
+                Ok(found) => servers.extend(found.addresses.into_iter().map(server)),
                 Err(error) => failure = Some(error),
             }
         }
@@ -190,12 +206,21 @@ impl Confirmer {
         }
     }
 
+    fn note_fallback(&self, zone: &DomainName, is_fallback: bool) {
+        let mut zones = self.fallback_zones.lock();
+        if is_fallback {
+            zones.insert(zone.clone());
+        } else {
+            zones.remove(zone);
+        }
+    }
+
     /// Looks up addresses in parallel. Returns one result per question, in order.
     async fn find_addresses(
         &self,
         questions: &[(&EncodedName, Rtype)],
         scope: ServerSearchScope,
-    ) -> Vec<Result<Vec<IpAddr>, ResolverError>> {
+    ) -> Vec<Result<ServerAddresses, ResolverError>> {
         let mut lookups = Vec::new();
         for (index, &(name, rtype)) in questions.iter().enumerate() {
             lookups.push(async move { (index, self.race_resolvers(name, rtype).await) });
@@ -212,11 +237,14 @@ impl Confirmer {
                 None => lookups.next().await,
             };
             let Some((index, response)) = next else { return results };
-            results[index] = response.map(|message| addresses(&message));
+            results[index] = response.map(|answer| ServerAddresses {
+                addresses: addresses(&answer.message),
+                is_from_later_resolver: answer.is_from_later_resolver,
+            });
 
             let is_usable = results[index]
                 .iter()
-                .flatten()
+                .flat_map(|found| &found.addresses)
                 .any(|address| families.contains(&Family::of(*address)));
             if is_usable && scope == ServerSearchScope::Sample {
                 deadline.get_or_insert(Instant::now() + EXTRA_ADDRESS_TIME);

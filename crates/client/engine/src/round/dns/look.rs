@@ -80,6 +80,15 @@ impl RoundRecord<'_> {
         let question = DnsQuestion { zone, key, expected: facts.values, deadline };
         let answers = access.name_servers.look_up(question).await?;
 
+        // The first resolver may have an internal copy of the zone. If it was slow, the next one has
+        // named the public servers, where such a record is not meant to appear.
+        let has_record = answers.iter().any(|answer| answer.contains_all(facts.values));
+        let is_public =
+            || facts.provider == DnsProvider::Cloudflare || self.dns_state().is_proven();
+        if !has_record && access.name_servers.is_fallback(&key.name) && !is_public() {
+            return Err(DnsObstacle::NoServers);
+        }
+
         // The proxy hides aliases, and its IPv6 can be turned off. But it has IPv4 addresses for
         // each of its names.
         let is_missing = answers.iter().all(|answer| answer.values.is_empty());
