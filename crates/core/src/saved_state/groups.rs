@@ -12,6 +12,7 @@ use crate::saved_state::SavedRrSetState;
 use crate::saved_state::apps::Adoption;
 use crate::saved_state::details::{RecordDetails, UnmanagedValues};
 use crate::saved_state::dns::DnsStates;
+use crate::saved_state::listed_addresses::ListedAddresses;
 use crate::saved_state::other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use crate::saved_state::outdated::OutdatedWarning;
 use crate::saved_state::refusals::{FailedUpdate, ReportedWait};
@@ -103,45 +104,50 @@ pub(super) struct LocalDetails {
     pub(super) waits: RecordMap<ReportedWait>,
     /// Unlike [`SharedDetails::unmanaged`], these forbid no takeover.
     pub(super) other_addresses: RecordMap<SeenAddresses>,
+    pub(super) listed_addresses: RecordMap<ListedAddresses>,
     pub(super) jobs: RecordMap<RecordJob>,
 }
 
 impl LocalDetails {
     pub(super) fn merge(&mut self, before: &Self, after: &Self) {
-        let Self { dns, waits, other_addresses, jobs } = self;
+        let Self { dns, waits, other_addresses, listed_addresses, jobs } = self;
 
         dns.merge(&before.dns, &after.dns);
         apply_changes(waits, &before.waits, &after.waits);
         apply_changes(other_addresses, &before.other_addresses, &after.other_addresses);
+        apply_changes(listed_addresses, &before.listed_addresses, &after.listed_addresses);
         apply_changes(jobs, &before.jobs, &after.jobs);
     }
 
     /// Forgets deleted records.
     pub(super) fn retain(&mut self, is_needed: impl Fn(&AccountRrSetKey) -> bool) {
-        let Self { dns, waits, other_addresses, jobs } = self;
+        let Self { dns, waits, other_addresses, listed_addresses, jobs } = self;
 
         dns.retain(&is_needed);
         waits.retain(|key, _| is_needed(key));
         other_addresses.retain(|key, _| is_needed(key));
+        listed_addresses.retain(|key, _| is_needed(key));
         jobs.retain(|key, _| is_needed(key));
     }
 
     /// Copies one record. Its wait stays, because its failure does.
     pub(super) fn copy_record(&mut self, key: &AccountRrSetKey, source: &Self) {
-        let Self { dns, other_addresses, jobs, waits: _ } = self;
+        let Self { dns, other_addresses, listed_addresses, jobs, waits: _ } = self;
 
         dns.put(key, source.dns.get(key));
         copy_entry(other_addresses, &source.other_addresses, key);
+        copy_entry(listed_addresses, &source.listed_addresses, key);
         copy_entry(jobs, &source.jobs, key);
     }
 
     /// Whether later processes would report the same with both.
     pub(super) fn is_equivalent_to(&self, other: &Self) -> bool {
-        let Self { dns, waits, other_addresses, jobs } = self;
+        let Self { dns, waits, other_addresses, listed_addresses, jobs } = self;
 
         dns.is_equivalent_to(&other.dns)
             && *waits == other.waits
             && *other_addresses == other.other_addresses
+            && *listed_addresses == other.listed_addresses
             && *jobs == other.jobs
     }
 }

@@ -18,6 +18,7 @@ use crate::saved_state::dns_state::DnsState;
 use crate::saved_state::groups::{LocalDetails, PastOutcomes, SharedDetails};
 use crate::saved_state::large_zones::LargeZone;
 use crate::saved_state::left_name::LeftName;
+use crate::saved_state::listed_addresses::ListedAddresses;
 use crate::saved_state::other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use crate::saved_state::outdated::OutdatedWarning;
 use crate::saved_state::refusals::{FailedUpdate, ReportedWait};
@@ -112,6 +113,8 @@ struct StoredState<'a> {
     watch: Cow<'a, UnlistedState>,
     #[serde(with = "borrowed_rows", default, skip_serializing_if = "BTreeMap::is_empty")]
     takeovers: Rows<'a, ReplacedAddress>,
+    #[serde(with = "borrowed_rows", default, skip_serializing_if = "BTreeMap::is_empty")]
+    listed_addresses: Rows<'a, ListedAddresses>,
 }
 
 impl Serialize for SavedState {
@@ -144,6 +147,7 @@ impl Serialize for SavedState {
             large_zones: Cow::Borrowed(&self.large_zones),
             watch: Cow::Borrowed(&self.unlisted),
             takeovers: Cow::Borrowed(&self.shared.takeovers),
+            listed_addresses: Cow::Borrowed(&self.local.listed_addresses),
         };
         stored.serialize(serializer)
     }
@@ -187,6 +191,7 @@ impl<'de> Deserialize<'de> for SavedState {
                 },
                 waits: stored.waits.into_owned(),
                 other_addresses: stored.other_addresses.into_owned(),
+                listed_addresses: stored.listed_addresses.into_owned(),
                 jobs: stored.jobs.into_owned(),
             },
         })

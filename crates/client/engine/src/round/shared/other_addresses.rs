@@ -10,13 +10,11 @@ use crate::round::record::RoundRecord;
 use dynflare_core::decision::ExistingAddress;
 use dynflare_core::desired::Ownership;
 use dynflare_core::record::RrSet;
+use dynflare_core::saved_state::NAME_SERVER_LAG;
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_provider::ProviderEntry;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
-
-/// For how many seconds slow name servers may still return an address that Dynflare has replaced.
-const PUBLICATION_TIME: u64 = 30 * 60;
 
 /// Which name servers have answered.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -33,6 +31,8 @@ pub(crate) fn in_listing(
     listed: &[ExistingAddress],
     entries: Vec<ProviderEntry>,
 ) -> Option<OtherAddresses> {
+    note_listing(record, event, listed);
+
     let removed = match &event.outcome {
         RecordOutcome::Changed(_, effect) | RecordOutcome::Pending(_, effect) => {
             effect.removed.as_slice()
@@ -72,6 +72,20 @@ pub(crate) fn in_listing(
     })
 }
 
+/// Saves the listed addresses that are not the record's own, also if they prevent its update.
+fn note_listing(record: RoundRecord, event: &RecordEvent, listed: &[ExistingAddress]) {
+    let key = record.account_rrset_key();
+    let of_record = listed.iter().filter(|address| *address.key == event.key);
+    let mut others = parse(of_record.map(|address| address.content));
+
+    let managed = record.state().managed_values(&key);
+    let mut own = parse(event.desired_values().iter().chain(&managed));
+    own.extend(recent_own_addresses(record));
+    others.retain(|address| !own.contains(address));
+
+    record.context.note(|state| state.note_listed_addresses(&key, others, record.now()));
+}
+
 /// The unlisted addresses that earlier checks have found, as long as a later look can show that
 /// they are gone.
 fn saved_unlisted(record: RoundRecord, event: &RecordEvent) -> BTreeSet<IpAddr> {
@@ -108,10 +122,13 @@ pub(crate) fn add_unlisted(
         return;
     };
 
-    let own = recent_own_addresses(record);
+    let mut recent = recent_own_addresses(record);
+    let key = record.account_rrset_key();
+    recent.extend(record.state().recently_listed_addresses(&key, record.now()));
+
     other.unlisted = current - &other.listed;
     other.unlisted.retain(|address| {
-        !own.contains(address) && answers.iter().all(|answer| answer.contains(address))
+        !recent.contains(address) && answers.iter().all(|answer| answer.contains(address))
     });
 }
 
@@ -119,7 +136,7 @@ pub(crate) fn add_unlisted(
 fn recent_own_addresses(record: RoundRecord) -> BTreeSet<IpAddr> {
     let state = record.state();
     let changes = state.changes(&record.account_rrset_key()).iter();
-    let recent = changes.filter(|change| change.at.abs_diff(record.now()) < PUBLICATION_TIME);
+    let recent = changes.filter(|change| change.at.abs_diff(record.now()) < NAME_SERVER_LAG);
     parse(recent.flat_map(|change| &change.from))
 }
 
