@@ -100,6 +100,11 @@ impl Notifications {
             addresses.extend(source.fixed_addresses());
         }
         self.notifier.note_known_addresses(addresses);
+
+        self.notifier.note_published(state.entries().flat_map(|(key, _)| {
+            let values = state.published(key).unwrap_or_default().iter();
+            values.filter_map(move |value| Some((key.into(), value.parse().ok()?)))
+        }));
     }
 
     /// Notes the results of a check. This must precede the events about its incidents.

@@ -22,6 +22,8 @@ pub(crate) struct CheckContext {
     /// The addresses that Dynflare had published before the check, and the fixed ones in the
     /// configuration. They are not called new, for example when an overwritten record is restored.
     pub(crate) known_addresses: Arc<BTreeSet<IpAddr>>,
+    /// The records with the addresses that Dynflare had published in them before the check.
+    pub(crate) published: Arc<BTreeSet<(RecordIdentity, IpAddr)>>,
     /// The hostnames that have failed in this check, or still wait after an earlier failure.
     pub(crate) failing_hostnames: Arc<BTreeSet<String>>,
     pub(crate) records: BTreeMap<RecordIdentity, RecordContext>,
@@ -74,6 +76,7 @@ impl CheckContext {
             is_offline: is_offline(status),
             awaits_provider,
             known_addresses: Arc::default(),
+            published: Arc::default(),
             failing_hostnames: Arc::new(failing.map(|record| record.record.name.clone()).collect()),
             records,
         }
@@ -86,6 +89,7 @@ impl CheckContext {
         Self {
             records: events.iter().filter_map(entry).collect(),
             known_addresses: Arc::clone(&self.known_addresses),
+            published: Arc::clone(&self.published),
             failing_hostnames: Arc::clone(&self.failing_hostnames),
             ..*self
         }
@@ -114,6 +118,19 @@ impl CheckContext {
             return None;
         }
         event.new_address().filter(|address| !known.contains(address))
+    }
+
+    /// Whether a change has given a record the address back that it had before someone changed or
+    /// deleted it at the provider.
+    pub(crate) fn is_restoration(&self, event: &HistoryEvent) -> bool {
+        let HistoryEventDetails::Changed { from: Some(_), to } = &event.details else {
+            return false;
+        };
+        let (Some(record), [value]) = (&event.record, to.as_slice()) else { return false };
+        let was_published = |address| self.published.contains(&(record.clone(), address));
+
+        // The change of a task is reported by the next check, when its address is already saved.
+        event.has_vote() && value.parse().is_ok_and(was_published)
     }
 
     pub(crate) fn record(&self, event: &HistoryEvent) -> Option<&RecordContext> {

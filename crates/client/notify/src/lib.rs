@@ -223,7 +223,8 @@ impl Notifier {
         }
 
         let known_addresses = Arc::clone(&self.last_check.known_addresses);
-        self.last_check = CheckContext { known_addresses, ..CheckContext::of(status) };
+        let published = Arc::clone(&self.last_check.published);
+        self.last_check = CheckContext { known_addresses, published, ..CheckContext::of(status) };
         for target in self.targets_for_people() {
             target.queue.note_check(self.last_check.awaits_provider);
         }
@@ -232,6 +233,13 @@ impl Notifier {
     /// Notes which addresses the next check must not announce as new.
     pub fn note_known_addresses(&mut self, addresses: BTreeSet<IpAddr>) {
         self.last_check.known_addresses = Arc::new(addresses);
+    }
+
+    /// Notes the address of each record, so that the next check can say when it restores one.
+    pub fn note_published(&mut self, addresses: impl Iterator<Item = (RecordIdentity, IpAddr)>) {
+        if self.targets_for_people().next().is_some() {
+            self.last_check.published = Arc::new(addresses.collect());
+        }
     }
 
     fn targets_for_people(&self) -> impl Iterator<Item = &Entry> {

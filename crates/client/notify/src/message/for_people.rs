@@ -5,6 +5,7 @@ use crate::context::{CheckContext, RecordContext, family_of};
 use crate::message::wording;
 use dynflare_core::address::Family;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_messages::shell::{adapt_commands, quote};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::left_behind;
 use dynflare_report::record_problem::{ListLength, list_records};
@@ -61,7 +62,12 @@ pub(super) fn title_and_text(
 fn describe_changes(changes: &News<'_>) -> (String, String) {
     let (addresses, other_lines) = find_new_addresses(changes);
     let Some((first, further)) = addresses.split_first() else {
-        return (format!("{} changed", changes.subject()), other_lines.unwrap_or_default());
+        let title = if changes.events.iter().all(|event| changes.context.is_restoration(event)) {
+            format!("Put your IP address back for {}", changes.subject())
+        } else {
+            format!("{} changed", changes.subject())
+        };
+        return (title, other_lines.unwrap_or_default());
     };
 
     let mut sentences = vec![first.updated_hostnames()];
@@ -129,8 +135,47 @@ fn find_new_addresses<'a>(changes: &News<'a>) -> (Vec<NewAddress<'a>>, Option<St
         }
     }
 
-    let other_lines = (!remaining.events.is_empty()).then(|| wording::changes(&remaining.events));
-    (addresses, other_lines)
+    let (restored, others) = remaining.split(|event| changes.context.is_restoration(event));
+    let mut lines = Vec::new();
+    if !others.events.is_empty() {
+        lines.push(wording::changes(&others.events));
+    }
+    if !restored.events.is_empty() {
+        lines.push(describe_restorations(&restored));
+    }
+    (addresses, (!lines.is_empty()).then(|| lines.join("\n")))
+}
+
+/// The user may have edited these records on purpose, and must learn how to make that last.
+fn describe_restorations(restored: &News<'_>) -> String {
+    let mut found = Vec::new();
+    let mut own = Vec::new();
+    for event in &restored.events {
+        if let HistoryEventDetails::Changed { from, to } = &event.details {
+            found.extend(from.iter().flatten());
+            own.extend(to);
+        }
+    }
+    let [found, own] = [found, own].map(|values| Vec::from_iter(BTreeSet::from_iter(values)));
+
+    let hostnames = restored.hostnames();
+    let edit = if found.is_empty() {
+        "deleted".to_owned()
+    } else {
+        format!("set to {}", join_some(&found))
+    };
+    let name = if let [name] = hostnames[..] { quote(name).to_string() } else { "NAME".to_owned() };
+    let advice = adapt_commands(&format!(
+        "To keep such an edit, first pause the hostname in the web UI, or run `dynflare set {name} \
+         paused=true`."
+    ));
+
+    format!(
+        "{} {} {edit} at your DNS provider, and Dynflare has put {} back. {advice}",
+        join_some(&hostnames),
+        restored.verb("was", "were"),
+        join_some(&own)
+    )
 }
 
 /// An address, and the changes that have published it.

@@ -265,3 +265,25 @@ fn a_target_that_gets_no_changes_learns_no_address_from_an_alarm() {
     let (_, text) = title_and_text(&outdated_alarms(), None, &context);
     assert!(text.starts_with("3 hostnames should have another IP address than they"), "{text}");
 }
+
+#[test]
+fn a_reverted_edit_says_so_and_how_to_pause_the_hostname() {
+    let address = IpAddr::from([203, 0, 113, 7]);
+    let context = CheckContext {
+        known_addresses: BTreeSet::from([address]).into(),
+        published: BTreeSet::from([(record("example.org", "A"), address)]).into(),
+        ..CheckContext::default()
+    };
+    let changes = changed("A", "198.51.100.9", "203.0.113.7");
+    let by_check = |index: usize| HistoryEvent { had_ballots: true, ..changes[index].clone() };
+
+    let (title, text) = title_and_text(&[by_check(0)], None, &context);
+    assert_eq!(title, "Put your IP address back for example.org");
+    let start = "example.org was set to 198.51.100.9 at your DNS provider, and Dynflare has put \
+                 203.0.113.7 back. To keep such an edit, first pause";
+    assert!(text.starts_with(start) && text.contains(" set example.org paused=true`"), "{text}");
+
+    // Neither a new hostname nor the change of a task reverts anything.
+    assert_eq!(title_and_text(&[by_check(1)], None, &context).0, "home.example.org changed");
+    assert_eq!(title_and_text(&changes[..1], None, &context).0, "example.org changed");
+}
