@@ -9,7 +9,8 @@
 //! If a token was revoked, the sites still work at the first alarm, so the user may put off the
 //! repair. They break days later, when the IP address changes, although the error is the same.
 //! [`impact`] decides whether a failing record is outdated, and [`ImpactTracker::is_alarm_due`]
-//! whether that deserves one further alarm.
+//! whether that deserves one further alarm. A brief failover can use that up, so a day with the
+//! right address allows another one.
 
 use crate::incident::impact::{FailureImpact, ImpactTracker};
 use crate::record::AccountRrSetKey;
@@ -23,6 +24,10 @@ pub mod impact;
 /// After how long an incident is forgotten if the record is no longer checked, in seconds. It may
 /// have been removed from the configuration.
 pub const FORGOTTEN_AFTER: u64 = 30 * 24 * 60 * 60;
+
+/// How many seconds a failing record must have the right address until it is news again that it
+/// becomes outdated.
+const ALARM_RENEWAL_TIME: u64 = 24 * 60 * 60;
 
 /// The state of a failing record in the scheduler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,6 +112,9 @@ pub struct IncidentEntry {
     /// this.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub has_reported_outdated: Option<bool>,
+    /// Since when the record has had the right address again after such an alarm.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    pub right_since: Option<u64>,
     /// Whether a task has updated the record since. A task sends no notifications, so the incident
     /// stays until the next check has reported its end.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
@@ -197,6 +205,7 @@ impl Incidents {
             impact: earlier.and_then(|earlier| earlier.impact),
             probably_outdated_since: earlier.and_then(|earlier| earlier.probably_outdated_since),
             has_reported_outdated: earlier.and_then(IncidentEntry::reported_outdated),
+            right_since: earlier.and_then(|earlier| earlier.right_since),
             is_repaired: false,
         };
         self.put(key.clone(), entry);
@@ -214,6 +223,16 @@ impl Incidents {
             entry.has_reported_outdated = entry.reported_outdated();
             entry.is_repaired = false;
             tracker.save(shown, entry);
+        }
+    }
+
+    /// Allows a further alarm again, if the record has had the right address for long enough.
+    pub fn renew_further_alarm(&mut self, key: &AccountRrSetKey, now: u64) {
+        let has_lasted = |since: &mut u64| now.saturating_sub(*since) >= ALARM_RENEWAL_TIME;
+        if let Some(entry) = self.0.get_mut(key)
+            && entry.right_since.take_if(has_lasted).is_some()
+        {
+            entry.has_reported_outdated = Some(false);
         }
     }
 

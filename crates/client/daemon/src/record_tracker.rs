@@ -17,8 +17,8 @@ use dynflare_config::RecordSettings;
 use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::desired::DesiredRrSet;
 use dynflare_core::fault::FaultClass;
-use dynflare_core::incident::impact::ImpactTracker;
-use dynflare_core::incident::{IncidentEntry, SentNotification};
+use dynflare_core::incident::SentNotification;
+use dynflare_core::incident::impact::{FailureImpact, ImpactTracker};
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::dns_state::DnsState;
@@ -426,14 +426,13 @@ impl RecordTracker {
         let key = event.account_rrset_key();
         let has_ended = self.status.right && has_notified_incident(state, &key);
 
-        self.status.ended_failure = match state.troubles.of(&key).map(IncidentEntry::overall_cause)
-        {
-            Some(cause) if has_ended => Some(EndedFailure {
-                cause: cause.to_owned(),
-                has_same_values: !changes.iter().any(|change| change.details.is_changed()),
-            }),
-            _ => None,
-        };
+        let incident = state.troubles.of(&key).filter(|_| has_ended);
+        self.status.ended_failure = incident.map(|incident| EndedFailure {
+            cause: incident.overall_cause().to_owned(),
+            has_same_values: !changes.iter().any(|change| change.details.is_changed()),
+            needs_no_update: event.outcome.is_unchanged()
+                && incident.impact.is_some_and(FailureImpact::is_wrong_address),
+        });
     }
 
     /// The event for the end of an incident.

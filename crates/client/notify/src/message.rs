@@ -3,7 +3,7 @@
 //! Programs get one message for each record, and some webhooks one for all records with the same
 //! cause. People also get changes and recoveries together, in [their own words](for_people).
 
-use crate::context::CheckContext;
+use crate::context::{CheckContext, family_of};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::event_kind::HistoryEventKind;
 use dynflare_messages::problem::hint_text;
@@ -205,6 +205,18 @@ impl NotificationMessage {
     pub(super) fn is_offline_alarm(&self) -> bool {
         self.context.as_ref().is_some_and(|context| context.is_offline)
             && self.events.iter().all(|event| event.details.is_alarm())
+    }
+
+    /// Whether it tells people that one of a hostname's two addresses is outdated. The other one
+    /// often changes a little later.
+    pub(super) fn awaits_other_ip_version(&self) -> bool {
+        let Some(context) = &self.context else { return false };
+        let outdated = self.events.iter().filter(|event| event.has_wrong_address());
+
+        let families: BTreeSet<_> =
+            outdated.clone().filter_map(|event| family_of(event.record.as_ref()?)).collect();
+        let mut records = outdated.filter_map(|event| context.record(event));
+        families.len() == 1 && records.any(|record| record.is_dual_stack)
     }
 
     /// The events that are sent again if the message does not arrive: alarms, hostnames that were

@@ -21,6 +21,10 @@ pub(super) const CAPACITY: usize = 16;
 /// their records one after the other.
 pub(super) const COLLECTION_TIME: Duration = Duration::from_secs(5);
 
+/// How long an alarm about an outdated address waits for that of the other IP version. After a
+/// reconnect, the new IPv6 prefix often arrives some seconds after the new IPv4 address.
+const OTHER_VERSION_TIME: Duration = Duration::from_secs(60);
+
 /// How much longer a message that is not urgent waits for the slow providers of its check.
 const SLOW_CHECK_TIME: Duration = Duration::from_secs(120);
 
@@ -84,6 +88,10 @@ impl NotificationQueue {
         for waiting in self.state.lock().waiting.iter_mut().rev().take(CAPACITY) {
             let NotificationJob::Message(older) = &waiting.job else { continue };
             if let Some(combined) = older.combine(&message) {
+                if older.awaits_other_ip_version() && !combined.awaits_other_ip_version() {
+                    waiting.collects_until = Some(Instant::now() + COLLECTION_TIME);
+                    self.changed.notify_one();
+                }
                 waiting.job = NotificationJob::Message(Arc::new(combined));
                 return;
             }
@@ -94,7 +102,9 @@ impl NotificationQueue {
 
         // In a few seconds, the connection may be back and this alarm no longer true.
         let is_due = message.is_offline_alarm() && !self.state.lock().awaits_provider;
-        let collects_until = if is_due { None } else { Some(Instant::now() + COLLECTION_TIME) };
+        let wait =
+            if message.awaits_other_ip_version() { OTHER_VERSION_TIME } else { COLLECTION_TIME };
+        let collects_until = if is_due { None } else { Some(Instant::now() + wait) };
         self.add(WaitingJob { job: NotificationJob::Message(Arc::new(message)), collects_until });
     }
 

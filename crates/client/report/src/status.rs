@@ -569,6 +569,9 @@ pub struct EndedFailure {
     pub cause: String,
     /// Whether the record has the same values as before the failure.
     pub has_same_values: bool,
+    /// Whether the record was outdated, and has its address without an update, for example because
+    /// the old one has returned. The provider may still refuse updates then.
+    pub needs_no_update: bool,
 }
 
 /// An app that requests a name.

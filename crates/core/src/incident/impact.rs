@@ -108,6 +108,8 @@ pub struct ImpactTracker {
     /// When the record first became outdated in its current failure. The old address may have
     /// returned since, but only a successful check makes the daemon healthy again.
     first_outdated: Option<u64>,
+    /// Since when the record has had the right address without being outdated in between.
+    right_since: Option<u64>,
 }
 
 impl ImpactTracker {
@@ -118,6 +120,7 @@ impl ImpactTracker {
             return;
         }
 
+        self.right_since = saved.right_since.or(self.right_since);
         self.outdated = match saved.impact {
             Some(FailureImpact::WrongAddress { since, or_earlier }) => {
                 Some(OutdatedPeriod { since, or_earlier, is_certain: true })
@@ -141,8 +144,12 @@ impl ImpactTracker {
         self.verdict = verdict;
 
         match verdict {
-            ValueVerdict::Same => self.outdated = None,
+            ValueVerdict::Same => {
+                self.outdated = None;
+                self.right_since.get_or_insert(now);
+            }
             ValueVerdict::Outdated | ValueVerdict::ProbablyOutdated => {
+                self.right_since = None;
                 let new = OutdatedPeriod { since: now, or_earlier, is_certain: false };
                 self.outdated.get_or_insert(new).is_certain = verdict == ValueVerdict::Outdated;
             }
@@ -220,6 +227,8 @@ impl ImpactTracker {
     /// Stores what the next process needs. A run that is offline has published nothing, so a wrong
     /// address stays.
     pub(super) fn save(&self, shown: Option<FailureImpact>, entry: &mut IncidentEntry) {
+        entry.right_since = self.right_since.filter(|_| entry.has_reported_outdated == Some(true));
+
         match self.outdated {
             Some(period) if period.is_certain && shown.is_some() => {
                 entry.impact = Some(period.wrong_address());

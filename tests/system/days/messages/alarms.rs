@@ -2,7 +2,7 @@
 
 use super::knowledge::RecordKnowledge;
 use super::statements::Verdict;
-use crate::days::clock::{MINUTE, Time};
+use crate::days::clock::{HOUR, MINUTE, Time};
 use crate::days::program::Operation;
 use crate::days::providers::ProviderRequest;
 use crate::days::script::FaultKind;
@@ -40,11 +40,19 @@ pub(super) struct IncidentAlarms {
     is_told: bool,
     owed: Option<OwedAlarm>,
     end_of_wait: Time,
+    /// Since when the address has not been unpublished.
+    right_since: Option<Time>,
 }
 
 impl IncidentAlarms {
     /// Must be called whenever the knowledge has changed.
     pub(super) fn follow(&mut self, knowledge: &RecordKnowledge, now: Time) {
+        // After a day with the right address, the same alarm is news again.
+        if self.right_since.is_some_and(|since| now - since >= 24 * HOUR) {
+            self.received.retain(|alarm| alarm.verdict != Some(Verdict::Unpublished));
+        }
+        self.right_since = self.right_since.or(Some(now)).filter(|_| !knowledge.is_unpublished());
+
         if knowledge.is_in_order() {
             *self = Self::default();
         } else if self.is_told || !knowledge.is_unpublished() {

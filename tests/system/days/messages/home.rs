@@ -119,6 +119,11 @@ impl<'a> MessageHome<'a> {
         self.judge_status();
     }
 
+    /// Lets the daemon work for a time that is shorter than a tick.
+    pub(super) fn wait(&mut self, duration: Time) {
+        self.processes.wait(duration);
+    }
+
     /// Moves the clock without any checks.
     pub(super) fn skip(&mut self, duration: Time) {
         self.processes.now += duration;
@@ -132,6 +137,11 @@ impl<'a> MessageHome<'a> {
             HomeEvent::NewAddress(family) => {
                 let count = self.address_counts.entry(family).or_default();
                 *count += 1;
+                servers.set_address(MACHINE, home_address(family, *count));
+            }
+            HomeEvent::OldAddress(family) => {
+                let count = self.address_counts.entry(family).or_default();
+                *count -= 1;
                 servers.set_address(MACHINE, home_address(family, *count));
             }
             HomeEvent::Break(family) => _ = servers.broken_families.insert(family),

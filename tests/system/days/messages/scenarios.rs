@@ -2,12 +2,13 @@
 
 use super::home::{HomeOptions, MessageHome};
 use super::script::HomeEvent::{
-    self, Break, Correction, Fault, Forwarding, NewAddress, Parking, Reconnect, Repair, Restart,
+    self, Break, Correction, Fault, Forwarding, Lock, NewAddress, OldAddress, Parking, Reconnect,
+    Repair, Restart,
 };
 use super::script::{FURTHER_ADDRESS, HOME, LISTED_RECORDS};
 use super::statements::{Statement, Verdict, is_alarm};
 use crate::days::accounts::Account::Cloudflare;
-use crate::days::clock::{HOUR, MINUTE};
+use crate::days::clock::{HOUR, MINUTE, SECOND};
 use crate::days::labs::new_lab;
 use crate::days::program::{Operation, TestedProgram};
 use crate::days::script::FaultKind;
@@ -90,6 +91,61 @@ fn a_week_with_a_dead_token_and_nightly_reconnects_gives_two_alarms_and_one_all_
         home.live_through(&[Repair(Cloudflare)], 10 * MINUTE);
         assert_messages(home, &["all-clear"]);
     });
+}
+
+#[test]
+fn new_addresses_that_arrive_shortly_after_each_other_share_an_alarm() {
+    run_judged_day(|home| {
+        home.live_through(&[DEAD_TOKEN], 3 * HOUR);
+        assert_messages(home, &["harmless"]);
+
+        home.apply(NewAddress(V4));
+        home.wait(20 * SECOND);
+        home.live_through(&[NewAddress(V6)], 10 * MINUTE);
+        assert_messages(home, &["unpublished"]);
+    });
+}
+
+#[test]
+fn a_brief_failover_does_not_use_up_the_alarm_about_a_later_address() {
+    run_judged_day(|home| {
+        home.live_through(&[DEAD_TOKEN], 3 * HOUR);
+        home.live_through(&[NewAddress(V4)], 5 * MINUTE);
+        home.live_through(&[OldAddress(V4)], 48 * HOUR);
+        assert_messages(home, &["harmless", "unpublished"]);
+
+        home.live_through(&[NewAddress(V4)], 10 * MINUTE);
+        assert_messages(home, &["unpublished"]);
+    });
+}
+
+#[test]
+fn the_return_of_the_old_address_does_not_claim_that_updates_work() {
+    run_judged_day(|home| {
+        home.live_through(&[Lock(HOME), NewAddress(V4)], 10 * MINUTE);
+        home.take_messages();
+
+        home.live_through(&[OldAddress(V4)], 10 * MINUTE);
+        let messages = home.take_messages().join("\n");
+        let title = "No update is needed now for the IPv4 address of home.example.org";
+        assert!(messages.contains(title) && !messages.contains("work again"), "{messages}");
+    });
+}
+
+#[test]
+fn a_reverted_edit_in_the_dashboard_is_called_that() {
+    run_day(
+        |promise| promise == Promise::DayCanBeJudged,
+        |home| {
+            home.live_through(&[], 5 * MINUTE);
+            home.take_messages();
+
+            home.live_through(&[Parking(HOME)], 20 * MINUTE);
+            let messages = home.take_messages();
+            let [message] = &messages[..] else { panic!("{messages:#?}") };
+            assert!(message.starts_with("Put your IP address back for home."), "{message}");
+        },
+    );
 }
 
 #[test]

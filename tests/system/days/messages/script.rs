@@ -47,6 +47,8 @@ impl HomeRecord {
 pub(super) enum HomeEvent {
     /// The home gets an address that it has never had.
     NewAddress(Family),
+    /// The home gets its previous address back.
+    OldAddress(Family),
     /// The packets of this IP version are lost.
     Break(Family),
     Reconnect(Family),

@@ -70,6 +70,7 @@ impl Recorder {
                 continue;
             };
 
+            incidents.renew_further_alarm(key, now);
             let was_reported = incidents.of(key).is_some_and(IncidentEntry::is_known_as_outdated);
             let cause = record.status.cause.as_deref().unwrap_or_default();
             incidents.note(key, incident, cause, now);

@@ -297,6 +297,19 @@ fn a_new_address_during_a_reported_failure_causes_one_more_alarm() {
 }
 
 #[test]
+fn a_day_with_the_right_address_allows_another_alarm() {
+    let same = &failed(FaultClass::Denied, "it fails");
+    let new = &with_new_address(FaultClass::Denied);
+
+    for (hours, expected) in [(23, 0), (24, 1)] {
+        let mut runs = Runs::after_update();
+        assert_eq!(runs.alarms(&[same, new]).iter().flatten().count(), 2);
+        assert_eq!(runs.alarms(&vec![same; hours]).iter().flatten().count(), 0);
+        assert_eq!(runs.alarms(&[new, new]).iter().flatten().count(), expected, "{hours}");
+    }
+}
+
+#[test]
 fn unclear_writes_of_a_new_address_also_cause_the_further_alarm() {
     let same = &failed(FaultClass::Unavailable, "it fails");
     let outcome = RecordOutcome::Unconfirmed(Fault::new(FaultClass::Unconfirmed, "HTTP 500"));

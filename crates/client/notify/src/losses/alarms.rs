@@ -42,6 +42,9 @@ pub(super) struct MissingAlarm {
     /// The error that a recovery has ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     last_error: Option<String>,
+    /// See [`EndedFailure::needs_no_update`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    needs_no_update: bool,
     #[serde(flatten)]
     wording: Wording,
 }
@@ -71,6 +74,7 @@ impl MissingAlarm {
             schedule,
             event: HistoryEvent { ballots: Vec::new(), ..event.clone() },
             last_error: failure.map(|failure| failure.cause.clone()),
+            needs_no_update: failure.is_some_and(|failure| failure.needs_no_update),
             wording: Wording::current(),
         }
     }
@@ -104,7 +108,11 @@ impl MissingAlarm {
 
     /// The address may have changed since the recovery, so it is never called the same.
     fn ended_failure(&self) -> Option<EndedFailure> {
-        Some(EndedFailure { cause: self.last_error.clone()?, has_same_values: false })
+        Some(EndedFailure {
+            cause: self.last_error.clone()?,
+            has_same_values: false,
+            needs_no_update: self.needs_no_update,
+        })
     }
 
     /// The warning about a hostname that was left behind, in the words of the `current` warnings.

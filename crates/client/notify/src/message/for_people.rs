@@ -84,7 +84,11 @@ fn describe_changes(changes: &News<'_>) -> (String, String) {
 fn describe_recoveries(recoveries: &News<'_>, changes: &News<'_>) -> (String, String) {
     let duration = wording::outage(&recoveries.events);
     let still_failing = recoveries.other_failing_hostnames();
+    let needs_no_update = recoveries.needs_no_update();
     let title = match recoveries.only_family() {
+        _ if needs_no_update => {
+            format!("No update is needed now for {}", recoveries.exact_subject())
+        }
         Some(family) => format!("{family} updates work again after {duration}"),
         None if still_failing.is_empty() => format!("Updates work again after {duration}"),
         None => format!("Some updates work again after {duration}"),
@@ -107,6 +111,9 @@ fn describe_recoveries(recoveries: &News<'_>, changes: &News<'_>) -> (String, St
         (false, true) => format!("{up_to_date}."),
         (false, false) => format!("{up_to_date}, with the {noun} {listed}."),
     });
+    if needs_no_update {
+        sentences.push("No update has succeeded, so the next one may fail again.".to_owned());
+    }
     if let Some(cause) = recoveries.last_error() {
         sentences.push(sentence(&format!("the error was: {cause}")));
     }
@@ -359,6 +366,13 @@ impl News<'_> {
     fn has_same_address(&self) -> bool {
         self.events.iter().all(|event| {
             self.context.ended_failure(event).is_some_and(|failure| failure.has_same_values)
+        })
+    }
+
+    /// Whether all failures have ended without showing that updates work.
+    fn needs_no_update(&self) -> bool {
+        self.events.iter().all(|event| {
+            self.context.ended_failure(event).is_some_and(|failure| failure.needs_no_update)
         })
     }
 

@@ -42,7 +42,11 @@ fn working(has_same_values: bool) -> RecordStatus {
     RecordStatus {
         state: RecordState::Unchanged,
         right: true,
-        ended_failure: Some(EndedFailure { cause: "it is down".into(), has_same_values }),
+        ended_failure: Some(EndedFailure {
+            cause: "it is down".into(),
+            has_same_values,
+            needs_no_update: false,
+        }),
         ..RecordStatus::default()
     }
 }
