@@ -1,4 +1,5 @@
 //! `dynflare history`: past changes and problems, from the files of the daemon and of single runs.
+//! It shows the same entries as the web UI, or with `-v` or a hostname, the event of each record.
 //! Current failures follow at the end, because the history only contains them once they last.
 
 use dynflare_command::daemon_config::DaemonConfig;
@@ -14,8 +15,10 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::ADMINISTRATOR;
 use dynflare_net::text::suggest::nearest;
 use dynflare_report::history;
+use dynflare_report::history_entries::{EntryScope, HistoryEntry, history_entries};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::human::DetailLevel;
+use dynflare_report::status::DaemonStatus;
 use dynflare_report::status::text::record_problems;
 use dynflare_report::time_format::TimeFormatter;
 use std::collections::BTreeSet;
@@ -73,14 +76,23 @@ pub(super) async fn run(arguments: &Args, settings: &Settings, output: &Output) 
     let names = arguments.only.iter().chain(&arguments.names);
     let filter =
         Filter { since, selectors: names.map(|name| RecordSelector::parse(name)).collect() };
-    if let Err(error) = show(folder, &filter, output) {
+    let has_entries = output.format == OutputFormat::Text
+        && output.detail < DetailLevel::Verbose
+        && filter.selectors.is_empty();
+    let mut status = DaemonStatus::default();
+    if has_entries || shows_remarks {
+        status = status::current(&folders, folder, settings).await;
+    }
+
+    if let Err(error) = show(folder, &filter, has_entries.then_some(&status), output) {
         return output
             .fail(&Problem::error("cannot read the history").with_cause(error), Exit::Failed);
     }
 
     if shows_remarks {
-        let mut status = status::failures(&folders, folder, settings).await;
-        status.records.retain(|record| filter.matches_record(&record.record));
+        status
+            .records
+            .retain(|one| one.condition().is_failure() && filter.matches_record(&one.record));
         for problem in record_problems(&status, dynflare_engine::now(), output.detail) {
             output.error(&problem);
         }
@@ -126,22 +138,50 @@ impl Filter {
         event.at >= self.since && (self.selectors.is_empty() || event.records().any(matches_record))
     }
 
+    /// A problem that has begun earlier still counts if it has lasted until then. One without an
+    /// event is left to the errors at the end.
+    fn matches_entry(&self, entry: &HistoryEntry<'_>) -> bool {
+        match entry {
+            HistoryEntry::Problem(problem) => {
+                entry.first_event().is_some() && problem.time.end >= self.since
+            }
+            _ => entry.start() >= self.since,
+        }
+    }
+
     fn matches_record(&self, record: &RecordIdentity) -> bool {
         self.selectors.is_empty() || self.selectors.iter().any(|selector| selector.matches(record))
     }
 }
 
-fn show(folder: &Path, filter: &Filter, output: &Output) -> io::Result<()> {
+/// Shows the entries for people if there is a `status`, and otherwise each event.
+fn show(
+    folder: &Path,
+    filter: &Filter,
+    status: Option<&DaemonStatus>,
+    output: &Output,
+) -> io::Result<()> {
     let mut printer = EventPrinter { output, formatter: TimeFormatter::local(), rows: Vec::new() };
     let mut has_events = false;
     let mut has_matches = false;
+    let mut events = Vec::new();
     let skipped = history::read_each(folder, |event| {
         has_events = true;
-        if filter.matches(&event) {
+        if status.is_some() {
+            events.push(event.without_ballots());
+        } else if filter.matches(&event) {
             has_matches = true;
             printer.print(&event);
         }
     })?;
+
+    if let Some(status) = status {
+        let entries = history_entries(&events, status, EntryScope::All, dynflare_engine::now());
+        for entry in entries.iter().filter(|entry| filter.matches_entry(entry)) {
+            has_matches = true;
+            printer.print_line(entry.start(), &entry.sentence(|event| sentence(event, output)));
+        }
+    }
     printer.finish();
     if output.detail == DetailLevel::Quiet {
         return Ok(());
@@ -178,17 +218,21 @@ impl EventPrinter<'_> {
                 output
                     .json_line(&serde_json::to_value(event).expect("invariant: an event is JSON"));
             }
-            OutputFormat::Text if output.detail.is_brief() => {
-                let sentence = output.cleaner.clean(&brief_sentence(event));
-                self.rows.push(vec![self.formatter.format_minute(event.at), sentence]);
-            }
             OutputFormat::Text => {
-                let sentence = output.cleaner.clean(&event.sentence());
-                output.line(&format!("{}  {sentence}", self.formatter.format(event.at)));
+                self.print_line(event.at, &sentence(event, output));
                 if output.detail >= DetailLevel::Verbose {
                     print_ballots(event, output);
                 }
             }
+        }
+    }
+
+    fn print_line(&mut self, at: u64, sentence: &str) {
+        let sentence = self.output.cleaner.clean(sentence);
+        if self.output.detail.is_brief() {
+            self.rows.push(vec![self.formatter.format_minute(at), sentence]);
+        } else {
+            self.output.line(&format!("{}  {sentence}", self.formatter.format(at)));
         }
     }
 
@@ -207,8 +251,12 @@ fn print_ballots(event: &HistoryEvent, output: &Output) {
     }
 }
 
-/// An event without its account, and a failure without its number of attempts.
-fn brief_sentence(event: &HistoryEvent) -> String {
+/// An event in one line. At a terminal, it lacks its account and its number of attempts.
+fn sentence(event: &HistoryEvent, output: &Output) -> String {
+    if !output.detail.is_brief() {
+        return event.sentence();
+    }
+
     let text = match &event.details {
         HistoryEventDetails::Failing { cause, .. } => format!("failed: {cause}"),
         details => details.sentence(event.at),

@@ -108,6 +108,9 @@ pub struct IncidentEntry {
     /// Since when the record has lacked its values, if `impact` does not say that.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub probably_outdated_since: Option<u64>,
+    /// For how many seconds the record has lacked its address in periods that are over.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    pub earlier_outdated_seconds: u64,
     /// Whether an alarm was sent while the record was outdated. Versions before 0.13 do not save
     /// this.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
@@ -133,6 +136,15 @@ impl IncidentEntry {
     /// a row, whereas a permanent one counts at once.
     pub fn overall_cause(&self) -> &str {
         self.main_cause.as_ref().unwrap_or(&self.cause)
+    }
+
+    /// For how many seconds of the incident the record is known to have lacked its address.
+    pub(crate) fn outdated_seconds(&self, now: u64) -> u64 {
+        let current = match self.impact {
+            Some(FailureImpact::WrongAddress { since, .. }) => now.saturating_sub(since),
+            Some(FailureImpact::RightAddress | FailureImpact::Unknown) | None => 0,
+        };
+        self.earlier_outdated_seconds.saturating_add(current)
     }
 
     /// Whether the user has received an alarm while the record was outdated. In doubt, they have.
@@ -204,6 +216,7 @@ impl Incidents {
             main_cause: interrupted.map(|earlier| earlier.overall_cause().into()),
             impact: earlier.and_then(|earlier| earlier.impact),
             probably_outdated_since: earlier.and_then(|earlier| earlier.probably_outdated_since),
+            earlier_outdated_seconds: continued.map_or(0, |one| one.earlier_outdated_seconds),
             has_reported_outdated: earlier.and_then(IncidentEntry::reported_outdated),
             right_since: earlier.and_then(|earlier| earlier.right_since),
             is_repaired: false,
@@ -244,8 +257,9 @@ impl Incidents {
     }
 
     /// Notes that a task has updated a record, which may have an incident.
-    pub fn note_repaired(&mut self, key: &AccountRrSetKey) {
+    pub fn note_repaired(&mut self, key: &AccountRrSetKey, now: u64) {
         if let Some(entry) = self.0.get_mut(key) {
+            entry.earlier_outdated_seconds = entry.outdated_seconds(now);
             entry.impact = None;
             entry.probably_outdated_since = None;
             entry.is_repaired = true;

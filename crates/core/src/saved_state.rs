@@ -36,8 +36,10 @@ mod groups;
 mod large_zones;
 pub mod left_name;
 mod listed_addresses;
+mod open_problems;
 mod other_addresses;
 mod outdated;
+mod public_addresses;
 mod push;
 mod refusals;
 mod release;
@@ -55,7 +57,9 @@ pub use following::{AddressStay, FollowState, FoundZones, ZoneProgress};
 use groups::{LocalDetails, PastOutcomes, RecordMap, SharedDetails};
 use large_zones::LargeZone;
 pub use listed_addresses::NAME_SERVER_LAG;
+pub use open_problems::OpenProblem;
 pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
+pub use public_addresses::PublicAddress;
 pub use push::{LastPush, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 pub use refusals::{FailedUpdate, FailureSubject, ReportedWait};
 pub use release::ReleaseScope;
@@ -107,6 +111,9 @@ pub struct SavedRrSetState {
     /// How long the managed values have been outdated, if they are kept without an address.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub left_over: Option<Absence>,
+    /// When that began, in seconds since 1970-01-01 UTC. Earlier versions do not save this.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub left_over_since: Option<u64>,
     /// The last request at a write-only provider.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub sent: Option<LastPush>,
@@ -383,7 +390,11 @@ impl SavedState {
         now: u64,
         grace: u64,
     ) -> GraceState {
-        let left_over = &mut self.entry_mut(key).left_over;
+        let SavedRrSetState { left_over, left_over_since, .. } = self.entry_mut(key);
+        if left_over.is_none() {
+            *left_over_since = Some(now);
+        }
+
         let earlier = left_over.map(|absence| absence.left(grace));
         let absence = Absence::observed(*left_over, now, grace);
         *left_over = Some(absence);
@@ -399,7 +410,13 @@ impl SavedState {
     pub fn note_values_current(&mut self, key: &AccountRrSetKey) {
         if let Some(entry) = self.places.get_mut(key) {
             entry.left_over = None;
+            entry.left_over_since = None;
         }
+    }
+
+    /// Since when the managed values have been outdated, in seconds since 1970-01-01 UTC.
+    pub fn left_over_since(&self, key: &AccountRrSetKey) -> Option<u64> {
+        self.places.get(key)?.left_over_since
     }
 
     /// The ways on which addresses are usually detected.

@@ -60,7 +60,8 @@ pub(super) fn notify(
     platform_failures: Vec<DaemonProblem>,
     state: &StateHandle,
 ) {
-    let SingleRunOutcome { mut events, remembered_events, status, has_urgent_failure } = evaluation;
+    let SingleRunOutcome { mut events, remembered_events, status, has_urgent_failure, .. } =
+        evaluation;
     if state.is_usable() {
         events.extend(remembered_events);
     } else {

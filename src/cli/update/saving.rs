@@ -10,9 +10,9 @@ use dynflare_daemon::{self as daemon, SingleRunOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_report::address_notes;
 use dynflare_report::event::{OutcomeSeverity, RecordEvent};
-use dynflare_report::history::History;
+use dynflare_report::history::{CheckResults, History, note_public_addresses};
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::left_behind;
+use dynflare_report::{left_behind, problem_ends};
 use dynflare_round_setup::RoundSetup;
 use std::sync::Arc;
 
@@ -29,6 +29,7 @@ pub(super) fn save(
     let records = &outcome.round.records;
     let now = dynflare_engine::now();
 
+    let is_state_usable = state.is_usable();
     let mut saved_state = state.lock();
     let is_done = |record: usize| records.get(record).is_some_and(is_up_to_date);
     discovery::forget_deleted_names(settings, &mut saved_state, is_done);
@@ -51,7 +52,15 @@ pub(super) fn save(
 
     // The state contains which changes are in the history, so the history is written first.
     let state_dir = settings.state_dir.value.as_deref();
-    let events = [evaluation.events.as_slice(), &evaluation.remembered_events].concat();
+    let mut events = Vec::new();
+    // Without a state file, each run would find the same again.
+    if is_state_usable {
+        let check = CheckResults { started: outcome.round.started, detections, records };
+        events = note_public_addresses(check, settings, &mut saved_state);
+        events.extend(problem_ends::after_check(&mut saved_state, settings, now));
+    }
+    events.append(&mut evaluation.problem_ends);
+    events.extend(evaluation.events.iter().chain(&evaluation.remembered_events).cloned());
     let history_warning = state_dir.and_then(|folder| History::open(folder).extend(&events));
     drop(saved_state);
     let state_warning = state.finish_run(now);

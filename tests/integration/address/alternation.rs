@@ -55,7 +55,7 @@ async fn delays_a_second_return_and_reports_it_once() {
         "{status}"
     );
     assert!(status.contains("\n  home.example.org  A  203.0.113.7  failing for "), "{status}");
-    let history = update(&lab, BACKUP, "", &["history"]).await.stdout;
+    let history = update(&lab, BACKUP, "", &["history", "home.example.org"]).await.stdout;
     assert_eq!(history.matches(cause).count(), 1, "{history}");
 }
 

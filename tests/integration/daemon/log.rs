@@ -75,7 +75,7 @@ async fn has_the_end_of_a_brief_error_that_the_history_lacks() {
     let daemon = start(lab, "");
     daemon.shows("up to date: 1 hostname").await;
 
-    let history = daemon.asked(&["history"]).await.exits(0).stdout;
+    let history = daemon.asked(&["history", "home.example.org"]).await.exits(0).stdout;
     assert!(!history.contains("home.example.org"), "{history}");
 
     let log = daemon.stop().await;

@@ -59,7 +59,7 @@ async fn a_daemon_answers_status_kick_metrics_and_history() {
         daemon.lab.cloudflare.contents("example.org", "home.example.org", "A"),
         ["203.0.113.8"]
     );
-    let history = daemon.asked(&["history"]).await.exits(0);
+    let history = daemon.asked(&["history", "home.example.org"]).await.exits(0);
     assert!(
         history.stdout.contains("home.example.org A at cloudflare: 203.0.113.7 -> 203.0.113.8"),
         "{history:?}"

@@ -163,7 +163,8 @@ async fn the_log_and_the_history_say_when_the_address_changes_after_an_alarm() {
     daemon.says("created").await;
     daemon.lab.cloudflare.remove_token(TOKEN);
     daemon.asked(&["kick"]).await.exits(0);
-    let history = async |daemon: &Daemon| daemon.asked(&["history"]).await.stdout;
+    let history =
+        async |daemon: &Daemon| daemon.asked(&["history", "home.example.org"]).await.stdout;
     wait_for(async || history(&daemon).await, |shown| shown.contains(": failing for ")).await;
 
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));

@@ -144,7 +144,7 @@ async fn the_history_contains_the_changes_of_a_killed_run() {
     killed.kill();
     lab.update(RECORDS, &[]).await.exits(0);
     lab.update(RECORDS, &[]).await.exits(0);
-    let shown = lab.run("", &["history"]).await.exits(0).stdout;
+    let shown = lab.run("", &["history", "-v"]).await.exits(0).stdout;
     for zone in ["example.org", "example.com"] {
         let change = format!("home.{zone} A at cloudflare: 203.0.113.7 -> 203.0.113.8");
         assert_eq!(shown.matches(&change).count(), 1, "{shown}");
@@ -171,9 +171,13 @@ async fn status_shows_the_last_address_even_if_the_clock_was_ahead() {
     for file in ["memory.json", "history.jsonl"] {
         let path = lab.folder.path().join("state").join(file);
         let text = fs::read_to_string(&path).expect("the file");
-        let mut value: serde_json::Value = serde_json::from_str(&text).expect("one JSON value");
-        move_ahead(&mut value);
-        fs::write(&path, format!("{value}\n")).expect("the file can be written");
+        let mut lines = Vec::new();
+        for value in serde_json::Deserializer::from_str(&text).into_iter::<serde_json::Value>() {
+            let mut value = value.expect("JSON");
+            move_ahead(&mut value);
+            lines.push(format!("{value}\n"));
+        }
+        fs::write(&path, lines.concat()).expect("the file can be written");
     }
     (0..5).for_each(|source| lab.say(source, "203.0.113.8"));
     lab.update(&RECORDS[..1], &[]).await.exits(0);

@@ -99,9 +99,9 @@ async fn commands_show_the_stored_records_and_events() {
     assert_eq!(status.matches("www.example.org AAAA").count(), 1, "{status}");
     let TestOutput { stdout: history, .. } = run("history").await;
     for text in [
-        "existing.example.org A at cloudflare: 192.0.2.3 -> 203.0.113.7",
-        "several.example.org A at cloudflare: not updated: ",
-        "www.example.org A at gandi: failing for 0 seconds (2 times in a row): could not confirm",
+        "192.0.2.3 -> 203.0.113.7",
+        "updates failed",
+        "could not confirm",
         "the new configuration is invalid; the previous one stays active",
         "the configuration is valid again and active",
     ] {

@@ -178,7 +178,7 @@ async fn notifies_about_a_temporary_failure_after_enough_failed_runs() {
         world.run(&tables, TOKEN, &[]).await.exits(3);
         assert_eq!(world.told.lock().expect("the mutex is not poisoned").len(), told);
     }
-    let history = world.run("", TOKEN, &["history"]).await.exits(0);
+    let history = world.run("", TOKEN, &["history", "home.example.org"]).await.exits(0);
     assert!(
         history
             .stdout
@@ -285,7 +285,7 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
     assert!(right.stdout.contains("\nhome.example.org A: up to date again after "), "{right:?}");
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
     assert!(!shown.stdout.contains("failing") && !shown.stdout.contains("cause"), "{shown:?}");
-    let history = world.run("", TOKEN, &["history"]).await.exits(0);
+    let history = world.run("", TOKEN, &["history", "home.example.org"]).await.exits(0);
     let told: Vec<&str> = history
         .stdout
         .lines()
@@ -398,7 +398,7 @@ async fn a_daemon_continues_with_the_state_of_single_runs() {
     assert!(left().contains("\"told\": \"failing\""), "{}", left());
     let mut daemon = Daemon::start_in(world.lab, &Start { config: &config, ..Start::default() });
     daemon.says(&format!("{HOME}up to date again after ")).await;
-    let history = daemon.asked(&["history"]).await.exits(0).stdout;
+    let history = daemon.asked(&["history", "home.example.org"]).await.exits(0).stdout;
     assert_eq!(history.matches("failed: ").count(), 1, "{history}");
     assert!(!left().contains("troubles"), "{}", left());
     daemon.stop().await;

@@ -90,7 +90,7 @@ async fn sends_two_names_and_does_not_repeat_them() {
     let changed = world.run(BOTH).await.exits(0);
     assert!(changed.stdout.contains("203.0.113.7 -> 203.0.113.8"), "{changed:?}");
     assert_eq!(world.server.address("office.example.org"), "203.0.113.8");
-    let past = world.run_as(BOTH, PASSWORD, &["history"]).await.exits(0);
+    let past = world.run_as(BOTH, PASSWORD, &["history", "home.example.org"]).await.exits(0);
     assert!(past.stdout.contains("home.example.org A at noip: set to 203.0.113.7\n"), "{past:?}");
 }
 
@@ -126,7 +126,8 @@ async fn a_new_address_is_in_the_history_even_if_the_router_has_sent_it_first() 
     }
 
     // The first address has replaced no known one.
-    let history = world.run_as(HOME, PASSWORD, &["history"]).await.exits(0).stdout;
+    let history =
+        world.run_as(HOME, PASSWORD, &["history", "home.example.org"]).await.exits(0).stdout;
     assert!(history.ends_with("A at noip: 203.0.113.7 -> 203.0.113.8\n"), "{history}");
     assert_eq!(history.lines().count(), 1, "{history}");
 }

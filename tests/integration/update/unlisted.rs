@@ -165,7 +165,7 @@ async fn only_the_address_of_the_homes_hostnames_changes_and_quiet_runs_cost_not
     let shown = status().await.stdout;
     assert!(shown.contains("unlisted hostnames at Cloudflare follow"), "{shown}");
     assert!(!shown.contains("cloud.") && !shown.contains("shortened"), "{shown}");
-    let history = dynflare(["history"]).env("STATE_DIRECTORY", home.state()).run().await;
+    let history = dynflare(["history", "-v"]).env("STATE_DIRECTORY", home.state()).run().await;
     assert!(history.stdout.contains("cloud.example.org"), "{history:?}");
 
     pass_time(&home.state(), WAIT);

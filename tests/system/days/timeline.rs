@@ -23,6 +23,9 @@ pub(super) enum Promise {
     UnpublishedAddressRaisesAlarm,
     StatementsAreTrue,
     NoNeedlessAlarm,
+    HistoryHasEachAddress,
+    HistoryHasEachProblem,
+    RestartLeavesHistory,
     /// The program neither crashes nor hangs, and its reports can be read.
     DayCanBeJudged,
 }

@@ -145,6 +145,6 @@ async fn the_return_of_the_same_address_is_reported_once() {
         assert_eq!((home.provider.recoveries(), home.provider.writes()), (1, writes));
 
         let history = home.run(&["history"]).text();
-        assert_eq!(history.matches("up to date again").count(), 1, "{history}");
+        assert_eq!(history.matches("updates failed for ").count(), 1, "{history}");
     }
 }

@@ -1,8 +1,10 @@
-//! The tooltips of the timeline in a real browser: by mouse, by touch and by keyboard.
+//! The timeline in a real browser: its tooltips by mouse, by touch and by keyboard, and a month with
+//! three bad days.
 
 use crate::page::fixture::{Stage, now, ordinary, past};
+use dynflare_report::history_event::HistoryEvent;
 use dynflare_testkit::browser::Browser;
-use serde_json::json;
+use serde_json::{Value, json};
 
 const FAILURE: &str = "Updates failed for 43 minutes\nThe provider is not available (HTTP 503)\n";
 
@@ -54,4 +56,98 @@ async fn the_arrow_keys_move_through_the_parts() {
 
     browser.press("Escape").await;
     assert_eq!(open_tooltips(&mut browser).await, "");
+}
+
+const MINUTE: u64 = 60;
+const DAY: u64 = 24 * 60 * MINUTE;
+
+/// The events of a month, as they are saved.
+#[derive(Default)]
+struct Month(Vec<HistoryEvent>);
+
+impl Month {
+    fn add(&mut self, at: u64, mut event: Value) {
+        event["at"] = json!(at);
+        self.0.push(serde_json::from_value(event).expect("an event"));
+    }
+
+    /// Adds an event for the record of this type of each hostname.
+    fn add_for(&mut self, rtype: &str, at: u64, event: &Value) {
+        for name in ["home.example.org", "www.example.org"] {
+            let mut event = event.clone();
+            event["record"] = json!({ "account": "cloudflare", "name": name, "type": rtype });
+            self.add(at, event);
+        }
+    }
+
+    fn add_alarm(&mut self, rtype: &str, since: u64, cause: &str) {
+        let alarm = json!({ "kind": "failing", "times": 3, "since": since, "cause": cause });
+        self.add_for(rtype, since + 2 * MINUTE, &alarm);
+    }
+
+    /// Adds a new IPv4 address that was seen at one time, and published at another.
+    fn add_change(&mut self, seen: u64, published: u64, from: &str, to: &str) {
+        self.add(seen, json!({ "kind": "address", "address": to, "previous": from }));
+        self.add_for("A", published, &json!({ "kind": "changed", "from": [from], "to": [to] }));
+    }
+}
+
+fn three_bad_days(now: u64) -> Vec<HistoryEvent> {
+    let mut month = Month::default();
+    for address in ["203.0.113.5", "2001:db8:77:1:21f:5bff:fe3c:9d02"] {
+        month.add(now - 29 * DAY, json!({ "kind": "address", "address": address }));
+    }
+
+    let since = now - 22 * DAY;
+    let end = since + 45 * MINUTE;
+    month.add_alarm("A", since, "this machine cannot reach the Internet over IPv4");
+    month.add_alarm("AAAA", since, "this machine cannot reach the Internet over IPv6");
+    month.add_change(end, end, "203.0.113.5", "203.0.113.41");
+    for rtype in ["A", "AAAA"] {
+        month.add_for(rtype, end, &json!({ "kind": "recovered", "since": since }));
+    }
+
+    for (since, minutes, cause, from, to) in [
+        (
+            now - 14 * DAY,
+            91,
+            "Cloudflare is temporarily unavailable",
+            "203.0.113.41",
+            "203.0.113.9",
+        ),
+        (now - 6 * DAY, 1800, "your Cloudflare token has expired", "203.0.113.9", "203.0.113.77"),
+    ] {
+        let end = since + minutes * MINUTE;
+        month.add_alarm("A", since, cause);
+        month.add_change(end - 26 * MINUTE, end, from, to);
+        let recovery = json!({ "kind": "recovered", "since": since, "outdated_for": 26 * MINUTE });
+        month.add_for("A", end, &recovery);
+    }
+    month.0
+}
+
+#[dynflare_testkit::test]
+async fn the_timeline_and_the_history_show_the_same_three_bad_days() {
+    let Some(mut browser) = Browser::start() else { return };
+    let stage = Stage::showing(ordinary(now()), &three_bad_days(now()));
+    let headlines = [
+        "Updates failed for 30 hours.",
+        "Updates failed for 91 minutes.",
+        "Updates failed for 45 minutes.",
+    ];
+
+    for (path, list) in [("", ".incidents"), ("history", ".events")] {
+        for width in [390, 1280] {
+            browser.open(&(stage.url() + path), json!({ "width": width })).await;
+            browser.picture(&format!("bad-days{path}-{width}")).await;
+
+            assert_eq!(browser.text(&format!("{list} strong")).await, headlines);
+            let text = browser.text(list).await.concat();
+            assert!(text.contains("cannot reach the Internet over IPv4 or IPv6."), "{text}");
+            assert_eq!(text.matches("had an old address for 26 minutes.").count(), 2, "{text}");
+
+            let page_width = browser.evaluate("document.documentElement.scrollWidth").await;
+            assert!(page_width.as_u64() <= Some(width), "{path} {width}: {page_width}");
+        }
+    }
 }

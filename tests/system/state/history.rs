@@ -28,26 +28,17 @@ async fn history_contains_every_change_with_its_votes_and_nothing_else() {
     (0..5).for_each(|source| lab.say(source, "203.0.113.8"));
     lab.update(&RECORDS[..1], &[]).await.exits(0);
     let shown = lab.run("", &["history"]).await.exits(0).warns("");
-    assert_eq!(
-        sentences(&shown.stdout),
-        [
-            "home.example.org A at cloudflare: created 203.0.113.7",
-            "other.example.org A at cloudflare: created 203.0.113.7",
-            "home.example.org A at cloudflare: 203.0.113.7 -> 203.0.113.8",
-        ]
-    );
+    let entries = [
+        "IPv4 address: 203.0.113.7 (2 hostnames)",
+        "home.example.org and other.example.org: created 203.0.113.7",
+        "new IPv4 address: 203.0.113.7 -> 203.0.113.8 (home.example.org)",
+    ];
+    assert_eq!(sentences(&shown.stdout), entries);
     let state = lab.folder.path().join("state").display().to_string();
     let asked = ["history", "--state-dir", &state];
     if let Some((columns, code)) = at_terminal(120, &asked, &[("NO_COLOR", "1")]).await {
         assert_eq!(code, 0);
-        assert_eq!(
-            sentences(&columns),
-            [
-                "home.example.org A: created 203.0.113.7",
-                "other.example.org A: created 203.0.113.7",
-                "home.example.org A: 203.0.113.7 -> 203.0.113.8",
-            ]
-        );
+        assert_eq!(sentences(&columns), entries);
     }
     let one = lab.run("", &["history", "--name", "other.example.org", "-v"]).await.exits(0);
     let lines = sentences(&one.stdout);
@@ -62,14 +53,15 @@ async fn history_contains_every_change_with_its_votes_and_nothing_else() {
         .lines()
         .map(|line| serde_json::from_str(line).expect("an object a line"))
         .collect();
-    assert_eq!(values.len(), 3);
-    assert_eq!(values[2]["kind"], "changed");
-    assert_eq!(values[2]["record"]["name"], "home.example.org");
+    assert_eq!(values.len(), 5);
+    assert_eq!(values[3]["kind"], "address");
+    assert_eq!(values[4]["kind"], "changed");
+    assert_eq!(values[4]["record"]["name"], "home.example.org");
     assert_eq!(
-        (&values[2]["from"][0], &values[2]["to"][0]),
+        (&values[4]["from"][0], &values[4]["to"][0]),
         (&"203.0.113.7".into(), &"203.0.113.8".into())
     );
-    assert!(values[2]["ballots"].as_array().is_some_and(|ballots| ballots.len() == 3));
+    assert!(values[4]["ballots"].as_array().is_some_and(|ballots| ballots.len() == 3));
     let none = lab.run("", &["history", "--since", "2100-01-01"]).await.exits(0).says("");
     assert!(none.stderr.starts_with("no matching events are recorded in "), "{}", none.stderr);
 }

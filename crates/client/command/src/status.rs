@@ -125,10 +125,14 @@ fn records_of(settings: &Settings) -> ConfiguredRecords {
 /// The failing records of the first daemon that answers, or those that the last run has saved in
 /// `last_run`.
 pub async fn failures(folders: &StateDirs, last_run: &Path, settings: &Settings) -> DaemonStatus {
-    let mut status =
-        of_daemon(folders).await.unwrap_or_else(|| of_saved_records(last_run, settings));
+    let mut status = current(folders, last_run, settings).await;
     status.records.retain(|record| record.condition().is_failure());
     status
+}
+
+/// The same with all records that the daemon or the saved state has.
+pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) -> DaemonStatus {
+    of_daemon(folders).await.unwrap_or_else(|| of_saved_records(last_run, settings))
 }
 
 /// The status without the records that only the history has. They can be many, and none of them is

@@ -5,7 +5,6 @@
 //! without the script. With it, a page is loaded again when the daemon reports an event. The server
 //! handles access and requests.
 
-mod address_periods;
 mod buttons;
 mod detection;
 mod diagnosis;
@@ -16,7 +15,6 @@ mod frame;
 mod history;
 mod icon;
 mod impact;
-mod incidents;
 mod other_addresses;
 mod outage;
 mod outdated_hostnames;
@@ -25,7 +23,6 @@ mod problems;
 mod recent_events;
 mod records;
 mod route;
-mod tasks;
 #[cfg(test)]
 mod tests;
 mod timeline;
@@ -43,6 +40,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::adapt_commands;
 use dynflare_net::text::idn::to_unicode;
+use dynflare_report::history_entries::{EntryScope, HistoryEntry, history_entries};
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
 pub use dynflare_report::time_format::TimeFormatter;
@@ -66,6 +64,13 @@ pub struct PageContent<'a> {
     pub clock: &'a TimeFormatter,
     /// The surroundings.
     pub frame: &'a PageFrame,
+}
+
+impl<'a> PageContent<'a> {
+    /// What has happened, oldest first.
+    fn entries(self, scope: EntryScope) -> Vec<HistoryEntry<'a>> {
+        history_entries(self.events, self.status, scope, self.now)
+    }
 }
 
 /// The first page: the state, the problems, the timeline and the names.

@@ -30,13 +30,14 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_report::cause::explain;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
 use dynflare_report::existing_names::reason_of_hostname;
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd, StoredBallot};
 use dynflare_report::status::{
     AppStatus, EndedFailure, RecordCondition, RecordState, RecordStatus,
 };
 use dynflare_report::warning::explain_warnings;
 use dynflare_report::words::clean_all;
 use std::net::IpAddr;
+use std::num::NonZeroU64;
 
 /// How many seconds must be between two notifications that a change waits. An address can alternate
 /// for hours.
@@ -76,6 +77,9 @@ pub(super) struct RecordTracker {
     /// Whether the last attempt has failed, because the address could not be found or published.
     pub(super) delays_address: bool,
     pub(super) impact: ImpactTracker,
+    /// For how many seconds it was outdated in the failure that the last result has continued or
+    /// ended.
+    outdated_seconds: u64,
     dns: DnsState,
     /// The problem that was logged last, so that it is not logged after each attempt: the outcome,
     /// its fault class, and whether the record waits. The message is not compared, because it may
@@ -331,6 +335,7 @@ impl RecordTracker {
 
         self.impact.resume(state.troubles.of(&key));
         self.impact.note(impact::verdict(event, known_values), now);
+        self.outdated_seconds = self.impact.outdated_seconds(now);
         if !self.status.condition().is_failure() {
             self.impact.note_end_of_failure();
         }
@@ -340,6 +345,18 @@ impl RecordTracker {
         self.delays_address = self.status.condition() == RecordCondition::Failing
             && !is_held
             && !self.is_harmless_failure(event);
+    }
+
+    /// Dates a problem by its start, which an earlier process may have seen.
+    pub(super) fn note_problem_start(&mut self, key: &AccountRrSetKey, state: &SavedState) {
+        if self.status.right {
+            return;
+        }
+
+        let incident = state.troubles.of(key).filter(|incident| !incident.is_repaired);
+        let starts = incident.map(|incident| incident.since).into_iter();
+        self.status.since =
+            starts.chain(state.outdated_warning_time(key)).fold(self.status.since, u64::min);
     }
 
     /// Notes that the public address has changed since the last result of a failing record.
@@ -455,7 +472,17 @@ impl RecordTracker {
                 left_behind: None,
             },
         };
-        HistoryEvent::new(at, self.status.record.clone(), details)
+        self.end_event(at, details)
+    }
+
+    /// The end of a problem for the history, if no recovery reports it.
+    pub(super) fn silent_end_event(&self, at: u64, since: u64) -> HistoryEvent {
+        self.end_event(at, HistoryEventDetails::Ended { since, reason: ProblemEnd::Resolved })
+    }
+
+    fn end_event(&self, at: u64, details: HistoryEventDetails) -> HistoryEvent {
+        let outdated_for = details.ended_since().and(NonZeroU64::new(self.outdated_seconds));
+        HistoryEvent { outdated_for, ..HistoryEvent::new(at, self.status.record.clone(), details) }
     }
 }
 

@@ -45,11 +45,14 @@ pub(super) struct RecordNews {
     pub(super) dns: Option<HistoryEvent>,
     /// The warning that the record is outdated, or its end. The log says that in its own words.
     pub(super) outdated: Option<HistoryEvent>,
+    /// The ends of problems that these events do not contain. They are only for the history.
+    pub(super) ends: Vec<HistoryEvent>,
 }
 
 impl RecordNews {
     pub(super) fn into_history_events(self) -> Vec<HistoryEvent> {
-        let mut events = self.changes;
+        let mut events = self.ends;
+        events.extend(self.changes);
         events.extend(self.warnings);
         events.extend(self.dns);
         events.extend(self.outdated);
@@ -182,13 +185,23 @@ impl Recorder {
             change.is_correction = is_correction(change, &tracker.status, state);
         }
 
+        let key = event.account_rrset_key();
+        let mut ended = state.open_warnings(&key);
+
         let is_new = tracker.note_outcome(event, now, cleaner);
         let warnings = tracker.note_details(event, state, now, cleaner);
         let dns = tracker.note_dns(event, state, now, cleaner);
         let has_other_news = !changes.is_empty() || dns.is_some();
         let outdated = tracker.note_outdated(event, has_other_news, state, now, cleaner);
         tracker.note_ended_failure(event, &changes, state);
-        RecordNews { is_new, changes, warnings, dns, outdated }
+        tracker.note_problem_start(&key, state);
+
+        let recoveries = dns.iter().chain(&outdated).filter_map(|one| one.details.ended_since());
+        for since in recoveries.chain(state.open_warnings(&key)) {
+            ended.remove(&since);
+        }
+        let ends = ended.into_iter().map(|since| tracker.silent_end_event(now, since)).collect();
+        RecordNews { is_new, changes, warnings, dns, outdated, ends }
     }
 
     /// What the user can do about a failing record.

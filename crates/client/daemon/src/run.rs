@@ -295,11 +295,16 @@ impl Daemon {
 
     /// Saves the state, and reports the outcomes of records and the incidents among the actions.
     fn save_and_report(&mut self, kind: EventKind, actions: &[SchedulerAction], now: CurrentTime) {
+        if matches!(kind, EventKind::Results | EventKind::NewConfig) {
+            self.end_abandoned_problems(now.wall);
+        }
+
         let notifications = alarms::notifications(actions);
         let mut incidents = Vec::new();
         if kind == EventKind::Results || !notifications.is_empty() {
             let news =
                 self.recorder.note_incidents(&notifications, &mut self.state.lock().troubles, now);
+            self.publish_events(&news.ends);
             incidents = news.events;
             incidents.extend(news.outdated_alarms);
 

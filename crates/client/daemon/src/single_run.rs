@@ -24,6 +24,8 @@ pub struct SingleRunOutcome {
     /// Those that every run would send again if the state cannot be saved: changes that were only
     /// found, recoveries, differences in DNS, and outdated records.
     pub remembered_events: Vec<HistoryEvent>,
+    /// The ends of problems that are only for the history. They precede the other events there.
+    pub problem_ends: Vec<HistoryEvent>,
     /// The status after the run.
     pub status: Arc<DaemonStatus>,
     /// Whether a monitor must learn of a failure now, even if the next run has the state of this
@@ -56,6 +58,7 @@ pub fn evaluate_single_run(
     let mut report = RoundReport::default();
     let mut events = Vec::new();
     let mut remembered_events = Vec::new();
+    let mut problem_ends = Vec::new();
     for (record, event) in records.iter().enumerate() {
         let wait = translate::wait_outcome(event);
         report.endings.push((record, recorder.records[record].note_attempt(event, wait)));
@@ -67,6 +70,7 @@ pub fn evaluate_single_run(
         } else {
             remembered_events.extend(news.changes);
         }
+        problem_ends.extend(news.ends);
         events.extend(news.warnings);
         remembered_events.extend(news.dns.into_iter().chain(news.outdated));
     }
@@ -80,13 +84,14 @@ pub fn evaluate_single_run(
         }
     }
     remembered_events.extend(news.outdated_alarms);
+    problem_ends.extend(news.ends);
 
     let status = recorder.status(now);
     let has_urgent_failure =
         izip!(records, &recorder.records, &status.records).any(|(event, tracker, status)| {
             status.condition().is_failure() && !can_wait(event, tracker, state)
         });
-    SingleRunOutcome { events, remembered_events, status, has_urgent_failure }
+    SingleRunOutcome { events, remembered_events, problem_ends, status, has_urgent_failure }
 }
 
 /// Whether a failure may end before it does harm: it is temporary and not notified yet, and the

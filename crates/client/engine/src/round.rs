@@ -59,6 +59,8 @@ pub use write_only::is_gone_without_witness;
 
 /// The result of a round.
 pub struct RoundOutcome {
+    /// When the round began, in seconds since 1970-01-01 UTC.
+    pub started: u64,
     /// The outcomes of the records, in the order of the input.
     pub records: Vec<RecordEvent>,
     /// The results of the detections: those of the pool first, and IPv4 before IPv6.
@@ -93,9 +95,10 @@ impl Round {
             Vec::new()
         };
 
+        let started = context.round.now;
         let open = (0..context.round.records.len()).collect();
         let results = RecordResults { context, tasks, detections: detections.clone(), open };
-        (RoundOutcome { records: Vec::new(), detections, open_breakers }, results)
+        (RoundOutcome { started, records: Vec::new(), detections, open_breakers }, results)
     }
 
     /// Runs the round until every record has an outcome.

@@ -426,7 +426,8 @@ fn cancel_outdated(events: &[HistoryEvent], target: &Entry) {
 
 /// Whether a target receives an event.
 fn is_wanted(event: &HistoryEvent, target: &NotificationSettings) -> bool {
-    is_wanted_kind(event.details.kind(), event.record.as_ref(), target)
+    !event.details.is_only_for_history()
+        && is_wanted_kind(event.details.kind(), event.record.as_ref(), target)
 }
 
 /// Whether a target receives this kind of event about a record.

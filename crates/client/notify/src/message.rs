@@ -137,6 +137,8 @@ impl NotificationMessage {
             HistoryEventDetails::Changed { .. }
             | HistoryEventDetails::Options { .. }
             | HistoryEventDetails::Recovered { .. }
+            | HistoryEventDetails::Ended { .. }
+            | HistoryEventDetails::Address { .. }
             | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => (None, false),
             // Another device may still update a hostname that was left behind.
@@ -337,7 +339,10 @@ fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
         }
         HistoryEventDetails::Task { summary: cause, .. }
         | HistoryEventDetails::Config { cause } => vec![cause],
-        HistoryEventDetails::Recovered { .. } | HistoryEventDetails::ConfigRight => Vec::new(),
+        HistoryEventDetails::Recovered { .. }
+        | HistoryEventDetails::Ended { .. }
+        | HistoryEventDetails::Address { .. }
+        | HistoryEventDetails::ConfigRight => Vec::new(),
     };
     let answers = event.ballots.iter_mut().map(|ballot| &mut ballot.said);
     let last_values = event.outdated.iter_mut().flat_map(|mismatch| &mut mismatch.last);

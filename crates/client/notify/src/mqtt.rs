@@ -100,6 +100,8 @@ impl KnownRecords {
             HistoryEventDetails::Options { .. }
             | HistoryEventDetails::Warning { .. }
             | HistoryEventDetails::Config { .. }
+            | HistoryEventDetails::Ended { .. }
+            | HistoryEventDetails::Address { .. }
             | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => {}
         }

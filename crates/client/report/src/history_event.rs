@@ -4,26 +4,23 @@
 //! once for its end. Events are stored in the history and formatted by the notification targets.
 //! They contain no secrets, because causes are cleaned before.
 
-use crate::detection::{DetectionReport, SourceOutcome, SourceReport};
 use crate::impact::{AddressMismatch, ImpactGroup, IpVersions, RecordImpact};
 use crate::words;
-use dynflare_core::address::Family;
 use dynflare_core::incident::impact::FailureImpact;
-use dynflare_core::quorum::Opinion;
 use dynflare_engine::event::{RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::event_kind::HistoryEventKind;
-use dynflare_messages::explanation::fault_cause;
 use dynflare_messages::record::RecordIdentity;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
+use std::num::NonZeroU64;
 
+mod ballots;
 #[cfg(test)]
 mod tests;
 
-/// The maximum number of source failures in an event. Without a connection, all sources are asked
-/// and fail for the same reason.
-const MAX_FAILURES: usize = 10;
+pub use ballots::StoredBallot;
+pub(crate) use ballots::family_number;
 
 /// One event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,8 +36,8 @@ pub struct HistoryEvent {
     /// The answers of the sources, if they are relevant.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ballots: Vec<StoredBallot>,
-    /// For a failure, its cause without the details that differ between attempts, such as a
-    /// server's reply. Missing in events of earlier versions.
+    /// For a failure or a lost address, its cause without the details that differ between attempts,
+    /// such as a server's reply. Missing in events of earlier versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub short_cause: Option<String>,
     /// For an alarm about an A or AAAA record, whether its address was outdated. Missing in events
@@ -50,6 +47,10 @@ pub struct HistoryEvent {
     /// For an alarm about an outdated record, the addresses that it should have and last had.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outdated: Option<AddressMismatch>,
+    /// For the end of a problem, for how many of its seconds the record was outdated. Missing if
+    /// that has not happened, and in events of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outdated_for: Option<NonZeroU64>,
     /// For a change, whether it has replaced an address that this machine is not known to have had,
     /// such as an outdated one at the first start. Missing in events of earlier versions.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -77,6 +78,7 @@ impl HistoryEvent {
             short_cause: None,
             impact: None,
             outdated: None,
+            outdated_for: None,
             is_correction: false,
             is_further_alarm: false,
             had_ballots: false,
@@ -246,6 +248,24 @@ pub enum HistoryEventDetails {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         left_alone: bool,
     },
+    /// A problem has ended without a recovery. No notification is sent.
+    Ended {
+        /// The start of the problem, in seconds since 1970-01-01 UTC.
+        since: u64,
+        /// What has ended it.
+        reason: ProblemEnd,
+    },
+    /// An update check has accepted another public address. No notification is sent.
+    Address {
+        /// The address.
+        address: IpAddr,
+        /// The one that checks have used before. `None` for the first one.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        previous: Option<IpAddr>,
+        /// The uplink. `None` stands for the default route.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        uplink: Option<String>,
+    },
     /// The changed configuration is invalid, and the previous one stays active.
     Config {
         /// The reason in one line.
@@ -267,7 +287,50 @@ pub enum HistoryEventDetails {
     },
 }
 
+/// What has ended a problem, if that was no recovery.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ProblemEnd {
+    /// The user has paused the record.
+    Paused,
+    /// The record has left the configuration.
+    Removed,
+    /// The daemon has stopped while its search for apps failed.
+    Stopped,
+    /// A check has no longer found the problem, and has reported a change or a warning instead, or
+    /// nothing. Also stands for the reasons of a newer version.
+    #[serde(other)]
+    Resolved,
+}
+
+impl ProblemEnd {
+    /// What has happened, as a clause. `None` if the problem has simply gone.
+    pub(crate) fn clause(self, is_plural: bool) -> Option<&'static str> {
+        match (self, is_plural) {
+            (Self::Paused, false) => Some("it was paused"),
+            (Self::Paused, true) => Some("they were paused"),
+            (Self::Removed, false) => Some("it was removed"),
+            (Self::Removed, true) => Some("they were removed"),
+            (Self::Stopped, _) => Some("Dynflare was stopped"),
+            (Self::Resolved, _) => None,
+        }
+    }
+}
+
 impl HistoryEventDetails {
+    /// Whether no notification target gets it.
+    pub fn is_only_for_history(&self) -> bool {
+        self.is_address() || self.is_ended()
+    }
+
+    /// The start of the problem that it ends, if it ends one.
+    pub fn ended_since(&self) -> Option<u64> {
+        match self {
+            Self::Recovered { since, .. } | Self::Ended { since, .. } => Some(*since),
+            _ => None,
+        }
+    }
+
     /// An ordinary warning, which is urgent.
     pub fn warning(cause: String, hint: Option<String>) -> Self {
         Self::Warning { cause, hint, left_behind: None }
@@ -319,6 +382,13 @@ impl HistoryEventDetails {
                     duration(since)
                 )
             }
+            Self::Ended { since, reason } => {
+                let reason = reason.clause(false).map(|clause| format!(", because {clause}"));
+                format!("the problem ended after {}{}", duration(since), reason.unwrap_or_default())
+            }
+            Self::Address { address, previous, uplink } => {
+                words::public_address(*address, *previous, uplink.as_deref(), arrow)
+            }
             Self::Config { cause } => {
                 format!(
                     "the new configuration is invalid; the previous one stays active until a \
@@ -339,6 +409,8 @@ impl HistoryEventDetails {
             Self::Changed { .. }
             | Self::Options { .. }
             | Self::Recovered { .. }
+            | Self::Ended { .. }
+            | Self::Address { .. }
             | Self::ConfigRight
             | Self::Task { .. } => None,
         }
@@ -347,79 +419,14 @@ impl HistoryEventDetails {
     /// The kind of event, as used in the notification settings and in the history.
     pub fn kind(&self) -> HistoryEventKind {
         match self {
-            Self::Changed { .. } | Self::Options { .. } | Self::Task { .. } => {
-                HistoryEventKind::Changed
-            }
+            Self::Changed { .. }
+            | Self::Options { .. }
+            | Self::Task { .. }
+            | Self::Address { .. } => HistoryEventKind::Changed,
             Self::Failing { .. } => HistoryEventKind::Failing,
             Self::Refused { .. } | Self::Warning { .. } => HistoryEventKind::Refused,
-            Self::Recovered { .. } => HistoryEventKind::Recovered,
+            Self::Recovered { .. } | Self::Ended { .. } => HistoryEventKind::Recovered,
             Self::Config { .. } | Self::ConfigRight => HistoryEventKind::Config,
         }
     }
-}
-
-/// The answer of one source, as stored in an event.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StoredBallot {
-    /// The source.
-    pub source: String,
-    /// The operator.
-    pub operator: String,
-    /// The address family: 4 or 6.
-    pub family: u8,
-    /// An address, `none`, or an error in one line.
-    pub said: String,
-    /// The duration in milliseconds. Missing in events of earlier versions.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub took_ms: Option<u64>,
-}
-
-impl StoredBallot {
-    /// The answers that led to the outcome of a record: all opinions, and the first failures.
-    pub fn for_event(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Self> {
-        let detected =
-            event.detections.iter().flat_map(|report| Self::from_detection(report, cleaner));
-        let mut ballots: Vec<Self> = detected.collect();
-        shorten(&mut ballots);
-        ballots
-    }
-
-    /// Whether it is an opinion (an address or "none") rather than a failure.
-    pub fn is_opinion(&self) -> bool {
-        self.said == "none" || self.said.parse::<IpAddr>().is_ok()
-    }
-
-    /// The answers of all sources that answered or failed.
-    pub fn from_detection(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Self> {
-        let answer = |outcome: &SourceOutcome<'_>| match outcome {
-            SourceOutcome::Answered(Opinion::Address(address)) => Some(address.to_string()),
-            SourceOutcome::Answered(Opinion::NoAddress) => Some("none".to_owned()),
-            SourceOutcome::Failed(fault) => Some(fault_cause(fault, cleaner)),
-            SourceOutcome::NotNeeded => None,
-        };
-        let ballot = |SourceReport { source, outcome, took_ms }: SourceReport<'_>| {
-            Some(Self {
-                source: cleaner.excerpt(&source.id),
-                operator: cleaner.excerpt(&source.operator),
-                family: family_number(report.family()),
-                said: answer(&outcome)?,
-                took_ms,
-            })
-        };
-        report.source_outcomes().into_iter().filter_map(ballot).collect()
-    }
-}
-
-/// The number of an address family: 4 or 6.
-pub(crate) fn family_number(family: Family) -> u8 {
-    if family == Family::V4 { 4 } else { 6 }
-}
-
-/// Removes the failures beyond the limit.
-fn shorten(ballots: &mut Vec<StoredBallot>) {
-    let mut failures = 0;
-    ballots.retain(|ballot| {
-        failures += usize::from(!ballot.is_opinion());
-        ballot.is_opinion() || failures <= MAX_FAILURES
-    });
 }

@@ -86,6 +86,8 @@ pub fn render(
             HistoryEventDetails::Changed { .. }
             | HistoryEventDetails::Options { .. }
             | HistoryEventDetails::Recovered { .. }
+            | HistoryEventDetails::Ended { .. }
+            | HistoryEventDetails::Address { .. }
             | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => {
                 (StandardStream::Out, DetailLevel::Changes, event.sentence())

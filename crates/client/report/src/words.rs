@@ -1,6 +1,7 @@
 //! Formats lists, counts and durations, and the values from `dynflare_core` as sentences.
 
 use crate::revealed_address::{self, OptionPlace};
+use dynflare_core::address::Family;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
 pub use dynflare_core::quantity::pluralize;
 use dynflare_core::record::RecordAttributes;
@@ -11,8 +12,9 @@ use dynflare_messages::shell::without_commands;
 use dynflare_net::text::suggest;
 use dynflare_provider::alias_hint;
 use itertools::Itertools;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
+use std::net::IpAddr;
 
 /// Joins a list: `a`, `a and b`, `a, b and c`.
 pub fn join_and<T: Display>(items: &[T]) -> String {
@@ -63,6 +65,29 @@ pub fn failure_duration(durations: impl Iterator<Item = u64>) -> String {
     let (shortest, longest) = durations.minmax().into_option().unwrap_or_default();
     let up_to = if shortest < longest - longest / 10 { "up to " } else { "" };
     format!("{up_to}{}", format_rounded_duration(longest))
+}
+
+/// `home.example.org`, or `3 hostnames`. Empty if there is none.
+pub fn name_or_count(names: &BTreeSet<&str>) -> String {
+    match names.iter().at_most_one() {
+        Ok(name) => name.map(|name| (*name).to_owned()).unwrap_or_default(),
+        Err(_) => pluralize(names.len(), "hostname"),
+    }
+}
+
+/// Describes the first public address, or a new one: `new IPv4 address: 192.0.2.1 -> 192.0.2.2`.
+pub(crate) fn public_address(
+    address: IpAddr,
+    previous: Option<IpAddr>,
+    uplink: Option<&str>,
+    arrow: &str,
+) -> String {
+    let family = Family::of(address);
+    let uplink = uplink.map(|uplink| format!(" over {uplink}")).unwrap_or_default();
+    match previous {
+        Some(previous) => format!("new {family} address{uplink}: {previous} {arrow} {address}"),
+        None => format!("{family} address{uplink}: {address}"),
+    }
 }
 
 /// Describes a change of one record.

@@ -105,6 +105,8 @@ pub struct ImpactTracker {
     /// The verdict on the latest result.
     verdict: ValueVerdict,
     outdated: Option<OutdatedPeriod>,
+    /// The length of the earlier such periods in the current failure.
+    earlier_seconds: u64,
     /// When the record first became outdated in its current failure. The old address may have
     /// returned since, but only a successful check makes the daemon healthy again.
     first_outdated: Option<u64>,
@@ -120,6 +122,7 @@ impl ImpactTracker {
             return;
         }
 
+        self.earlier_seconds = saved.earlier_outdated_seconds;
         self.right_since = saved.right_since.or(self.right_since);
         self.outdated = match saved.impact {
             Some(FailureImpact::WrongAddress { since, or_earlier }) => {
@@ -145,6 +148,7 @@ impl ImpactTracker {
 
         match verdict {
             ValueVerdict::Same => {
+                self.earlier_seconds = self.outdated_seconds(now);
                 self.outdated = None;
                 self.right_since.get_or_insert(now);
             }
@@ -165,6 +169,7 @@ impl ImpactTracker {
     /// Notes that the last result was no failure.
     pub fn note_end_of_failure(&mut self) {
         self.outdated = None;
+        self.earlier_seconds = 0;
         self.first_outdated = None;
     }
 
@@ -197,6 +202,13 @@ impl ImpactTracker {
         self.outdated.filter(|_| is_outdated).map(|period| period.since)
     }
 
+    /// For how many seconds of its current failure the record has certainly been outdated.
+    pub fn outdated_seconds(&self, now: u64) -> u64 {
+        let certain = self.outdated.filter(|period| period.is_certain);
+        let current = certain.map_or(0, |period| now.saturating_sub(period.since));
+        self.earlier_seconds.saturating_add(current)
+    }
+
     /// When the record first became outdated in its current failure.
     pub fn first_outdated(&self) -> Option<u64> {
         self.first_outdated
@@ -227,6 +239,7 @@ impl ImpactTracker {
     /// Stores what the next process needs. A run that is offline has published nothing, so a wrong
     /// address stays.
     pub(super) fn save(&self, shown: Option<FailureImpact>, entry: &mut IncidentEntry) {
+        entry.earlier_outdated_seconds = entry.earlier_outdated_seconds.max(self.earlier_seconds);
         entry.right_since = self.right_since.filter(|_| entry.has_reported_outdated == Some(true));
 
         match self.outdated {

@@ -15,6 +15,7 @@ use crate::saved_state::dns::DnsStates;
 use crate::saved_state::listed_addresses::ListedAddresses;
 use crate::saved_state::other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use crate::saved_state::outdated::OutdatedWarning;
+use crate::saved_state::public_addresses::SavedPublicAddresses;
 use crate::saved_state::refusals::{FailedUpdate, ReportedWait};
 use crate::saved_state::takeovers::ReplacedAddress;
 use alloc::collections::BTreeMap;
@@ -56,6 +57,7 @@ pub(super) struct SharedDetails {
     /// Of the warnings in `details`.
     pub(super) wordings: RecordMap<Wording>,
     pub(super) unmanaged: RecordMap<UnmanagedValues>,
+    pub(super) public_addresses: RecordMap<SavedPublicAddresses>,
     pub(super) takeovers: RecordMap<ReplacedAddress>,
     pub(super) kept: RecordMap<KeptRecord>,
     /// The records that a task has forgotten, although their provider keeps them. Only reports
@@ -65,11 +67,13 @@ pub(super) struct SharedDetails {
 
 impl SharedDetails {
     pub(super) fn merge(&mut self, before: &Self, after: &Self) {
-        let Self { details, wordings, unmanaged, takeovers, kept, dropped } = self;
+        let Self { details, wordings, unmanaged, public_addresses, takeovers, kept, dropped } =
+            self;
 
         apply_changes(details, &before.details, &after.details);
         apply_changes(wordings, &before.wordings, &after.wordings);
         apply_changes(unmanaged, &before.unmanaged, &after.unmanaged);
+        apply_changes(public_addresses, &before.public_addresses, &after.public_addresses);
         apply_changes(takeovers, &before.takeovers, &after.takeovers);
         apply_changes(kept, &before.kept, &after.kept);
         apply_changes(dropped, &before.dropped, &after.dropped);
@@ -77,20 +81,24 @@ impl SharedDetails {
 
     /// Forgets deleted records. Kept and dropped ones still exist at their provider.
     pub(super) fn retain(&mut self, is_needed: impl Fn(&AccountRrSetKey) -> bool) {
-        let Self { details, wordings, unmanaged, takeovers, kept: _, dropped: _ } = self;
+        let Self { details, wordings, unmanaged, public_addresses, takeovers, kept: _, dropped: _ } =
+            self;
 
         details.retain(|key, _| is_needed(key));
         wordings.retain(|key, _| is_needed(key));
         unmanaged.retain(|key, _| is_needed(key));
+        public_addresses.retain(|key, _| is_needed(key));
         takeovers.retain(|key, _| is_needed(key));
     }
 
     /// Copies one record. The values of others stay, because only a listing can correct them.
     pub(super) fn copy_record(&mut self, key: &AccountRrSetKey, source: &Self) {
-        let Self { details, wordings, takeovers, kept, dropped, unmanaged: _ } = self;
+        let Self { details, wordings, public_addresses, takeovers, kept, dropped, unmanaged: _ } =
+            self;
 
         copy_entry(details, &source.details, key);
         copy_entry(wordings, &source.wordings, key);
+        copy_entry(public_addresses, &source.public_addresses, key);
         copy_entry(takeovers, &source.takeovers, key);
         copy_entry(kept, &source.kept, key);
         copy_entry(dropped, &source.dropped, key);

@@ -10,22 +10,23 @@ use crate::saved_state::SavedState;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct OutdatedWarning {
-    /// When, in seconds since 1970-01-01 UTC.
+    /// Since when the record has been outdated, in seconds since 1970-01-01 UTC.
     at: u64,
 }
 
 impl SavedState {
     /// Notes that the user is warned about an outdated record. Returns whether this is the first
     /// warning since the record has lost its address.
-    pub fn note_outdated_warning(&mut self, key: &AccountRrSetKey, now: u64) -> bool {
+    pub fn note_outdated_warning(&mut self, key: &AccountRrSetKey, since: u64) -> bool {
         let is_first = !self.outcomes.outdated_warnings.contains_key(key);
         if is_first {
-            self.outcomes.outdated_warnings.insert(key.clone(), OutdatedWarning { at: now });
+            self.outcomes.outdated_warnings.insert(key.clone(), OutdatedWarning { at: since });
         }
         is_first
     }
 
-    /// When the user was warned about an outdated record, in seconds since 1970-01-01 UTC.
+    /// Since when a record has been outdated if the user was warned about that, in seconds since
+    /// 1970-01-01 UTC.
     pub fn outdated_warning_time(&self, key: &AccountRrSetKey) -> Option<u64> {
         self.outcomes.outdated_warnings.get(key).map(|warning| warning.at)
     }

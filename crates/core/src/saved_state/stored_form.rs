@@ -21,6 +21,7 @@ use crate::saved_state::left_name::LeftName;
 use crate::saved_state::listed_addresses::ListedAddresses;
 use crate::saved_state::other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use crate::saved_state::outdated::OutdatedWarning;
+use crate::saved_state::public_addresses::SavedPublicAddresses;
 use crate::saved_state::refusals::{FailedUpdate, ReportedWait};
 use crate::saved_state::takeovers::ReplacedAddress;
 use crate::saved_state::{SavedRrSetState, SavedState, UnlistedState, WideVoteResults};
@@ -115,6 +116,8 @@ struct StoredState<'a> {
     takeovers: Rows<'a, ReplacedAddress>,
     #[serde(with = "borrowed_rows", default, skip_serializing_if = "BTreeMap::is_empty")]
     listed_addresses: Rows<'a, ListedAddresses>,
+    #[serde(with = "borrowed_rows", default, skip_serializing_if = "BTreeMap::is_empty")]
+    public_addresses: Rows<'a, SavedPublicAddresses>,
 }
 
 impl Serialize for SavedState {
@@ -148,6 +151,7 @@ impl Serialize for SavedState {
             watch: Cow::Borrowed(&self.unlisted),
             takeovers: Cow::Borrowed(&self.shared.takeovers),
             listed_addresses: Cow::Borrowed(&self.local.listed_addresses),
+            public_addresses: Cow::Borrowed(&self.shared.public_addresses),
         };
         stored.serialize(serializer)
     }
@@ -180,6 +184,7 @@ impl<'de> Deserialize<'de> for SavedState {
                 details: stored.details.into_owned(),
                 wordings: stored.wordings.into_owned(),
                 unmanaged: stored.unmanaged.into_owned(),
+                public_addresses: stored.public_addresses.into_owned(),
                 takeovers: stored.takeovers.into_owned(),
                 kept: stored.kept.into_owned(),
                 dropped: stored.dropped.into_owned(),

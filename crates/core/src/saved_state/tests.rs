@@ -306,6 +306,7 @@ fn a_restored_entry_equals_the_original() {
         changes: vec![PastChange { at: NOW, from: vec![], to: strings(&["192.0.2.1"]) }],
         absence: None,
         left_over: None,
+        left_over_since: None,
         sent: None,
         repeats: PushRepeats::default(),
         taken_by: None,

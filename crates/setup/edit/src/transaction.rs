@@ -80,6 +80,8 @@ pub struct TaskContext<'c> {
 struct Transaction<'t> {
     edit: &'t PreparedEdit,
     context: &'t TaskContext<'t>,
+    /// When it began, in seconds since 1970-01-01 UTC.
+    started: u64,
     /// The new settings.
     settings: Arc<Settings>,
     state: StateHandle,
@@ -195,6 +197,7 @@ impl<'t> Transaction<'t> {
         Ok(Self {
             edit,
             context,
+            started: dynflare_engine::now(),
             settings,
             state_before: loaded.saved_state.clone(),
             state: StateHandle::new(loaded.saved_state, loaded.file),

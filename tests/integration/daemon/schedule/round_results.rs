@@ -29,6 +29,8 @@ pub(crate) fn words(news: &HistoryEvent) -> String {
         HistoryEventDetails::Changed { .. }
         | HistoryEventDetails::Options { .. }
         | HistoryEventDetails::Task { .. }
+        | HistoryEventDetails::Address { .. }
+        | HistoryEventDetails::Ended { .. }
         | HistoryEventDetails::Warning { .. } => {
             unreachable!("{news:?} is no incident")
         }
@@ -112,5 +114,5 @@ fn heard(agreed: IpAddr) -> Arc<DetectionReport> {
 
 pub(crate) fn finished(records: Vec<RecordEvent>, agreed: Option<IpAddr>) -> RoundOutcome {
     let detections = agreed.map(heard).into_iter().collect();
-    RoundOutcome { records, detections, open_breakers: Vec::new() }
+    RoundOutcome { started: 0, records, detections, open_breakers: Vec::new() }
 }

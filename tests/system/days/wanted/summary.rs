@@ -32,6 +32,11 @@ impl PeriodSummary {
     pub(super) fn note_history(&mut self, machine: &str, line: &str) {
         let event: Value = serde_json::from_str(line).unwrap_or_else(|_| panic!("{line}"));
         let kind = event["kind"].as_str().expect("an event has a kind");
+        // The days in `history` judge the public addresses.
+        if kind == "address" {
+            return;
+        }
+
         let name = event["record"]["name"].as_str().unwrap_or("no record");
         let record_type = event["record"]["type"].as_str().unwrap_or_default();
 

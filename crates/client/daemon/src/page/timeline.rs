@@ -10,11 +10,12 @@ mod tests;
 
 pub(super) use bars::MONTH;
 
-use crate::page::address_periods::{AddressPeriod, AddressTimeline, PeriodOrigin};
-use crate::page::incidents::{HistoryIncident, IncidentState, ONE_CHECK, find_incidents};
 use crate::page::{PageContent, PageRoute, capitalize, prose, section, text, time, value};
 use bars::{TimelineAddress, TimelinePart, TimelineProblem, TimelineScale};
 use dynflare_core::quantity::pluralize;
+use dynflare_report::history_entries::{
+    AddressPeriod, EntryScope, HistoryEntry, HistoryProblem, ProblemState,
+};
 use dynflare_report::status::{FailureImpact, RecordStatus};
 use itertools::Itertools as _;
 use maud::{Markup, html};
@@ -25,12 +26,18 @@ const MAX_ITEMS: usize = 3;
 /// The timeline with a summary in words, unless no address and no problem is known.
 pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
     let month_ago = page.now.saturating_sub(MONTH);
-    let mut periods = AddressTimeline::new(page).periods;
-    periods.retain(|period| period.end.is_none_or(|end| end > month_ago));
-    let mut incidents = find_incidents(page);
+    let mut periods = Vec::new();
+    let mut incidents = Vec::new();
+    for entry in page.entries(EntryScope::All) {
+        match entry {
+            HistoryEntry::Address(period) => periods.push(period),
+            HistoryEntry::Problem(problem) => incidents.push(problem),
+            HistoryEntry::Task(_) | HistoryEntry::Other(_) => {}
+        }
+    }
     incidents.retain(|incident| incident.time.end > month_ago);
 
-    let mut addresses = bars::list_addresses(&periods);
+    let mut addresses = bars::list_addresses(page, &periods);
     addresses.retain(|address| address.end.is_none_or(|end| end > month_ago));
     let mut problems = bars::list_problems(&incidents);
     problems.retain(|problem| problem.time.end > month_ago);
@@ -50,7 +57,9 @@ pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
             }
             p.axis aria-hidden="true" { span { (scale.label) " ago" } span { "now" } }
             ul.legend {
-                @if !periods.is_empty() { li { (summarize_changes(page, &periods, scale)) } }
+                @if !addresses.is_empty() {
+                    li { (summarize_changes(page, &periods, &addresses, scale)) }
+                }
                 @if parts.iter().any(|part| part_class(part) == "alternate") {
                     li.alternate { "A new shade is a new address" }
                 }
@@ -96,10 +105,10 @@ fn part_class(part: &TimelinePart<'_>) -> &'static str {
 
 /// The latest address, preferably the short one of IPv4. The style hides it if it does not fit.
 fn render_label(part: &TimelinePart<'_>) -> Markup {
-    let latest = part.addresses.iter().max_by_key(|one| !is_ipv6(one.address));
+    let latest = part.addresses.iter().max_by_key(|one| one.address.is_ipv4());
     html! {
         @if let Some(latest) = latest.filter(|_| part.problems.is_empty()) {
-            span { (text(latest.address)) }
+            span { (latest.address.to_string()) }
         }
     }
 }
@@ -133,10 +142,10 @@ fn render_problem(page: PageContent<'_>, problem: &TimelineProblem<'_>) -> Marku
     }
 }
 
-fn render_address(page: PageContent<'_>, address: &TimelineAddress<'_>) -> Markup {
+fn render_address(page: PageContent<'_>, address: &TimelineAddress) -> Markup {
     html! {
         p {
-            b { (value(address.address)) } " "
+            b { (value(&address.address.to_string())) } " "
             span.quiet { (render_times(page, address.start, address.end)) }
         }
     }
@@ -157,8 +166,8 @@ fn render_times(page: PageContent<'_>, start: Option<u64>, end: Option<u64>) -> 
 
 /// The latest incidents that are over, each with its longest cause. The page shows the current
 /// problems with their solutions instead.
-fn render_past_incidents(page: PageContent<'_>, incidents: &[HistoryIncident<'_>]) -> Markup {
-    let past = incidents.iter().filter(|incident| incident.state != IncidentState::Lasts);
+fn render_past_incidents(page: PageContent<'_>, incidents: &[HistoryProblem<'_>]) -> Markup {
+    let past = incidents.iter().filter(|incident| incident.state != ProblemState::Lasts);
     let latest = past.rev().take(MAX_ITEMS + 1).collect_vec();
 
     html! {
@@ -167,7 +176,7 @@ fn render_past_incidents(page: PageContent<'_>, incidents: &[HistoryIncident<'_>
                 @for incident in latest.iter().take(MAX_ITEMS) {
                     li {
                         span.quiet { (time(page, incident.time.start)) } " "
-                        span { strong { (incident.headline()) "." } (render_main_cause(incident)) }
+                        span { (render_summary(incident)) }
                     }
                 }
             }
@@ -178,7 +187,15 @@ fn render_past_incidents(page: PageContent<'_>, incidents: &[HistoryIncident<'_>
     }
 }
 
-fn render_main_cause(incident: &HistoryIncident<'_>) -> Markup {
+fn render_summary(incident: &HistoryProblem<'_>) -> Markup {
+    html! {
+        strong { (capitalize(&incident.headline())) "." }
+        (render_main_cause(incident))
+        @if let Some(outdated) = incident.outdated_sentence() { " " (capitalize(&outdated)) "." }
+    }
+}
+
+fn render_main_cause(incident: &HistoryProblem<'_>) -> Markup {
     let causes = incident.causes();
     let Some(longest) = causes.iter().max_by_key(|cause| cause.seconds()) else { return html! {} };
 
@@ -190,18 +207,20 @@ fn render_main_cause(incident: &HistoryIncident<'_>) -> Markup {
 fn summarize_changes(
     page: PageContent<'_>,
     periods: &[AddressPeriod<'_>],
+    addresses: &[TimelineAddress],
     scale: TimelineScale,
 ) -> String {
-    let (ipv6, ipv4): (Vec<_>, Vec<_>) = periods.iter().partition(|one| is_ipv6(one.address));
-    let has_both_versions = !ipv4.is_empty() && !ipv6.is_empty();
+    let changes = periods.iter().filter(|one| one.previous.is_some() && one.start >= scale.start);
+    let (ipv4, ipv6): (Vec<_>, Vec<_>) = changes.partition(|one| one.address.is_ipv4());
+    let has_both_versions = !addresses.iter().map(|one| one.address.is_ipv4()).all_equal();
     let times = |count| if count == 1 { "once".to_owned() } else { format!("{count} times") };
 
-    // The periods only show the addresses that records have received.
+    // A record with its own source only shows a new address once it has received it.
     let has_wrong_address =
         |record: &RecordStatus| record.impact.is_some_and(FailureImpact::is_wrong_address);
     let is_update_pending = page.status.records.iter().any(has_wrong_address);
 
-    match (count_changes(&ipv4, scale), count_changes(&ipv6, scale)) {
+    match (ipv4.len(), ipv6.len()) {
         (0, 0) if is_update_pending => "No new IP address has been published".to_owned(),
         (0, 0) if has_both_versions => "The IP addresses have not changed".to_owned(),
         (0, 0) => "The IP address has not changed".to_owned(),
@@ -214,26 +233,9 @@ fn summarize_changes(
     }
 }
 
-/// How often the records have followed a change. With a new IPv6 prefix, several hosts get a new
-/// address in one check, which is one change.
-fn count_changes(periods: &[&AddressPeriod<'_>], scale: TimelineScale) -> usize {
-    let changes = periods.iter().filter(|period| {
-        period.start >= scale.start
-            && matches!(period.origin, PeriodOrigin::Change(_) | PeriodOrigin::FirstChange(_))
-    });
-    let same_check = changes.dedup_by(|first, second| {
-        second.start - first.start <= ONE_CHECK && second.origin.replaced() != Some(first.address)
-    });
-    same_check.count()
-}
-
-fn summarize_incidents(incidents: &[HistoryIncident<'_>]) -> String {
+fn summarize_incidents(incidents: &[HistoryProblem<'_>]) -> String {
     match incidents.len() {
         0 => "No problems reported".to_owned(),
         count => format!("{} reported", pluralize(count, "problem")),
     }
-}
-
-fn is_ipv6(address: &str) -> bool {
-    address.contains(':')
 }

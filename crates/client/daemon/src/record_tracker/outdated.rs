@@ -7,6 +7,7 @@
 use crate::record_tracker::{RecordTracker, has_notified_incident};
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
+use dynflare_report::cause::absence_reason;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::RecordCondition;
@@ -40,7 +41,8 @@ impl RecordTracker {
 
         let RecordOutcome::LeftOver(family, ..) = event.outcome else { return None };
         let is_outdated = self.status.condition() == RecordCondition::Outdated;
-        if !is_outdated || !state.note_outdated_warning(&key, now) {
+        let since = state.left_over_since(&key).unwrap_or(now);
+        if !is_outdated || !state.note_outdated_warning(&key, since) {
             return None;
         }
 
@@ -50,7 +52,11 @@ impl RecordTracker {
             hint: warning.hint.map(String::from),
             left_behind: None,
         };
-        Some(HistoryEvent::new(now, self.status.record.clone(), details))
+        let short_cause = Some(cleaner.clean(&absence_reason(event, family)));
+        Some(HistoryEvent {
+            short_cause,
+            ..HistoryEvent::new(now, self.status.record.clone(), details)
+        })
     }
 }
 

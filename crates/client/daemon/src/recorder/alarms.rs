@@ -14,6 +14,9 @@ pub(crate) struct IncidentNews {
     pub(crate) events: Vec<HistoryEvent>,
     /// The further alarms. Only the saved state keeps them from being repeated.
     pub(crate) outdated_alarms: Vec<HistoryEvent>,
+    /// The ends of those incidents whose recovery is reported as a warning. They are only for the
+    /// history, and precede the events there.
+    pub(crate) ends: Vec<HistoryEvent>,
 }
 
 /// The notifications among the scheduler's actions.
@@ -43,7 +46,16 @@ impl Recorder {
         let mut news = IncidentNews {
             events: notifications.iter().copied().map(event).collect(),
             outdated_alarms: further.iter().map(further_event).collect(),
+            ends: Vec::new(),
         };
+        for (notification, event) in notifications.iter().zip(&news.events) {
+            if let IncidentNotification::Recovered { record, since } = **notification
+                && !event.details.is_recovered()
+            {
+                news.ends.push(self.records[record].silent_end_event(now.wall, since));
+            }
+        }
+
         self.add_impacts(&mut news, now);
         news
     }

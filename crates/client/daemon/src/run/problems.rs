@@ -6,7 +6,7 @@ use crate::run::{BackgroundOutcome, Daemon};
 use crate::trigger::TriggerKind;
 use dynflare_config::Installation;
 use dynflare_core::quantity::pluralize;
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
 use dynflare_report::status::DaemonProblem;
 use std::time::Duration;
 
@@ -97,6 +97,14 @@ impl Daemon {
                 }
             }
             (false, Some(_)) | (true, None) => {}
+        }
+    }
+
+    /// Gives a reported outage its end in the history, because the next process will not know it.
+    pub(super) fn end_platform_outage_at_stop(&self) {
+        if let Some(PlatformOutage { since, is_reported: true }) = self.platform_outage {
+            let details = HistoryEventDetails::Ended { since, reason: ProblemEnd::Stopped };
+            self.publish_events(&[HistoryEvent::new(self.clock.now().wall, None, details)]);
         }
     }
 

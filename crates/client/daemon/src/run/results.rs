@@ -2,10 +2,12 @@
 
 use crate::recorder::RecordNews;
 use crate::run::Daemon;
+use dynflare_core::lease::LeaseRole;
 use dynflare_core::scheduler::{AttemptOutcome, DaemonEvent, Scheduler};
 use dynflare_report::address_notes;
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::problem_ends;
 use dynflare_report::status::RecordState;
 use dynflare_round_setup::note_requester;
 use std::collections::BTreeMap;
@@ -125,6 +127,19 @@ impl Daemon {
 
         self.start_unlisted_work(now);
         DaemonEvent::Answered(endings.into_iter().collect())
+    }
+
+    /// Ends the problems of the records that were paused or removed.
+    pub(super) fn end_abandoned_problems(&self, now: u64) {
+        if self.role() != LeaseRole::Writer {
+            return;
+        }
+
+        let ends = problem_ends::after_check(&mut self.state.lock(), &self.settings, now);
+        if !ends.is_empty() {
+            self.publish_events(&ends);
+            self.save_state_if_changed();
+        }
     }
 
     /// Logs the queued outcomes, with the time of their next attempt.

@@ -3,10 +3,12 @@
 use crate::record_tracker::SavedWrite;
 use crate::run::{Daemon, RoundTask};
 use crate::translate;
+use dynflare_core::lease::LeaseRole;
 use dynflare_core::pacing::millis;
 use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, ReadPolicy, RoundCause, RoundReport};
 use dynflare_engine::round::{ManagedRecord, Round, RoundOutcome};
 use dynflare_report::breakers::describe_open_breaker;
+use dynflare_report::history::{CheckResults, note_public_addresses};
 use dynflare_report::status::RoundStatus;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -126,6 +128,13 @@ impl Daemon {
 
     /// Stores the detected addresses, and returns a report that only has those.
     fn store_detections(&mut self, round: &RoundOutcome, now: u64) -> RoundReport {
+        if self.role() == LeaseRole::Writer {
+            let RoundOutcome { started, detections, records, .. } = round;
+            let check = CheckResults { started: *started, detections, records };
+            let events = note_public_addresses(check, &self.settings, &mut self.state.lock());
+            self.publish_events(&events);
+        }
+
         let mut report = RoundReport::default();
         for detection in &round.detections {
             self.recorder.note_detection(detection, now, &self.cleaner);

@@ -17,6 +17,7 @@ impl Daemon {
     /// Saves the state, and closes the sessions at the providers.
     pub(super) async fn finish(&mut self) {
         let has_open_writes = self.report_unfinished() || self.unlisted.is_updating();
+        self.end_platform_outage_at_stop();
         self.save_with_lease();
         self.write_state_file();
         self.leave(has_open_writes).await;

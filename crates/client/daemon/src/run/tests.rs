@@ -52,6 +52,7 @@ fn outcome(round: &Round, is_up_to_date: bool) -> RoundOutcome {
         RecordEvent::new(record.account.clone(), record.template.key().clone(), outcome.clone())
     };
     RoundOutcome {
+        started: round.now,
         records: round.records.iter().map(event).collect(),
         detections: Vec::new(),
         open_breakers: Vec::new(),

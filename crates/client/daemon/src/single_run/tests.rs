@@ -13,7 +13,7 @@ use dynflare_engine::event::ExistingValues;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::event::{ApplyProgress, RecordOutcome};
 use dynflare_report::event::{ProviderFacts, ReadableFacts};
-use dynflare_report::history_event::HistoryEventDetails;
+use dynflare_report::history_event::{HistoryEventDetails, ProblemEnd};
 use dynflare_report::status::{FailureImpact, RecordCondition};
 use std::path::Path;
 use strum::VariantArray as _;
@@ -203,9 +203,28 @@ fn a_failure_at_the_return_neither_drops_nor_doubles_the_recovery() {
 }
 
 #[test]
-fn deleting_an_outdated_record_is_no_recovery() {
-    let deleted = without_address(RecordOutcome::Absent(Family::V4));
-    assert_eq!(after_outdated_warning().news(deleted), []);
+fn deleting_an_outdated_record_is_no_recovery_but_ends_its_problem() {
+    let mut runs = after_outdated_warning();
+    let end = HistoryEventDetails::Ended { since: runs.now, reason: ProblemEnd::Resolved };
+
+    let outcome = runs.evaluate(&[without_address(RecordOutcome::Absent(Family::V4))]);
+    assert_eq!([outcome.events, outcome.remembered_events].concat(), []);
+    assert_eq!(outcome.problem_ends.into_iter().map(|event| event.details).collect_vec(), [end]);
+}
+
+#[test]
+fn a_failure_keeps_its_start_and_its_recovery_adds_up_the_outdated_periods() {
+    let same = failed(FaultClass::Denied, "it fails");
+    let new = with_new_address(FaultClass::Denied);
+
+    let mut runs = Runs::after_update();
+    for event in [&same, &new, &new, &same, &new] {
+        let outcome = runs.evaluate(std::slice::from_ref(event));
+        assert_eq!(outcome.status.records[0].since, 1_000 + 3600);
+    }
+
+    let recovery = runs.evaluate(&[unchanged()]).remembered_events.remove(0);
+    assert_eq!(recovery.outdated_for.map(u64::from), Some(3 * 3600));
 }
 
 fn with_warning_of_earlier_version() -> Runs {

@@ -54,6 +54,7 @@ fn remembered() -> SavedState {
         changes: vec![change],
         absence: Some(Absence { seen: 1_800_000_300, lasted: 300 }),
         left_over: Some(Absence { seen: 1_800_000_400, lasted: 200 }),
+        left_over_since: None,
         sent: Some(LastPush { at: 1_800_000_005, outcome: PushCertainty::No }),
         repeats: PushRepeats {
             is_due: true,

@@ -171,7 +171,7 @@ fn describe_restorations(restored: &News<'_>) -> String {
     } else {
         format!("set to {}", join_some(&found))
     };
-    let name = if let [name] = hostnames[..] { quote(name).to_string() } else { "NAME".to_owned() };
+    let name = if let [name] = hostnames[..] { quote(name) } else { "NAME".to_owned() };
     let advice = adapt_commands(&format!(
         "To keep such an edit, first pause the hostname in the web UI, or run `dynflare set {name} \
          paused=true`."

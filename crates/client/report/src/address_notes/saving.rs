@@ -2,7 +2,7 @@
 //! job has a record, and which records the user keeps.
 
 use crate::address_notes::{ConfiguredKeys, jobs, other_family, seen};
-use crate::event::RecordEvent;
+use crate::event::{OutcomeSeverity, RecordEvent};
 use crate::history::{self, TaskRemovals};
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::record::AccountRrSetKey;
@@ -19,18 +19,28 @@ pub fn note_event(
     settings: &Settings,
     cleaner: &Cleaner,
 ) {
-    note_job(state, record, settings);
+    // A record that has only ever failed needs its job, which ends the problem after a removal.
+    let has_failed = !matches!(
+        event.outcome.severity(),
+        OutcomeSeverity::UpToDate | OutcomeSeverity::Updated | OutcomeSeverity::Pending
+    );
+    note_job(state, record, settings, has_failed);
 
     let Some(other) = &event.other_addresses else { return };
     let seen = seen::of_event(event, other, record, settings, cleaner);
     state.note_seen_addresses(&event.account_rrset_key(), seen);
 }
 
-fn note_job(state: &mut SavedState, record: &RecordSettings, settings: &Settings) {
+fn note_job(
+    state: &mut SavedState,
+    record: &RecordSettings,
+    settings: &Settings,
+    has_failed: bool,
+) {
     let key = record.account_rrset_key();
     state.note_in_use(&key);
 
-    if state.published(&key).is_some()
+    if (has_failed || state.published(&key).is_some())
         && let Some(job) = jobs::of_record(record, settings)
     {
         state.note_job(&key, job);
@@ -63,7 +73,7 @@ pub fn kept_record(file: Option<&Path>) -> KeptRecord {
 /// configuration makes outdated.
 pub fn note_configuration(state: &mut SavedState, settings: &Settings) {
     for record in &settings.paused {
-        note_job(state, record, settings);
+        note_job(state, record, settings, false);
     }
 
     if state.kept_records().next().is_none() && state.seen_addresses().next().is_none() {

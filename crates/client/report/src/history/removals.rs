@@ -17,7 +17,7 @@ impl TaskRemovals {
                 self.0.remove(record);
             }
         }
-        if let Some(record) = &event.record {
+        if let Some(record) = event.record.as_ref().filter(|_| !event.details.is_ended()) {
             self.0.remove(record);
         }
     }

@@ -1,5 +1,6 @@
 //! Tests events as sentences and as stored in the history.
 
+use super::ballots::{MAX_FAILURES, shorten};
 use super::*;
 
 #[test]

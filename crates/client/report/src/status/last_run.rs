@@ -45,6 +45,7 @@ struct KnownRecord {
     written: Option<u64>,
     /// Whether the machine no longer has this address.
     left_over: bool,
+    left_over_since: Option<u64>,
     last: Option<HistoryEvent>,
     incident: Option<IncidentEntry>,
     wait: Option<ReportedWait>,
@@ -81,6 +82,8 @@ impl LastRunRecords {
             known.is_saved = entry.written.is_some();
             known.written = entry.changes.last().map(|change| change.at);
             known.left_over = entry.left_over.is_some();
+            known.left_over_since =
+                saved_state.outdated_warning_time(record_key).or(entry.left_over_since);
         }
         let incidents = saved_state.troubles.all();
         for (record_key, incident) in incidents.filter(|(_, incident)| !incident.is_repaired) {
@@ -101,6 +104,9 @@ impl LastRunRecords {
             removed_by_tasks.note(&event);
 
             let Some(record) = &event.record else { continue };
+            if event.details.is_only_for_history() {
+                continue;
+            }
             let entry = records.entry(record.clone()).or_default();
             if let HistoryEventDetails::Changed { to, .. } = &event.details {
                 // The events are in the order in which they happened. Their times can be wrong.
@@ -192,7 +198,7 @@ impl KnownRecord {
             values: Some(if self.details.skipped { Vec::new() } else { self.values.clone() }),
             state,
             right: cause.is_none(),
-            since: incident.map_or(0, |incident| incident.since),
+            since: incident.map(|incident| incident.since).or(self.left_over_since).unwrap_or(0),
             cause,
             impact: incident.and_then(|incident| incident.impact),
             next_try: wait.and_then(|wait| wait.until),

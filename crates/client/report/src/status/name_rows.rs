@@ -1,7 +1,12 @@
 //! The rows of the short list. A name that is up to date takes one row, also if it has both
-//! addresses.
+//! addresses. While something fails, similar rows share one, so that the cause stays on the screen.
 
-use crate::status::{DaemonStatus, RecordCondition, RecordStatus};
+use crate::status::{DaemonStatus, FailureImpact, RecordCondition, RecordStatus};
+use crate::words::group;
+use std::collections::BTreeMap;
+
+/// How many similar rows stay apart.
+const MAX_SIMILAR: usize = 3;
 
 /// The records to list, with the A and AAAA record of a name as one if nothing distinguishes them.
 pub(super) fn name_rows(
@@ -21,6 +26,27 @@ pub(super) fn name_rows(
         }
     }
     rows
+}
+
+/// Groups the rows that are in the same condition for the same reason, if there are many. The
+/// others keep their order.
+pub(super) fn group_rows(rows: &[RecordStatus]) -> Vec<Vec<&RecordStatus>> {
+    let with_key = rows.iter().enumerate().map(|(position, row)| {
+        let is_outdated = row.impact.is_some_and(FailureImpact::is_wrong_address);
+        let is_unchanged = row.impact == Some(FailureImpact::RightAddress);
+        let state = (row.condition(), &row.cause, is_outdated, is_unchanged);
+        ((&row.record.account, &row.record.rtype, state), (position, row))
+    });
+
+    let mut groups = BTreeMap::new();
+    for (_, similar) in group(with_key) {
+        if similar.len() > MAX_SIMILAR {
+            groups.insert(similar[0].0, similar.into_iter().map(|(_, row)| row).collect());
+        } else {
+            groups.extend(similar.into_iter().map(|(position, row)| (position, vec![row])));
+        }
+    }
+    groups.into_values().collect()
 }
 
 fn is_pair(ipv4: &RecordStatus, ipv6: &RecordStatus) -> bool {

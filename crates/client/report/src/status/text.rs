@@ -8,7 +8,7 @@ use crate::fault_text::waiting_hint;
 use crate::human::DetailLevel;
 use crate::left_behind::LeftBehindNote;
 use crate::record_problem::{ListLength, WAITS_FOR_USER, describe_records};
-use crate::status::name_rows::name_rows;
+use crate::status::name_rows::{group_rows, name_rows};
 use crate::status::{
     AddressStatus, AddressVerdict, AppStatus, ConfirmationState, DaemonProblem, DaemonStatus,
     FailureImpact, ImpactGroup, IpVersions, RecordCondition, RecordStatus, TriggerStatus,
@@ -51,7 +51,7 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
         blocks.extend(trigger_table(status, now));
         blocks.push(Block::Text(daemon_text(status, now)));
     } else {
-        blocks.extend(record_list(status, now));
+        blocks.extend(record_list(status, now, detail));
         blocks.extend(unlisted_line(status));
         blocks.extend(left_names(status, detail));
         blocks.extend(address_notes::text::block(&status.other_addresses, detail));
@@ -102,7 +102,7 @@ pub fn last_run_blocks(
     blocks.push(Block::Text(state + &last.unwrap_or_default()));
     blocks.extend(impact_lines(status, |group| group.saved_sentence(now)));
     blocks.extend(problem_block(status, problems, now, detail));
-    blocks.extend(record_list(status, now));
+    blocks.extend(record_list(status, now, detail));
     blocks.extend(unlisted_line(status));
     blocks.extend(left_names(status, detail));
     blocks.extend(address_notes::text::block(&status.other_addresses, detail));
@@ -377,27 +377,44 @@ pub fn next_step(
 
 /// The records as a short list without headings, and its footnote. It only contains accounts if
 /// there are several.
-fn record_list(status: &DaemonStatus, now: u64) -> Vec<Block> {
+fn record_list(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<Block> {
     let records = name_rows(status, |record| evidence_text(status, record, now).is_some());
     // The lines below the headline only count the hostnames.
     let has_several_impacts = ImpactGroup::all(status).len() > 1;
     let versions = IpVersions::of(status);
 
+    let has_problem = records.iter().any(|record| record.condition().is_problem());
+    let groups = if has_problem && detail < DetailLevel::Verbose {
+        group_rows(&records)
+    } else {
+        records.iter().map(|record| vec![record]).collect()
+    };
+
     let mut rows = Vec::new();
-    for record in &records {
-        let mut state = listed_state(status, record, now);
+    for similar in groups {
+        let record = similar.iter().copied().min_by_key(|one| one.since).expect("a group has rows");
+        let mut state = match similar.len() {
+            1 => listed_state(status, record, now),
+            _ => state_text(record, now).unwrap_or_else(|| "up to date".to_owned()),
+        };
         if has_several_impacts && let Some(impact) = ImpactGroup::of_hostname(&[record], versions) {
             state = format!("{state} · {}", impact.label(now));
         }
-        let state = with_app(state, record);
-        rows.push((&record.record, clean(values_text(record)), state));
+
+        if similar.len() == 1 {
+            rows.push((record.record.clone(), clean(values_text(record)), with_app(state, record)));
+        } else {
+            let name = pluralize(similar.len(), "hostname");
+            let subject = RecordIdentity { name, ..record.record.clone() };
+            rows.push((subject, clean(common_values(&similar)), state));
+        }
     }
     for note in &status.other_addresses {
-        rows.push((&note.record, clean(note.values_text()), note_state(note, now)));
+        rows.push((note.record.clone(), clean(note.values_text()), note_state(note, now)));
     }
 
     let has_several_accounts = !rows.iter().map(|(record, ..)| &record.account).all_equal();
-    let cells = |(record, values, state): (&RecordIdentity, String, String)| {
+    let cells = |(record, values, state): (RecordIdentity, String, String)| {
         let mut cells = vec![format!("  {}", clean(&record.name)), clean(&record.rtype)];
         if has_several_accounts {
             cells.push(clean(&record.account));
@@ -470,6 +487,12 @@ fn values_text(record: &RecordStatus) -> String {
     let source =
         record.source.as_ref().map(|source| format!(" (from {source})")).unwrap_or_default();
     if values.is_empty() { values } else { format!("{values}{proxied}{source}") }
+}
+
+/// The values of records that share a row.
+fn common_values(records: &[&RecordStatus]) -> String {
+    let mut values = records.iter().map(|record| record.values.as_deref().unwrap_or_default());
+    values.all_equal_value().map_or_else(|_| "several values".to_owned(), |all| all.join(" "))
 }
 
 /// Adds the app that requests the name to the state of a record.

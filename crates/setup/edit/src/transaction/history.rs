@@ -7,10 +7,13 @@ use dynflare_daemon::evaluate_single_run;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_notify::losses::MessageLosses;
-use dynflare_report::history::History;
+use dynflare_report::history::{CheckResults, History, note_public_addresses};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::problem_ends;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// The records of one name that a task concerns.
 #[derive(Default)]
@@ -24,11 +27,11 @@ impl Transaction<'_> {
         let now = dynflare_engine::now();
         let cleaner = self.settings.cleaner();
 
-        let mut events = Vec::new();
+        let mut events = self.note_connection_and_ends(now);
         if !self.events.is_empty() {
             let mut state = self.state.lock().clone();
-            events = changes_among(self.evaluate_like_a_check(&mut state, now, &cleaner));
-            self.save_status_details(state);
+            events.extend(changes_among(self.evaluate_like_a_check(&mut state, now, &cleaner)));
+            self.save_status_details(state, now);
         }
 
         for change in &self.dns_changes {
@@ -56,6 +59,27 @@ impl Transaction<'_> {
         if let Some(warning) = History::open(folder).extend(&events) {
             self.result.note(warning.to_string());
         }
+    }
+
+    /// The events for new public addresses, and for the problems that the task has ended.
+    fn note_connection_and_ends(&self, now: u64) -> Vec<HistoryEvent> {
+        // A daemon that has loaded the new configuration may have written them already.
+        self.state.refresh();
+        let mut state = self.state.lock();
+
+        let all = self.events.iter().flat_map(|event| &event.detections);
+        let detections = all.unique_by(|report| Arc::as_ptr(report)).cloned().collect_vec();
+        let check =
+            CheckResults { started: self.started, detections: &detections, records: &self.events };
+
+        let mut events = note_public_addresses(check, &self.settings, &mut state);
+        events.extend(problem_ends::after_task(
+            &mut state,
+            &self.settings,
+            &self.edit.removed,
+            now,
+        ));
+        events
     }
 
     /// One event for each name, because the summary only lists the first ones.
@@ -108,7 +132,7 @@ impl Transaction<'_> {
     ///
     /// A task sends no notifications. It therefore leaves changes, recoveries and the news about
     /// DNS for the next check to report.
-    fn save_status_details(&self, mut evaluated: SavedState) {
+    fn save_status_details(&self, mut evaluated: SavedState, now: u64) {
         let current = self.state.lock().clone();
         for result in &self.events {
             let key = result.account_rrset_key();
@@ -117,7 +141,7 @@ impl Transaction<'_> {
             evaluated.note_dns_state(&key, dns);
 
             if evaluated.troubles.of(&key).is_none() {
-                self.state.lock().troubles.note_repaired(&key);
+                self.state.lock().troubles.note_repaired(&key, now);
             }
         }
 

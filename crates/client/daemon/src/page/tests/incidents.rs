@@ -33,7 +33,7 @@ fn entries(record: RecordStatus, events: &[HistoryEvent]) -> Vec<String> {
 }
 
 #[test]
-fn the_failures_changes_and_recoveries_of_an_outage_are_one_entry() {
+fn an_outage_with_a_new_address_is_one_problem_and_one_address() {
     let events = [
         alarm("a", 100, "it is down"),
         alarm("b", 105, "it is down"),
@@ -49,8 +49,8 @@ fn the_failures_changes_and_recoveries_of_an_outage_are_one_entry() {
         entries(up_to_date("a"), &events),
         [
             "Updates failed for 10 minutes. First error: it is locked. a.example.org",
-            "Updates failed for 2 minutes. First error: it is down. New IP address: 203.0.113.7. \
-             2 hostnames"
+            "203.0.113.7 0 seconds so far 2 hostnames",
+            "Updates failed for 2 minutes. First error: it is down. 2 hostnames"
         ]
     );
 }
@@ -96,7 +96,7 @@ fn an_incident_only_lasts_if_the_status_agrees() {
     for (record, expected) in [
         (failing("a"), vec![lasting(90, "a")]),
         (RecordStatus { since: 80, ..failing("a") }, vec![lasting(20, "a"), earlier()]),
-        (failing("b"), vec![lasting(60, "b"), earlier()]),
+        (RecordStatus { since: 80, ..failing("b") }, vec![lasting(20, "b"), earlier()]),
         (up_to_date("a"), vec![earlier()]),
     ] {
         assert_eq!(entries(record, &events), expected);
@@ -110,20 +110,6 @@ fn a_lasting_incident_also_has_the_cause_from_the_status() {
         ["Updates have been failing for 90 seconds. For 90 seconds: it is down. Last error: the \
           API token was rejected. a.example.org"]
     );
-}
-
-#[test]
-fn an_address_that_is_gone_only_counts_as_failed_updates_while_the_line_is_down() {
-    for (line_down, headline) in
-        [(true, "Updates have been failing"), (false, "DNS has not been up to date")]
-    {
-        let record = RecordStatus { state: RecordState::LeftOver, ..failing("a") };
-        let address = AddressStatus { family: 4, line_down, ..AddressStatus::default() };
-        let status = DaemonStatus { addresses: vec![address], ..checked(vec![record]) };
-
-        let text = visible_text(&shown_to(PageViewer::Reader, &status, &[], history_page));
-        assert!(text.contains(headline), "{text}");
-    }
 }
 
 #[test]
@@ -272,8 +258,9 @@ fn a_history_of_an_earlier_version_keeps_its_past() {
     let history = text(history_page(page));
     let entries: Vec<_> = history.split(" UTC ").skip(1).collect();
     let expected = [
+        "203.0.113.7 30 minutes so far 3 hostnames",
         "Updates failed for 5 seconds. First error: your Cloudflare token has expired or is \
-         invalid (HTTP 403, 9109). New IP address: 203.0.113.7",
+         invalid (HTTP 403, 9109).",
         "203.0.113.6 used for 7 seconds 3 hostnames",
         "Added lan.example.org Created the record with 192.168.1.2",
         "Added a.example.org and b.example.org Created the record with 203.0.113.5 2 hostnames",

@@ -1,11 +1,11 @@
 //! Divides the time of the timeline into bars of equal length, and finds what each of them shows.
 //! However many events there are, the page therefore has a limited size.
 
-use crate::page::PageContent;
-use crate::page::address_periods::{AddressPeriod, PeriodOrigin};
-use crate::page::history::format_names;
-use crate::page::incidents::{HistoryIncident, IncidentCause};
+use crate::page::{PageContent, capitalize, text};
+use dynflare_report::history_entries::{AddressPeriod, HistoryProblem, ProblemCause};
+use dynflare_report::words::name_or_count;
 use itertools::Itertools as _;
+use std::net::IpAddr;
 use std::ops::{Range, RangeInclusive};
 
 const HOUR: u64 = 3600;
@@ -61,11 +61,11 @@ impl TimelineScale {
 
 /// An address on the timeline.
 #[derive(Clone, Copy)]
-pub(super) struct TimelineAddress<'a> {
-    pub(super) address: &'a str,
-    /// `None` if the history does not say since when it was published.
+pub(super) struct TimelineAddress {
+    pub(super) address: IpAddr,
+    /// `None` if the history does not say since when the connection has had it.
     pub(super) start: Option<u64>,
-    /// `None` if it still is.
+    /// `None` if the connection still has it.
     pub(super) end: Option<u64>,
 }
 
@@ -73,7 +73,7 @@ pub(super) struct TimelineAddress<'a> {
 pub(super) struct TimelineProblem<'a> {
     pub(super) headline: String,
     pub(super) names: String,
-    pub(super) cause: Option<IncidentCause<'a>>,
+    pub(super) cause: Option<ProblemCause<'a>>,
     pub(super) time: Range<u64>,
     /// Whether the incident's cause has changed, so that this is only a part of its time.
     pub(super) is_partial: bool,
@@ -90,7 +90,7 @@ struct Bar {
 pub(super) struct TimelinePart<'a> {
     pub(super) bars: Range<usize>,
     pub(super) time: Range<u64>,
-    pub(super) addresses: Vec<TimelineAddress<'a>>,
+    pub(super) addresses: Vec<TimelineAddress>,
     pub(super) problems: Vec<&'a TimelineProblem<'a>>,
     /// Whether it has the second colour. The colour alternates with each new address.
     pub(super) is_alternate: bool,
@@ -102,24 +102,34 @@ impl TimelinePart<'_> {
     }
 }
 
-/// The addresses of these periods, and those that their first changes have replaced.
-pub(super) fn list_addresses<'a>(periods: &[AddressPeriod<'a>]) -> Vec<TimelineAddress<'a>> {
+/// The addresses of these periods, and those that the history only knows as replaced ones.
+pub(super) fn list_addresses(
+    page: PageContent<'_>,
+    periods: &[AddressPeriod<'_>],
+) -> Vec<TimelineAddress> {
     let mut addresses = Vec::new();
-    for &AddressPeriod { address, origin, start, end, .. } in periods {
-        if let PeriodOrigin::FirstChange(address) = origin {
+    for &AddressPeriod { address, previous, has_previous_period, start, end, .. } in periods {
+        if let Some(address) = previous.filter(|_| !has_previous_period) {
             addresses.push(TimelineAddress { address, start: None, end: Some(start) });
         }
         addresses.push(TimelineAddress { address, start: Some(start), end });
+    }
+
+    // An address that has not changed since an upgrade has no event.
+    for address in page.status.addresses.iter().filter_map(|status| status.address) {
+        if periods.iter().all(|period| period.address.is_ipv4() != address.is_ipv4()) {
+            addresses.push(TimelineAddress { address, start: Some(first_use(page)), end: None });
+        }
     }
     addresses
 }
 
 /// One problem for each cause of these incidents.
-pub(super) fn list_problems<'a>(incidents: &[HistoryIncident<'a>]) -> Vec<TimelineProblem<'a>> {
+pub(super) fn list_problems<'a>(incidents: &[HistoryProblem<'a>]) -> Vec<TimelineProblem<'a>> {
     let mut problems = Vec::new();
     for incident in incidents {
-        let headline = incident.headline();
-        let names = format_names(&incident.names());
+        let headline = capitalize(&incident.headline());
+        let names = text(&name_or_count(&incident.names()));
         let causes = incident.causes();
         let is_partial = incident.has_later_cause(&causes);
         let problem = |time, cause| TimelineProblem {
@@ -147,7 +157,7 @@ pub(super) fn first_use(page: PageContent<'_>) -> u64 {
 pub(super) fn divide<'a>(
     scale: TimelineScale,
     first_use: u64,
-    addresses: &[TimelineAddress<'a>],
+    addresses: &[TimelineAddress],
     problems: &'a [TimelineProblem<'a>],
 ) -> Vec<TimelinePart<'a>> {
     let mut bars = vec![Bar::default(); BARS];
@@ -195,7 +205,7 @@ pub(super) fn divide<'a>(
 fn address_bars(
     scale: TimelineScale,
     first_use: u64,
-    address: &TimelineAddress<'_>,
+    address: &TimelineAddress,
 ) -> RangeInclusive<usize> {
     let last = address.end.map_or(BARS - 1, |end| scale.bar_of(end).saturating_sub(1));
     match address.start {

@@ -173,6 +173,20 @@ fn the_correction_of_an_outdated_record_is_no_change_of_address() {
 }
 
 #[test]
+fn a_new_address_begins_with_its_check_even_if_no_record_has_received_it() {
+    let details = HistoryEventDetails::Address {
+        address: [203, 0, 113, 7].into(),
+        previous: Some([203, 0, 113, 5].into()),
+        uplink: None,
+    };
+
+    let timeline =
+        timeline_of(&started_at(NOW - 3000), &[HistoryEvent::new(NOW - 600, None, details)]);
+    assert_eq!(shapes(&timeline), ["unknown 10", "alternate 40", "published 10"]);
+    assert!(timeline.contains(">The IP address has changed once<"), "{timeline}");
+}
+
+#[test]
 fn hostnames_with_other_addresses_neither_appear_nor_hide_a_change() {
     // The first hostname is no longer configured, so only its address shows what it was.
     for (source, address) in [

@@ -36,6 +36,7 @@ fn full_entry() -> SavedRrSetState {
         ],
         absence: Some(Absence { seen: 1_800_000_300, lasted: 300 }),
         left_over: Some(Absence { seen: u64::MAX, lasted: 0 }),
+        left_over_since: None,
         sent: Some(LastPush { at: 1_800_000_005, outcome: PushCertainty::No }),
         repeats: PushRepeats {
             is_due: true,

@@ -1,40 +1,75 @@
-//! The causes of an incident, and how long each has lasted.
+//! The causes of a problem, and how long each has lasted.
 //!
 //! The text of a cause can differ between two attempts, because it quotes a server's reply. Causes
 //! are therefore compared by their short form, which is saved with each alarm.
 
-use crate::page::incidents::ONE_CHECK;
+use crate::history_entries::ONE_CHECK;
+use crate::history_event::HistoryEvent;
+use crate::words::group;
 use dynflare_messages::duration::format_rounded_duration;
-use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::words::group;
 use itertools::Itertools as _;
 use std::borrow::Cow;
 use std::ops::Range;
 
 /// A cause, from its report until that of the next one.
 #[derive(Clone, Debug)]
-pub(in crate::page) struct IncidentCause<'a> {
-    pub(in crate::page) text: &'a str,
+pub struct ProblemCause<'a> {
+    text: &'a str,
     /// The text without technical details. Versions before 0.12 have not saved it.
-    pub(super) short: Option<&'a str>,
-    pub(in crate::page) time: Range<u64>,
+    short: Option<&'a str>,
+    /// The text for the other IP version, if that has had the same cause at the same time.
+    other_version: Option<&'a str>,
+    /// In seconds since 1970-01-01 UTC.
+    pub time: Range<u64>,
 }
 
-impl<'a> IncidentCause<'a> {
-    pub(in crate::page) fn seconds(&self) -> u64 {
+impl<'a> ProblemCause<'a> {
+    pub(super) fn new(text: &'a str, short: Option<&'a str>, time: Range<u64>) -> Self {
+        Self { text, short, other_version: None, time }
+    }
+
+    /// How long it has lasted.
+    pub fn seconds(&self) -> u64 {
         self.time.end.saturating_sub(self.time.start)
     }
 
     /// What introduces one of several causes: `For 8 hours: `.
-    pub(in crate::page) fn duration_label(&self) -> String {
+    pub fn duration_label(&self) -> String {
         match self.seconds() {
             0 => "Last error: ".to_owned(),
             seconds => format!("For {}: ", format_rounded_duration(seconds)),
         }
     }
 
-    pub(in crate::page) fn short_text(&self) -> Cow<'a, str> {
+    /// The text without technical details.
+    pub fn short_text(&self) -> Cow<'a, str> {
+        if self.other_version.is_some() {
+            return self.for_both_versions().into();
+        }
+        self.own_short_text()
+    }
+
+    /// The complete text, or one for each IP version.
+    pub fn texts(&self) -> impl Iterator<Item = &'a str> {
+        std::iter::once(self.text).chain(self.other_version)
+    }
+
+    fn own_short_text(&self) -> Cow<'a, str> {
         self.short.map_or_else(|| without_reply(self.text), Cow::Borrowed)
+    }
+
+    /// The short text, which is the same for IPv4 and IPv6.
+    pub(super) fn for_both_versions(&self) -> String {
+        self.own_short_text().replace("IPv6", "IPv4").replace("IPv4", "IPv4 or IPv6")
+    }
+
+    /// Whether one sentence is true for both, because they only differ in the IP version.
+    fn is_twin_of(&self, other: &Self) -> bool {
+        let tolerance = ONE_CHECK.max(self.seconds() / 10);
+        self.other_version.is_none()
+            && self.time.start.abs_diff(other.time.start) <= tolerance
+            && self.time.end.abs_diff(other.time.end) <= tolerance
+            && self.own_short_text() != other.own_short_text()
     }
 
     /// Whether both describe the same problem.
@@ -63,7 +98,7 @@ fn without_reply(text: &str) -> Cow<'_, str> {
 pub(super) fn read_causes<'a>(
     reports: &[&'a HistoryEvent],
     time: &Range<u64>,
-) -> Vec<IncidentCause<'a>> {
+) -> Vec<ProblemCause<'a>> {
     let checks = reports.chunk_by(|first, second| first.at == second.at).collect_vec();
 
     let mut causes = Vec::new();
@@ -74,7 +109,7 @@ pub(super) fn read_causes<'a>(
         for &report in *check {
             let Some(text) = report.details.cause() else { continue };
             let short = report.short_cause.as_deref();
-            causes.push(IncidentCause { text, short, time: start..end });
+            causes.push(ProblemCause::new(text, short, start..end));
         }
     }
     causes
@@ -82,9 +117,10 @@ pub(super) fn read_causes<'a>(
 
 /// Joins the causes that are the same and have no gap between them, oldest first. A cause that
 /// returns after another one stays apart.
+#[expect(clippy::result_large_err, reason = "`coalesce` returns both causes as its error")]
 pub(super) fn join_causes<'a>(
-    causes: impl Iterator<Item = IncidentCause<'a>>,
-) -> Vec<IncidentCause<'a>> {
+    causes: impl Iterator<Item = ProblemCause<'a>>,
+) -> Vec<ProblemCause<'a>> {
     let oldest_first = causes.sorted_by_key(|cause| cause.time.start);
 
     let mut joined = Vec::new();
@@ -95,6 +131,23 @@ pub(super) fn join_causes<'a>(
             }
             earlier.time.end = earlier.time.end.max(later.time.end);
             Ok(earlier)
+        }));
+    }
+    joined.sort_by_key(|cause| cause.time.start);
+    join_versions(joined)
+}
+
+/// If the connection is down, IPv4 and IPv6 each have their own text for that.
+#[expect(clippy::result_large_err, reason = "`coalesce` returns both causes as its error")]
+fn join_versions(causes: Vec<ProblemCause<'_>>) -> Vec<ProblemCause<'_>> {
+    let mut joined = Vec::new();
+    for (_, similar) in group(causes.into_iter().map(|cause| (cause.for_both_versions(), cause))) {
+        joined.extend(similar.into_iter().coalesce(|earlier, later| {
+            if !earlier.is_twin_of(&later) {
+                return Err((earlier, later));
+            }
+            let time = earlier.time.start..earlier.time.end.max(later.time.end);
+            Ok(ProblemCause { other_version: Some(later.text), time, ..earlier })
         }));
     }
     joined.sort_by_key(|cause| cause.time.start);

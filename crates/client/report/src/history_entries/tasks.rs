@@ -4,14 +4,14 @@
 //! hostname, so that the history of a single hostname is complete. The summaries all have the same
 //! time.
 
-use crate::page::incidents::ONE_CHECK;
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare_report::words::{group, join_some};
+use crate::history_entries::ONE_CHECK;
+use crate::history_event::{HistoryEvent, HistoryEventDetails};
+use crate::words::{group, join_some};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 /// The events of one task.
-pub(super) struct HistoryTask<'a> {
+pub struct HistoryTask<'a> {
     /// In seconds since 1970-01-01 UTC.
     pub(super) at: u64,
     /// The summaries, one for each hostname.
@@ -43,8 +43,13 @@ impl<'a> HistoryTask<'a> {
         records.map(|record| record.name.as_str()).collect()
     }
 
+    /// The changes of values. The summary says itself which options have changed.
+    pub fn value_changes(&self) -> impl Iterator<Item = &'a HistoryEvent> {
+        self.changes.iter().copied().filter(|change| change.details.is_changed())
+    }
+
     /// What was done: `added a.example.org and b.example.org`.
-    pub(super) fn sentence(&self) -> String {
+    pub fn sentence(&self) -> String {
         let by_wording = group(self.summaries.iter().filter_map(|event| split_at_name(event)));
         let sentence = |((start, end), names): ((&str, &str), Vec<&str>)| {
             format!("{start}{}{end}", join_some(&names.into_iter().unique().collect_vec()))

@@ -1,0 +1,96 @@
+//! Creates the event for a new public address when an update check sees it, whether the records can
+//! be updated or not.
+//!
+//! Only the vote of the IP lookup services says what the connection has. A fixed address, a
+//! record's own source, the network for `host_id` and a held address get no event.
+
+use crate::detection::DetectionReport;
+use crate::event::RecordEvent;
+use crate::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::quorum::AddressPart;
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::saved_state::{PublicAddress, SavedState};
+use std::net::IpAddr;
+use std::sync::Arc;
+
+/// What an update check has found.
+#[derive(Clone, Copy)]
+pub struct CheckResults<'a> {
+    /// When it began, in seconds since 1970-01-01 UTC.
+    pub started: u64,
+    /// Its votes.
+    pub detections: &'a [Arc<DetectionReport>],
+    /// The outcomes of the records, as far as they have arrived.
+    pub records: &'a [RecordEvent],
+}
+
+/// Saves the public addresses of a check, and returns an event for each new one. `state` must only
+/// be saved after them.
+pub fn note_public_addresses(
+    check: CheckResults<'_>,
+    settings: &Settings,
+    state: &mut SavedState,
+) -> Vec<HistoryEvent> {
+    let votes = check.detections.iter().filter(|report| is_of_connection(report));
+    votes.filter_map(|report| note_address(report, check, settings, state)).collect()
+}
+
+fn is_of_connection(report: &DetectionReport) -> bool {
+    let mut voters = report.verdict().agreeing().map(|ballot| report.source(ballot.source));
+    report.named_source.is_none()
+        && !report.is_held()
+        && voters.all(|source| source.fixed_addresses().is_empty())
+}
+
+fn note_address(
+    report: &DetectionReport,
+    check: CheckResults<'_>,
+    settings: &Settings,
+    state: &mut SavedState,
+) -> Option<HistoryEvent> {
+    let agreed = report.address()?;
+    let needs_address = |record: &&RecordSettings| {
+        record.source.is_none()
+            && record.template.needs().contains(&(report.family(), AddressPart::Whole))
+    };
+    settings.records.iter().find(needs_address)?;
+
+    let records = settings.all_records().chain(&settings.unselected).filter(needs_address);
+    let keys: Vec<AccountRrSetKey> = records.map(RecordSettings::account_rrset_key).collect();
+
+    // A record that was added again, or that another job has had, may have an older address.
+    let path = report.path();
+    let saved = keys.iter().filter_map(|key| state.public_address(key, &path));
+    let last = saved.max_by_key(|saved| (saved.since, saved.address == agreed)).cloned();
+
+    // The services see any of several permanent IPv6 addresses, while the records keep theirs.
+    let unchanged = last.clone().filter(|last| {
+        last.address == agreed || report.equivalent_addresses.contains(&last.address)
+    });
+    // An earlier version has updated the records, and has not saved the address.
+    let is_upgrade = last.is_none()
+        && keys.iter().any(|key| state.last_written(key).is_some_and(|at| at < check.started));
+    let is_new = unchanged.is_none() && !is_upgrade;
+
+    let used = unchanged.unwrap_or_else(|| PublicAddress {
+        address: address_of_records(report, check.records).unwrap_or(agreed),
+        uplink: report.uplink.as_deref().map(str::to_owned),
+        since: check.started,
+    });
+    for key in keys {
+        state.note_public_address(key, &used);
+    }
+
+    let PublicAddress { address, uplink, .. } = used;
+    let details =
+        HistoryEventDetails::Address { address, previous: last.map(|last| last.address), uplink };
+    is_new.then(|| HistoryEvent::new(check.started, None, details))
+}
+
+/// The address that the records use in place of the agreed one, if there is one.
+fn address_of_records(report: &DetectionReport, records: &[RecordEvent]) -> Option<IpAddr> {
+    let values = records.iter().flat_map(RecordEvent::desired_values);
+    let mut addresses = values.filter_map(|value| value.parse().ok());
+    addresses.find(|address| report.equivalent_addresses.contains(address))
+}

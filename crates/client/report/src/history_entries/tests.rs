@@ -1,0 +1,186 @@
+//! Which entries the events of a bad day become.
+
+use super::*;
+use crate::history_event::{HistoryEventDetails, ProblemEnd};
+use crate::status::{RecordState, RecordStatus};
+use dynflare_messages::record::RecordIdentity;
+use std::num::NonZeroU64;
+
+const OLD: &str = "203.0.113.7";
+const NEW: &str = "203.0.113.8";
+const NO_IPV4: &str = "cannot reach the Internet over IPv4";
+const NOW: u64 = 100_000;
+
+/// Reads `a A`.
+fn record(text: &str) -> RecordIdentity {
+    let (name, rtype) = text.split_once(' ').expect("a name and a type");
+    RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: rtype.into() }
+}
+
+fn address(at: u64, previous: Option<&str>, address: &str) -> HistoryEvent {
+    let parse = |text: &str| text.parse().expect("an address");
+    let details = HistoryEventDetails::Address {
+        address: parse(address),
+        previous: previous.map(parse),
+        uplink: None,
+    };
+    HistoryEvent::new(at, None, details)
+}
+
+fn change(of: &str, at: u64, from: &[&str], to: &str) -> HistoryEvent {
+    let from = Some(from.iter().map(|value| (*value).to_owned()).collect());
+    HistoryEvent::new(at, record(of), HistoryEventDetails::Changed { from, to: vec![to.into()] })
+}
+
+fn alarm(of: &str, since: u64, cause: &str) -> HistoryEvent {
+    let details = HistoryEventDetails::Failing { times: 3, since, cause: cause.into(), hint: None };
+    HistoryEvent::new(since + 120, record(of), details)
+}
+
+fn lost_address(of: &str, at: u64) -> HistoryEvent {
+    let details = HistoryEventDetails::warning(format!("probably outdated: {NO_IPV4}"), None);
+    HistoryEvent { short_cause: Some(NO_IPV4.into()), ..HistoryEvent::new(at, record(of), details) }
+}
+
+fn recovery(of: &str, since: u64, at: u64) -> HistoryEvent {
+    let details = HistoryEventDetails::Recovered { since, skipped: false, left_alone: false };
+    HistoryEvent::new(at, record(of), details)
+}
+
+fn end(of: &str, since: u64, at: u64, reason: ProblemEnd) -> HistoryEvent {
+    HistoryEvent::new(at, record(of), HistoryEventDetails::Ended { since, reason })
+}
+
+/// Each entry with its start.
+fn lines_with(status: &DaemonStatus, events: &[HistoryEvent]) -> Vec<String> {
+    let entries = history_entries(events, status, EntryScope::All, NOW);
+    let line = |entry: &HistoryEntry<'_>| {
+        format!("{} {}", entry.start(), entry.sentence(HistoryEvent::sentence))
+    };
+    entries.iter().map(line).collect()
+}
+
+fn lines(events: &[HistoryEvent]) -> Vec<String> {
+    lines_with(&DaemonStatus::default(), events)
+}
+
+#[test]
+fn an_outage_of_one_ip_version_is_one_problem_from_its_first_check() {
+    let reports = [alarm("only-ipv4 A", 600, NO_IPV4), lost_address("dual A", 1_800)];
+    let ends = [
+        address(3_000, Some(OLD), NEW),
+        end("dual A", 600, 3_000, ProblemEnd::Resolved),
+        change("dual A", 3_000, &[OLD], NEW),
+        change("only-ipv4 A", 3_000, &[OLD], NEW),
+        recovery("only-ipv4 A", 600, 3_000),
+    ];
+    assert_eq!(
+        lines(&[&reports[..], &ends].concat()),
+        [
+            format!("600 2 hostnames: updates failed for 40 minutes: {NO_IPV4}"),
+            format!("3000 new IPv4 address: {OLD} -> {NEW} (2 hostnames)"),
+        ]
+    );
+
+    let failing = |of, state, cause: &str| RecordStatus {
+        record: record(of),
+        state,
+        since: 600,
+        cause: Some(cause.to_owned()),
+        ..RecordStatus::default()
+    };
+    let records = vec![
+        failing("only-ipv4 A", RecordState::NotAgreed, NO_IPV4),
+        failing("dual A", RecordState::LeftOver, "the address could not be confirmed"),
+    ];
+    assert_eq!(
+        lines_with(&DaemonStatus { records, ..DaemonStatus::default() }, &reports),
+        [format!("600 2 hostnames: updates have been failing for 27 hours: {NO_IPV4}")]
+    );
+}
+
+#[test]
+fn an_outage_of_both_ip_versions_is_one_problem_that_names_both() {
+    let events = [
+        alarm("a A", 0, NO_IPV4),
+        alarm("b AAAA", 100, "cannot reach the Internet over IPv6"),
+        recovery("b AAAA", 100, 2_600),
+        recovery("a A", 0, 2_700),
+    ];
+    assert_eq!(
+        lines(&events),
+        [format!("0 2 hostnames: updates failed for 45 minutes: {NO_IPV4} or IPv6")]
+    );
+}
+
+#[test]
+fn a_pause_ends_a_problem_only_for_its_hostname() {
+    let paused = [alarm("a A", 0, "no token"), end("a A", 0, 600, ProblemEnd::Paused)];
+    assert_eq!(
+        lines(&paused),
+        ["0 a: updates failed for 10 minutes, until it was paused: no token"]
+    );
+
+    let other = [alarm("b A", 0, "no token"), recovery("b A", 0, 1_800)];
+    assert_eq!(
+        lines(&[paused, other].concat()),
+        ["0 2 hostnames: updates failed for 30 minutes: no token"]
+    );
+}
+
+#[test]
+fn a_change_during_a_failure_has_the_time_of_its_check() {
+    let outdated_for = NonZeroU64::new(1_560);
+    let events = [
+        alarm("a A", 0, "it is down"),
+        address(3_900, Some(OLD), NEW),
+        change("a A", 5_460, &[OLD], NEW),
+        HistoryEvent { outdated_for, ..recovery("a A", 0, 5_460) },
+    ];
+    assert_eq!(
+        lines(&events),
+        [
+            "0 a: updates failed for 91 minutes: it is down; the record had an old address for 26 \
+             minutes"
+                .to_owned(),
+            format!("3900 new IPv4 address: {OLD} -> {NEW} (a)"),
+        ]
+    );
+}
+
+#[test]
+fn neither_a_repaired_record_nor_a_second_job_starts_an_address() {
+    let events = [
+        address(0, None, OLD),
+        change("a A", 100, &[], OLD),
+        change("b A", 200, &["198.51.100.9"], OLD),
+        address(300, Some(OLD), NEW),
+        address(400, Some(OLD), NEW),
+    ];
+    assert_eq!(
+        lines(&events),
+        [
+            format!("0 IPv4 address: {OLD} (2 hostnames)"),
+            format!("100 a A at cloudflare: created {OLD}"),
+            format!("200 b A at cloudflare: 198.51.100.9 -> {OLD}"),
+            format!("300 new IPv4 address: {OLD} -> {NEW}"),
+        ]
+    );
+}
+
+#[test]
+fn the_changes_of_records_only_start_addresses_until_the_first_event() {
+    let events = [
+        change("a A", 0, &["203.0.113.6"], OLD),
+        address(100, Some(OLD), NEW),
+        change("b A", 200, &["198.51.100.8"], "198.51.100.9"),
+    ];
+    assert_eq!(
+        lines(&events),
+        [
+            format!("0 new IPv4 address: 203.0.113.6 -> {OLD} (a)"),
+            format!("100 new IPv4 address: {OLD} -> {NEW}"),
+            "200 b A at cloudflare: 198.51.100.8 -> 198.51.100.9".to_owned(),
+        ]
+    );
+}

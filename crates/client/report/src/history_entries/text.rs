@@ -1,0 +1,66 @@
+//! The entries as lines for a terminal.
+
+use crate::history_entries::{
+    AddressPeriod, HistoryEntry, HistoryProblem, HistoryTask, MAX_DETAILS, ProblemCause,
+    SimilarEvents,
+};
+use crate::history_event::HistoryEvent;
+use crate::words::{join_some, name_or_count, pluralize, public_address};
+use itertools::Itertools as _;
+
+impl HistoryEntry<'_> {
+    /// The entry in one line, without its time. `describe` words the event of a single record.
+    pub fn sentence(&self, describe: impl Fn(&HistoryEvent) -> String) -> String {
+        let names = name_or_count(&self.names());
+        let about_names =
+            |text: String| if names.is_empty() { text } else { format!("{names}: {text}") };
+
+        match self {
+            Self::Address(period) => address_sentence(period, &names),
+            Self::Problem(problem) => about_names(problem_sentence(problem)),
+            Self::Task(task) => task_sentence(task),
+            Self::Other(SimilarEvents(events)) => {
+                if let [only] = events[..] {
+                    return describe(only);
+                }
+                let names = join_some(&Vec::from_iter(self.names()));
+                format!("{names}: {}", events[0].details.sentence(events[0].at))
+            }
+        }
+    }
+}
+
+fn address_sentence(period: &AddressPeriod<'_>, names: &str) -> String {
+    let text = public_address(period.address, period.previous, period.uplink, "->");
+    if names.is_empty() { text } else { format!("{text} ({names})") }
+}
+
+fn problem_sentence(problem: &HistoryProblem<'_>) -> String {
+    let causes = problem.main_causes();
+    let separator = if problem.has_later_cause(&causes) { "; then " } else { "; " };
+    let causes = causes.iter().map(ProblemCause::short_text).dedup().join(separator);
+
+    let mut sentence = problem.headline();
+    if !causes.is_empty() {
+        sentence = format!("{sentence}: {causes}");
+    }
+    if let Some(outdated) = problem.outdated_sentence() {
+        sentence = format!("{sentence}; {outdated}");
+    }
+    sentence
+}
+
+/// The summary, and what has happened to the values.
+fn task_sentence(task: &HistoryTask<'_>) -> String {
+    let changes = task.value_changes().map(|change| change.details.sentence(change.at));
+    let mut changes = changes.unique().collect_vec();
+    if changes.is_empty() {
+        return task.sentence();
+    }
+
+    let hidden = changes.drain(changes.len().min(MAX_DETAILS)..).count();
+    if hidden > 0 {
+        changes.push(pluralize(hidden, "more change"));
+    }
+    format!("{}: {}", task.sentence(), changes.join(", "))
+}
