@@ -1,9 +1,10 @@
 //! The page's forms after a second click, an error, and pasted values.
 
-use crate::support::configured_user::{ADDRESS, ConfiguredUser};
+use crate::support::configured_user::{ADDRESS, ConfiguredUser, HOME};
 use crate::support::web_ui::{log_in, start_with_password};
 use crate::tasks::whole_name::question_id;
 use dynflare_testkit::cloudflare::FakeRecord;
+use dynflare_testkit::harness::wait_for;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::nameserver::ZONE;
 
@@ -37,6 +38,58 @@ async fn a_pasted_url_becomes_a_name_and_the_names_are_readable_and_sorted() {
     assert_eq!(home.addresses("xn--bro-hoa.example.org"), [ADDRESS]);
     let row = |name| result.body.find(&format!(">{name}.example.org</a>")).expect("a row");
     assert!(row("büro") < row("home"));
+
+    let name = "name=xn--bro-hoa.example.org";
+    let pages = [
+        visitor.get("/history").await,
+        visitor.get("/credentials").await,
+        visitor.get(&format!("/reach?{name}")).await,
+        visitor.submit(&page, "/name", &format!("{name}&task=delete")).await,
+    ];
+    for page in pages {
+        let main = page.body.split("<main").nth(1).expect("a page");
+        let text: String = main.split('<').filter_map(|tag| Some(tag.split_once('>')?.1)).collect();
+        assert!(text.contains("büro.example.org") && !text.contains("xn--"), "{text}");
+    }
+}
+
+#[dynflare_testkit::test]
+async fn the_form_shows_what_was_changed_in_the_dashboard_and_can_restore_it() {
+    let home = ConfiguredUser::new().await;
+    home.run(&["set", HOME, "proxied=false", "ttl=300"]).await.exits(0);
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+    let record = || home.record(HOME).expect("a record");
+
+    let direct = FakeRecord::new("A", HOME, ADDRESS).comment("dynflare");
+    let proxied = direct.clone().proxied();
+    for (changed, shown, answers) in [
+        (direct.ttl(900), "name=\"shown.ttl\" value=\"changed\"", "shown.ttl=changed&ttl=300"),
+        (proxied, "selected>On (changed at Cloudflare)<", "shown.proxied=On&proxied=false"),
+    ] {
+        home.lab.cloudflare.remove_record(&record().id);
+        home.lab.cloudflare.add_record(ZONE, changed);
+        visitor.submit(&page, "/check", "").await;
+
+        let load = async || visitor.send("GET", &format!("/name?name={HOME}"), "", "").await;
+        wait_for(load, |form| form.body.contains(shown)).await;
+        visitor.submit(&page, "/name", &format!("name={HOME}&{answers}")).await;
+        assert!(!record().proxied && record().ttl != 900, "{answers}");
+    }
+}
+
+#[dynflare_testkit::test]
+async fn results_and_errors_use_the_words_of_the_form() {
+    let home = ConfiguredUser::new().await;
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    let result = visitor.submit(&page, "/name", &format!("name={HOME}&ttl=1")).await;
+    result.shows(&["The TTL is automatic"]);
+
+    let answers = "names=a.example.com&provider=porkbun&has_credentials=true&api_key=pk1_a";
+    let refusal = visitor.submit(&page, "/add", answers).await;
+    refusal.shows(&["Cannot use the field “Secret API key”"]);
 }
 
 #[dynflare_testkit::test]

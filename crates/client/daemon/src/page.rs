@@ -49,6 +49,7 @@ use dynflare_report::words::capitalize;
 use itertools::Itertools as _;
 use maud::{Markup, html};
 use overview::OverallStatus;
+use std::borrow::Cow;
 use std::net::IpAddr;
 
 /// What the pages show.
@@ -125,7 +126,7 @@ pub fn name_page(page: PageContent<'_>, account: &str, name: &str) -> PageBody {
     let of_name = PageContent { status: &status, events: &events, ..page };
 
     let main = html! {
-        h1 { (text(&to_unicode(name))) }
+        h1 { (text(name)) }
         (records::render_name(of_name, account))
         (problems::render_problems(of_name, &problems::find_record_problems(&status)))
         (other_addresses::render_other_addresses(of_name))
@@ -149,7 +150,8 @@ fn live_page(page: PageContent<'_>, title: &str, main: &Markup) -> PageBody {
 fn own_domains(status: &DaemonStatus) -> String {
     let listable = status.records.iter().filter(|record| !record.is_write_only);
     let zones = listable.filter_map(|record| record.zone.as_deref()).unique();
-    text(&zones.flat_map(|zone| [zone.into(), to_unicode(zone)]).dedup().join(" "))
+    let spellings = zones.flat_map(|zone| [zone.into(), to_unicode(zone)]).dedup().join(" ");
+    Cleaner::default().clean(&spellings)
 }
 
 /// A table with the title of this ID. Each column has a class and a heading.
@@ -194,7 +196,23 @@ fn time_element(page: PageContent<'_>, at: u64, label: &str) -> Markup {
 /// Cleans a text that may contain external text: the result is a single line without invisible
 /// characters.
 pub fn text(text: &str) -> String {
-    Cleaner::default().clean(text)
+    Cleaner::default().clean(&readable_names(text))
+}
+
+/// The text with internationalised hostnames as people write them.
+fn readable_names(text: &str) -> Cow<'_, str> {
+    if !text.contains("xn--") {
+        return text.into();
+    }
+
+    let is_separator = |character: char| !character.is_ascii_alphanumeric() && character != '-';
+    let mut readable = String::new();
+    for part in text.split_inclusive(is_separator) {
+        let label = part.trim_end_matches(is_separator);
+        readable.push_str(&to_unicode(label));
+        readable.push_str(&part[label.len()..]);
+    }
+    readable.into()
 }
 
 /// An address or another value, shortened if necessary. An address can wrap after each colon.
@@ -210,7 +228,7 @@ fn value(value: &str) -> Markup {
 /// of the other side is in double quotes, and stays plain text. It can contain such quotes itself,
 /// so it extends to the last one.
 pub fn prose(sentence: &str) -> Markup {
-    let sentence = text(sentence);
+    let sentence = Cleaner::default().clean(sentence);
     let mut is_code = false;
     let opening = sentence.find(|character: char| {
         is_code ^= character == '`';
@@ -224,7 +242,7 @@ pub fn prose(sentence: &str) -> Markup {
 fn commands(text: &str) -> Markup {
     html! {
         @for (index, part) in adapt_commands(text).split('`').enumerate() {
-            @if index % 2 == 1 { code { (part) } } @else { (links(part)) }
+            @if index % 2 == 1 { code { (part) } } @else { (links(&readable_names(part))) }
         }
     }
 }

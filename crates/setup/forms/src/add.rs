@@ -354,7 +354,8 @@ pub(super) fn read_credentials(
     let mut values = BTreeMap::new();
     for field in asked_fields(info) {
         let mut value = page.form.text(&format!("{prefix}{}", field.key)).trim().to_owned();
-        let error = |cause: &str| EditError::in_argument(field.key, cause);
+        let head = format!("cannot use the field “{}”", label(field.key, true));
+        let error = |cause: &str| EditError::usage(&head, cause, None);
         if is_reference(&value) {
             return Err(error("enter the value itself, not a file or a program"));
         }
@@ -367,7 +368,7 @@ pub(super) fn read_credentials(
 
         if field.visibility == FieldVisibility::Secret {
             let answer = Secret::new(value);
-            let origin = (field.key, "the form");
+            let origin = ("the value", "the form");
             let cleaned =
                 secret_from_prompt_answer(&answer, origin, field.lines, &Environment::default());
             let (secret, _) = cleaned.map_err(|invalid| error(invalid.message()))?;

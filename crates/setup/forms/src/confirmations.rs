@@ -3,9 +3,8 @@
 use crate::checks::DaemonChecks;
 use crate::form::FormData;
 use crate::{layout, sessions};
-use dynflare_daemon::page::StatusIcon;
+use dynflare_daemon::page::{StatusIcon, text};
 use dynflare_net::http_server::ServerResponse;
-use dynflare_net::text::idn::to_unicode;
 use maud::{Markup, html};
 use parking_lot::Mutex;
 use std::collections::VecDeque;
@@ -42,7 +41,7 @@ impl PendingConfirmations {
     ) -> ServerResponse {
         self.redirect_with(
             address,
-            html! { p { (StatusIcon::Good.with_text(&readable_names(headline))) } (details) },
+            html! { p { (StatusIcon::Good.with_text(&text(headline))) } (details) },
             None,
         )
     }
@@ -89,26 +88,5 @@ impl PendingConfirmations {
         if let Some(found) = self.0.lock().iter_mut().find(|one| one.redirect == *redirect) {
             found.was_shown = false;
         }
-    }
-}
-
-/// The sentence with internationalised names as people write them.
-fn readable_names(sentence: &str) -> String {
-    let is_separator = |character: char| !character.is_ascii_alphanumeric() && character != '-';
-    let mut readable = String::new();
-    for part in sentence.split_inclusive(is_separator) {
-        let label = part.trim_end_matches(is_separator);
-        readable.push_str(&to_unicode(label));
-        readable.push_str(&part[label.len()..]);
-    }
-    readable
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn names_are_shown_as_people_write_them() {
-        let readable = super::readable_names("Added xn--bro-hoa.example.org, and NAS.example.org");
-        assert_eq!(readable, "Added büro.example.org, and NAS.example.org");
     }
 }

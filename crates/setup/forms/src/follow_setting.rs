@@ -9,7 +9,6 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::follow_setting::{self, PreviewRecord};
 use dynflare_edit::prepared::{PreparedEdit, TaskKind};
 use dynflare_net::http_server::ServerResponse;
-use dynflare_net::text::idn::to_unicode;
 use dynflare_report::follow_status::FollowSwitch;
 use dynflare_report::hostname_search::{MAX_OFFERED, foreign_mark};
 use maud::{Markup, html};
@@ -69,7 +68,7 @@ fn render_records(id: &str, records: &[PreviewRecord], none: &str, are_staying: 
             ul id=(id) {
                 @for PreviewRecord { name, address, is_own_address } in shown {
                     li {
-                        (text(&to_unicode(name.as_str()))) " points to " code.value { (address) }
+                        (text(name.as_str())) " points to " code.value { (address) }
                         @if are_staying && *is_own_address {
                             ", your IP address; add this hostname if it should follow"
                         }

@@ -3,7 +3,7 @@
 //! Secrets are never sent to the browser: after an error, only the other fields keep their values.
 
 use crate::form::FormData;
-use dynflare_daemon::page::{PageBody, PageFrame, PageRoute, PageViewer, paragraph, prose};
+use dynflare_daemon::page::{PageBody, PageFrame, PageRoute, PageViewer, paragraph, prose, text};
 use dynflare_daemon::status_server::status_pages::StatusPageData;
 use dynflare_edit::EditError;
 use dynflare_edit::concerns::{ConcernKind, NameConcern};
@@ -11,7 +11,6 @@ use dynflare_edit::plan::DnsEffect;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::{Problem, ProblemLine};
 use dynflare_net::http_server::{IncomingRequest, ServerResponse};
-use dynflare_net::text::idn::to_unicode;
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::block::Block;
 use dynflare_report::words::capitalize;
@@ -94,12 +93,13 @@ impl FormPage {
         problems: &[Problem],
         content: &Markup,
     ) -> ServerResponse {
+        let title = text(title);
         let main = html! {
             h1 { (title) }
             (self.problems(problems))
             (content)
         };
-        let title = if problems.is_empty() { title.to_owned() } else { format!("Error: {title}") };
+        let title = if problems.is_empty() { title } else { format!("Error: {title}") };
         self.respond_with_body(&PageBody { title, main, ..PageBody::default() })
     }
 
@@ -205,10 +205,10 @@ fn is_return_address(address: &str) -> bool {
 }
 
 /// A check box or a radio button.
-pub fn choice(kind: &str, name: &str, value: &str, is_checked: bool, text: &str) -> Markup {
+pub fn choice(kind: &str, name: &str, value: &str, is_checked: bool, label: &str) -> Markup {
     html! {
         label.choice {
-            input type=(kind) name=(name) value=(value) checked[is_checked]; span { (text) }
+            input type=(kind) name=(name) value=(value) checked[is_checked]; span { (text(label)) }
         }
     }
 }
@@ -262,8 +262,8 @@ pub fn preview(planned: &DnsEffect) -> Markup {
         @if !planned.previews.is_empty() {
             dl.facts.preview {
                 @for (name, changes) in &planned.previews {
-                    dt { (to_unicode(name.as_str())) }
-                    dd { (changes.join("; ").replace(" -> ", " → ")) }
+                    dt { (text(name.as_str())) }
+                    dd { (text(&changes.join("; ").replace(" -> ", " → "))) }
                 }
             }
         }

@@ -6,7 +6,8 @@ use crate::layout;
 use crate::layout::{FormField, FormPage, redirect};
 use crate::page_task::PageTask;
 use crate::reach;
-use dynflare_config::{RecordSelector, RecordSettings};
+use dynflare_config::{AUTOMATIC_TTL, RecordSelector, RecordSettings};
+use dynflare_core::quantity::pluralize;
 use dynflare_core::record::notation::split_options;
 use dynflare_daemon::page::{PageBody, PageRoute, hidden, name_address, name_page};
 use dynflare_edit::draft::ConfigDraft;
@@ -14,6 +15,7 @@ use dynflare_edit::entries::{ConfigEntries, ConfigEntry};
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::removal::{self, RemovalKind};
 use dynflare_edit::{EditError, options};
+use dynflare_messages::hint::HintAction;
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::text::encoding::percent;
@@ -39,6 +41,9 @@ const MIXED: &str = "differs between its records";
 
 /// The value of `type` if the entry has none written.
 const AUTOMATIC: &str = "Automatic";
+
+/// The value that a form has shown for a TTL that was changed at the provider. Any answer differs.
+const CHANGED_TTL: &str = "changed";
 
 /// A name in the configuration.
 struct ConfiguredName {
@@ -90,6 +95,38 @@ impl ConfiguredName {
             has_active_entries,
             saved,
         })
+    }
+
+    /// Whether the provider has another value for this option than the `saved` one. The warning
+    /// about that offers to set the saved value again.
+    fn is_changed_at_provider(&self, key: &str, saved: &str, page: &FormPage) -> bool {
+        let Some(data) = &page.status else { return false };
+        let status = data.status.borrow();
+        let records = status
+            .records
+            .iter()
+            .filter(|one| one.record.account == self.account && one.record.name == self.name);
+
+        let warnings = records.flat_map(|record| &record.explanations);
+        let mut actions = warnings.filter_map(|warning| warning.hint.as_ref()?.action());
+        actions.any(|action| match action {
+            HintAction::SetOptions { options, .. } => {
+                options.iter().any(|(option, value)| *option == key && value == saved)
+            }
+            _ => false,
+        })
+    }
+
+    /// What a new form has for an option, and the value with which the answer is compared.
+    fn initial_values<'v>(&self, key: &str, saved: &'v str, page: &FormPage) -> [&'v str; 2] {
+        match (key, saved) {
+            _ if !self.is_changed_at_provider(key, saved, page) => [saved; 2],
+            // Only the user's choice may turn the proxy off.
+            ("proxied", "false") => ["On (changed at Cloudflare)"; 2],
+            ("proxied", _) => ["Off (changed at Cloudflare)"; 2],
+            ("ttl", _) => [saved, CHANGED_TTL],
+            _ => [saved; 2],
+        }
     }
 
     fn supports(&self, attribute: AttributeKind) -> bool {
@@ -177,10 +214,11 @@ pub(super) fn render(
     // Only a submitted form keeps its answers, so that a link cannot prepare any.
     let mut answers = Vec::new();
     for (key, saved) in KEYS.into_iter().zip(saved) {
-        for field in [key.to_owned(), shown_field(key)] {
+        let initial_values = configured.initial_values(key, saved, page);
+        for (field, initial) in [key.to_owned(), shown_field(key)].into_iter().zip(initial_values) {
             let answer = match page.form.get(&field) {
                 Some(answer) if page.is_submitted => answer,
-                _ => saved,
+                _ => initial,
             };
             answers.push((field, answer.to_owned()));
         }
@@ -287,7 +325,8 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
         if is_for_addresses { format!("{selector}:A+AAAA") } else { selector.to_owned() };
 
     let mut edit = options::set(draft, &selector, &given, RemovalKind::DeleteRecords)?;
-    let result = join_and(&changed.into_iter().map(describe_option).collect_vec());
+    let clauses = changed.into_iter().map(|option| describe_option(option, &configured));
+    let result = join_and(&clauses.collect_vec());
     edit.summary = format!("{}: {result}", configured.name).into();
 
     // Any other page shows several names, so the confirmation there includes the name.
@@ -315,7 +354,7 @@ pub(super) fn dismiss_note(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
 }
 
 /// The effect of an option, as a clause.
-fn describe_option(option: (&str, &str)) -> String {
+fn describe_option(option: (&str, &str), configured: &ConfiguredName) -> String {
     let text = match option {
         ("confirm", "") => "the verification in public DNS follows the general setting",
         ("confirm", "true") => "the verification in public DNS is on",
@@ -334,8 +373,13 @@ fn describe_option(option: (&str, &str)) -> String {
             );
         }
         ("ttl", "") => "the TTL stays as set at the provider",
-        ("ttl", ttl) if ttl.parse::<u32>().is_ok() => return format!("the TTL is {ttl} seconds"),
-        ("ttl", ttl) => return format!("the TTL is {ttl}"),
+        ("ttl", ttl) => match ttl.parse::<u32>() {
+            Ok(AUTOMATIC_TTL) if configured.supports(AttributeKind::Proxied) => {
+                "the TTL is automatic"
+            }
+            Ok(seconds) => return format!("the TTL is {}", pluralize(seconds as usize, "second")),
+            Err(_) => return format!("the TTL is {ttl}"),
+        },
         (_, "A") => "only IPv4 is updated",
         (_, "AAAA") => "only IPv6 is updated",
         _ => "IPv4 and IPv6 are updated",

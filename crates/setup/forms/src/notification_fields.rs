@@ -139,9 +139,9 @@ fn table<'a>(
         match (answer(field.key).trim(), field.kind) {
             ("", _) if is_required(field) => {
                 return Err(format!(
-                    "{} requires `{}`: {}",
+                    "{} requires the field “{}”: {}",
                     kind.title,
-                    field.key,
+                    label(field.key, true),
                     description(kind, field)
                 ));
             }
@@ -348,7 +348,7 @@ mod tests {
     fn names_a_missing_value() {
         let discord = kinds().find(|kind| kind.name == "discord").expect("a kind");
         let expected =
-            "Discord requires `webhook_url`: the URL of the channel's webhook (a secret)";
+            "Discord requires the field “Webhook URL”: the URL of the channel's webhook (a secret)";
         assert_eq!(table(discord, |_| " "), Err(expected.to_owned()));
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::layout::{FormField, FormPage};
 use dynflare_config::{RecordSelector, SecretsToRead};
-use dynflare_daemon::page::{PageRoute, StatusIcon, hidden, name_address, prose};
+use dynflare_daemon::page::{PageRoute, StatusIcon, hidden, name_address, prose, text};
 use dynflare_diagnose::reach::link::{LinkOutcome, LinkState, VisitorLink};
 use dynflare_diagnose::reach::{self, ReachTarget, VisitorPath};
 use dynflare_edit::EditError;
@@ -41,7 +41,7 @@ pub(super) async fn answer(
     let title = format!("Can visitors reach {name}?");
     let form = html! {
         div.card.panel { (form(page, page.form.text("name"))) }
-        p { a href=(name_address(&record.account, name)) { "Back to " (name) } }
+        p { a href=(name_address(&record.account, name)) { "Back to " (text(name)) } }
     };
     let target = match ReachTarget::parse(&format!(
         "{name}:{}",

@@ -393,7 +393,7 @@ pub fn ttl_choice(edit: &PreparedEdit, page: &FormPage) -> Markup {
 
     let is_checked = !zone_fields::is_shown_again(page) || page.form.has("shorten_ttl");
     html! {
-        p { (capitalize(&effect)) "." }
+        p { (prose(&capitalize(&effect))) "." }
         @let offer = format!("Shorten the TTL to {ttl} seconds");
         (choice("checkbox", "shorten_ttl", "true", is_checked, &offer))
     }

@@ -3,7 +3,6 @@
 
 use crate::page::follow_line::render_prevention;
 use crate::page::{PageContent, paragraph, section, text, value};
-use dynflare_net::text::idn::to_unicode;
 use maud::{Markup, html};
 
 /// The section with these hostnames, or an empty element in its place.
@@ -20,7 +19,7 @@ pub(super) fn render_left_behind(page: PageContent<'_>) -> Markup {
                 ul {
                     @for one in &note.records {
                         li {
-                            (text(&to_unicode(&one.record.name))) " points to "
+                            (text(&one.record.name)) " points to "
                             (value(&one.address.to_string()))
                         }
                     }

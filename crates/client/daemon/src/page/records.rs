@@ -95,7 +95,7 @@ fn render_heading(key: &GroupKey, rows: &[NameRow<'_>], columns: usize) -> Marku
         tr.domain role="row" {
             td role="cell" colspan=(columns) {
                 h3 {
-                    (text(&to_unicode(&key.domain))) " "
+                    (text(&key.domain)) " "
                     @if key.is_fine { span.quiet { (names) } } @else {
                         span.quiet.bad { (names) " with a problem" }
                     }
@@ -203,7 +203,7 @@ impl<'a> NameRow<'a> {
 
     fn render(&self, page: PageContent<'_>, layout: TableLayout) -> Markup {
         let RecordStatus { record, app, .. } = self.worst();
-        let name = text(&to_unicode(&record.name));
+        let name = text(&record.name);
         // Only the provider can verify a proxied record, so it is normal that this was a while ago.
         let visible_in_dns =
             self.0.iter().copied().filter(|record| !record.is_hidden_by_proxy()).collect_vec();
@@ -365,11 +365,7 @@ fn describe_state(record: &RecordStatus) -> &'static str {
 
 /// Lists the names of the first records: `a, b and 3 more`.
 pub(super) fn list_names<'r>(records: impl IntoIterator<Item = &'r RecordStatus>) -> String {
-    let names = records
-        .into_iter()
-        .map(|record| text(&to_unicode(&record.record.name)))
-        .unique()
-        .collect_vec();
+    let names = records.into_iter().map(|record| text(&record.record.name)).unique().collect_vec();
     match names.as_slice() {
         [first, second, _, others @ ..] if !others.is_empty() => {
             format!("{first}, {second} and {} more", others.len() + 1)
