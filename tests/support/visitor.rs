@@ -43,6 +43,14 @@ impl Response {
         }
     }
 
+    /// The ticked checkbox that stands for the secret of this field, as a browser sends it.
+    #[track_caller]
+    pub(crate) fn kept_secret(&self, field: &str) -> String {
+        let start = format!("name=\"kept.{field}\" value=\"");
+        let (_, rest) = self.body.split_once(&start).expect(&self.body);
+        format!("kept.{field}={}", rest.split('"').next().unwrap_or_default())
+    }
+
     pub(crate) fn form_token(&self) -> &str {
         let value = self.body.split("name=\"form_token\" value=\"").nth(1).expect("a form");
         value.split('"').next().unwrap_or_default()

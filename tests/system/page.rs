@@ -5,6 +5,8 @@ mod all_pages;
 mod appearance;
 #[cfg(unix)]
 mod daemon_status;
+#[cfg(target_os = "linux")]
+mod failures;
 mod fixture;
 #[cfg(target_os = "linux")]
 mod forms;

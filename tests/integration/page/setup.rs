@@ -167,9 +167,14 @@ async fn more_options_keep_the_hostname_and_a_mistyped_domain_keeps_the_token() 
 
     let account = "provider=cloudflare&has_credentials=true";
     let refusal = submit(format!("names=nas.exmaple.org&{account}&token={TOKEN}")).await;
-    refusal.shows(&["you do not need to enter the credentials again"]);
 
     let corrected = format!("names=nas.example.org&{account}&token=");
-    submit(corrected.clone()).await.shows(&["Check and save"]);
-    submit(corrected).await.shows(&["is empty"]);
+    submit(corrected.clone()).await.shows(&["is empty"]);
+    let kept = refusal.kept_secret("token");
+    submit(format!("{corrected}&{kept}")).await.shows(&["Check and save"]);
+
+    // The link on the last page leads back to the answers.
+    let earlier = setup.visitor.get("/add").await;
+    earlier.shows(&["value=\"nas.example.org\""]);
+    assert_eq!(earlier.kept_secret("token"), kept);
 }

@@ -27,12 +27,14 @@ async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
     let home = ConfiguredUser::new().await;
     let (mut daemon, mut visitor) = start_with_password(&home).await;
     let (stranger, text) = (visitor.clone(), home.read("dynflare.toml"));
-    for path in ["/", "/events", "/add", "/credentials", "/name?name=home.example.org"] {
-        assert_eq!(
-            stranger.send("GET", path, "", "").await.header("location"),
-            Some("login"),
-            "{path}"
-        );
+    for (path, login) in [
+        ("/", "login"),
+        ("/events", "login"),
+        ("/add", "login?next=add"),
+        ("/credentials", "login?next=credentials"),
+        ("/name?name=home.example.org", "login?next=name%3Fname%3Dhome.example.org"),
+    ] {
+        assert_eq!(stranger.send("GET", path, "", "").await.header("location"), Some(login));
     }
     assert_eq!(
         stranger.send("GET", "/metrics", "", "").await.status,
@@ -91,10 +93,10 @@ async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
 
     // A typed name comes back after the login. A URL can contain a secret.
     let refusal = visitor.send("POST", "/add", "", "names=https://me:s3cret@example.org/").await;
-    assert_eq!(refusal.header("location"), Some("login?ended="));
+    assert_eq!(refusal.header("location"), Some("login?next=add&ended="));
     let refusal = visitor.send("POST", "/add", "", "names=nas.example.org").await;
-    visitor.follow(refusal).await.shows(&["name=\"ended\" value=\"nas.example.org\""]);
-    let answers = format!("ended=nas.example.org&password={PASSWORD}");
+    visitor.follow(refusal).await.shows(&["name=\"next\" value=\"add?names=nas.example.org\""]);
+    let answers = format!("next=add%3Fnames%3Dnas.example.org&password={PASSWORD}");
     let login = visitor.send("POST", "/login", "", &answers).await;
     visitor.follow(login).await.shows(&["name=\"names\" value=\"nas.example.org\""]);
 }

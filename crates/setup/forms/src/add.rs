@@ -1,14 +1,11 @@
 //! The pages that add names: the names, and if no account can update them, a provider and its
 //! credentials.
 //!
-//! Each form repeats the earlier answers in hidden fields. The server only keeps secrets between
-//! them ([`kept_account`]).
-
-mod kept_account;
+//! Each form repeats the earlier answers in hidden fields.
 
 use crate::address_fields::{TYPES, source_field};
 use crate::form::FormData;
-use crate::layout::{FormField, FormPage, choice, label};
+use crate::layout::{FormField, FormPage, NOT_CHANGED, choice, label};
 use dynflare_config::{Environment, secret_from_prompt_answer};
 use dynflare_daemon::page::{GUIDED_FIELD, hidden, prose};
 use dynflare_edit::EditError;
@@ -30,23 +27,20 @@ use dynflare_net::text::encoding::percent;
 use dynflare_provider::name_servers::COMMON;
 use dynflare_provider::registry::{self, FieldRequirement, FieldVisibility, ProviderInfo};
 use itertools::Itertools as _;
-pub use kept_account::KeptAccount;
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 
 /// The fields of the first page that later pages do not show.
 const HIDDEN_FIELDS: [&str; 3] = [GUIDED_FIELD, "source", "types"];
 
-/// Returns the new hostnames, or the page with the next question. `options` has the answers from the
-/// command line. The caller passes the same `kept` with each request.
+/// Returns the new hostnames, or the page with the next question. `options` has the answers from
+/// the command line.
 pub async fn answer(
     draft: ConfigDraft,
     mut options: AddOptions,
     page: &FormPage,
-    kept: &mut Option<KeptAccount>,
 ) -> Result<Addition, ServerResponse> {
     let form = &page.form;
-    let reused = kept.take().and_then(|account| account.reuse(page));
     options.audience =
         if form.has(GUIDED_FIELD) { AddAudience::Person } else { AddAudience::Script };
     options.records = read_records(form);
@@ -61,10 +55,7 @@ pub async fn answer(
     // Without a provider, the accounts are tried again, because the user may have corrected the
     // name.
     if let Some(text) = form.get("provider").filter(|text| !text.trim().is_empty()) {
-        let account = match reused {
-            Some(account) => account,
-            None => read_account(page, text)?,
-        };
+        let account = read_account(page, text)?;
         options.has_credentials = true;
         options.provider = Some(account.info);
         options.account = Some(account);
@@ -73,19 +64,22 @@ pub async fn answer(
     match add::prepare(draft.clone(), &options).await {
         Ok(addition) => Ok(addition),
         Err(AddError::NoAccount(missing)) => match options.account {
-            Some(account) if missing.has_rejected_credentials() => {
-                Err(credentials_page(page, account.info, &missing.error().problems(), &html! {}))
+            Some(account) => {
+                Err(credentials_page(page, account.info, &unsaved(missing.error()), &html! {}))
             }
-            Some(account) => Err(ask_for_correction(account, &missing.error(), page, kept)),
             None => Err(ask_for_account(&draft, &options, &missing, page).await),
         },
         Err(AddError::Other(error)) => match options.account {
             Some(account) if form.has("has_credentials") => {
-                Err(ask_for_correction(account, &error, page, kept))
+                Err(credentials_page(page, account.info, &unsaved(error), &html! {}))
             }
-            _ => Err(names_page(page, &error.problems())),
+            _ => Err(names_page(page, &unsaved(error))),
         },
     }
+}
+
+fn unsaved(error: EditError) -> Vec<Problem> {
+    error.with_line(NOT_CHANGED).problems()
 }
 
 /// The entered names, each with the chosen options.
@@ -111,24 +105,8 @@ fn read_account(page: &FormPage, provider: &str) -> Result<NewAccount, ServerRes
     }
 
     let values = read_credentials(page, "", info)
-        .map_err(|error| credentials_page(page, info, &error.problems(), &html! {}))?;
+        .map_err(|error| credentials_page(page, info, &unsaved(error), &html! {}))?;
     Ok(NewAccount { info, values })
-}
-
-/// The page after a hostname was refused, although the credentials of its new account were not.
-fn ask_for_correction(
-    account: NewAccount,
-    error: &EditError,
-    page: &FormPage,
-    kept: &mut Option<KeptAccount>,
-) -> ServerResponse {
-    let info = account.info;
-    *kept = Some(KeptAccount::new(account, page));
-
-    let notes = html! {
-        p { "If you only correct the hostname, you do not need to enter the credentials again." }
-    };
-    credentials_page(page, info, &error.problems(), &notes)
 }
 
 /// The page that asks for a provider or its credentials, because no account can update a name.
@@ -149,8 +127,10 @@ async fn ask_for_account(
     let similar = add::similar_name(draft, &missing.name).map(|similar| {
         format!("Did you mean `{similar}`? If so, correct the hostname below, and continue.")
     });
+    let has_failed = refusal.is_some() || missing.refusals.iter().any(|one| !one.lacks_zone);
     let notes = html! {
         (failed_accounts(page, missing))
+        @if has_failed { p { (NOT_CHANGED) "." } }
         @for note in missing.zone_note().iter().chain(&refusal).chain(&similar)
             { p { (prose(note)) } }
     };
@@ -168,9 +148,11 @@ async fn ask_for_account(
 
 /// The form that was sent, after its change has failed.
 pub fn form_again(page: &FormPage, problems: &[Problem]) -> ServerResponse {
-    match registry::find(page.form.text("provider")) {
-        Some(info) => credentials_page(page, info, problems, &html! {}),
-        None => names_page(page, problems),
+    match providers::find(page.form.text("provider")) {
+        Ok(info) if !page.form.text("provider").trim().is_empty() => {
+            credentials_page(page, info, problems, &html! {})
+        }
+        _ => names_page(page, problems),
     }
 }
 
@@ -314,6 +296,9 @@ fn credentials_page(
         (credential_fields(page, "", info, true))
         button.primary { (submit_label(page, "Check and continue")) }
         p { button.link name="other" value="true" { "Choose another provider" } }
+        @if page.status.as_ref().is_some_and(|data| !data.status.borrow().records.is_empty()) {
+            p { button.link name="provider" value="" { "Try my saved credentials again" } }
+        }
     };
     page.respond(&format!("Connect to {}", info.name), problems, &page.form(&fields))
 }

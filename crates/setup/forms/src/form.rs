@@ -38,6 +38,17 @@ impl FormData {
         self.0.iter().any(|(key, value)| key == name && value == wanted)
     }
 
+    /// The names of the fields that have this value.
+    pub(super) fn names_with_value(&self, wanted: &str) -> Vec<String> {
+        self.0.iter().filter(|(_, value)| value == wanted).map(|(key, _)| key.clone()).collect()
+    }
+
+    /// Gives a field another value.
+    pub(super) fn set(&mut self, name: &str, value: &str) {
+        self.0.retain(|(key, _)| key != name);
+        self.0.push((name.to_owned(), value.to_owned()));
+    }
+
     /// The last value with this name, or an empty text.
     pub fn text(&self, name: &str) -> &str {
         self.get(name).unwrap_or_default()

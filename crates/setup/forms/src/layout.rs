@@ -1,9 +1,13 @@
 //! What all forms have in common. They work without scripts.
 //!
-//! Secrets are never sent to the browser: after an error, only the other fields keep their values.
+//! Secrets are never sent to the browser: after an error, their fields refer to
+//! [`KeptSecrets`].
 
 use crate::form::FormData;
-use dynflare_daemon::page::{PageBody, PageFrame, PageRoute, PageViewer, paragraph, prose, text};
+use crate::kept_secrets::{CHECKBOX_PREFIX, KeptSecrets};
+use dynflare_daemon::page::{
+    PageBody, PageFrame, PageRoute, PageViewer, hidden, paragraph, prose, text,
+};
 use dynflare_daemon::status_server::status_pages::StatusPageData;
 use dynflare_edit::EditError;
 use dynflare_edit::concerns::{ConcernKind, NameConcern};
@@ -17,10 +21,17 @@ use dynflare_report::words::capitalize;
 use hyper::Method;
 use hyper::header::{CACHE_CONTROL, HeaderValue, LOCATION, REFERRER_POLICY};
 use maud::{Markup, html};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// How many lines of a list of changes are visible at first.
 const VISIBLE_LINES: usize = 4;
+
+/// The end of an error after which nothing was saved.
+pub(super) const NOT_CHANGED: &str = "The configuration was not changed";
+
+/// The hidden field with [`FormPage::failed_question`].
+const RETRY_FIELD: &str = "failed_question";
 
 /// The request for a page by a browser that has access.
 #[derive(Clone, Default)]
@@ -35,6 +46,26 @@ pub struct FormPage {
     pub sender: Option<IpAddr>,
     /// What the daemon knows. The setup has none.
     pub status: Option<StatusPageData>,
+    pub(super) secrets: KeptSecrets,
+    /// The ID of a question after which the task of this form has failed.
+    pub(super) failed_question: Option<String>,
+    pub(super) earlier_ticks: EarlierTicks,
+}
+
+/// Which checkboxes the user has ticked in the earlier questions of a task.
+#[derive(Clone, Default)]
+pub(super) struct EarlierTicks(BTreeMap<(&'static str, String), bool>);
+
+impl EarlierTicks {
+    /// `subject` tells several checkboxes of one `kind` apart.
+    pub(super) fn note(&mut self, kind: &'static str, subject: &str, is_ticked: bool) {
+        self.0.insert((kind, subject.to_owned()), is_ticked);
+    }
+
+    /// `None` if the user has not seen this checkbox.
+    pub(super) fn get(&self, kind: &'static str, subject: &str) -> Option<bool> {
+        self.0.get(&(kind, subject.to_owned())).copied()
+    }
 }
 
 /// A field of a form.
@@ -58,17 +89,29 @@ impl<'f> FormField<'f> {
 
 impl FormPage {
     /// Reads a request. `token` is the session's token, which each form must contain.
-    pub fn new(request: &IncomingRequest<'_>, viewer: PageViewer, token: String) -> Self {
-        let form = FormData::of(request);
-        let route = PageRoute::of(request.path);
-        let return_address = match route {
-            PageRoute::Home => Some(route.address()),
-            _ => form.get("back").filter(|address| is_return_address(address)),
-        };
+    pub fn new(
+        request: &IncomingRequest<'_>,
+        viewer: PageViewer,
+        token: String,
+        secrets: &KeptSecrets,
+    ) -> Self {
+        let mut form = FormData::of(request);
+        secrets.restore(&token, &mut form);
 
-        let return_address = return_address.map(str::to_owned);
-        let frame = PageFrame { token, return_address, ..PageFrame::for_request(viewer, request) };
-        Self { frame, is_submitted: request.method == Method::POST, form, ..Self::default() }
+        let frame = PageFrame { token, ..PageFrame::for_request(viewer, request) };
+        let page = Self { frame, secrets: secrets.clone(), ..Self::default() };
+        let is_submitted = request.method == Method::POST;
+        Self { is_submitted, ..page.with_form(page.frame.route, form) }
+    }
+
+    /// The same browser with another form, as if it had just sent that to this route.
+    #[must_use]
+    pub fn with_form(&self, route: PageRoute, form: FormData) -> Self {
+        let mut page = self.clone();
+        page.frame.route = route;
+        page.frame.return_address = find_return_address(route, &form);
+        page.failed_question = form.get(RETRY_FIELD).map(str::to_owned);
+        Self { is_submitted: true, form, ..page }
     }
 
     /// The relative address of the page on which the task has started, or `own` if it is the task's
@@ -147,10 +190,14 @@ impl FormPage {
 
     /// A form that is sent to this page.
     pub fn form(&self, fields: &Markup) -> Markup {
-        self.frame.form(self.frame.route, fields)
+        let fields = html! {
+            @if let Some(id) = &self.failed_question { (hidden(RETRY_FIELD, id)) }
+            (fields)
+        };
+        self.frame.form(self.frame.route, &fields)
     }
 
-    /// A field with its label and a hint. Only a field that is not secret keeps what was entered.
+    /// A field with its label and a hint. It keeps what was entered.
     pub fn field(&self, field: &FormField<'_>, has_focus: bool) -> Markup {
         let FormField { name, label, hint, visibility } = *field;
         let is_secret = visibility == FieldVisibility::Secret;
@@ -164,8 +211,21 @@ impl FormPage {
                         (!is_secret).then(|| self.form.text(name))
                     ] autofocus[has_focus] autocomplete="off"
                     autocapitalize="none" spellcheck="false" aria-describedby=(hint_id);
+                @if is_secret { (self.kept_secret(name)) }
             }
         }
+    }
+
+    /// The checkbox that stands for the secret which was submitted in this field.
+    fn kept_secret(&self, field: &str) -> Markup {
+        let secret = self.form.text(field);
+        if !self.is_submitted || secret.trim().is_empty() {
+            return html! {};
+        }
+
+        let id = self.secrets.keep(&self.frame.token, secret);
+        let label = "If I leave this empty, use what I entered before";
+        choice("checkbox", &format!("{CHECKBOX_PREFIX}{field}"), &id, true, label)
     }
 
     /// A list from which the user chooses one value. Each option has a value and a text. The value
@@ -192,6 +252,14 @@ impl FormPage {
             }
         }
     }
+}
+
+fn find_return_address(route: PageRoute, form: &FormData) -> Option<String> {
+    let address = match route {
+        PageRoute::Home => route.address(),
+        _ => form.get("back").filter(|address| is_return_address(address))?,
+    };
+    Some(address.to_owned())
 }
 
 /// Whether a task may lead back to this address, which comes from the browser.

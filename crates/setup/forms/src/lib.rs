@@ -15,6 +15,7 @@ mod confirmations;
 mod findings;
 mod follow_setting;
 pub mod form;
+pub mod kept_secrets;
 pub mod layout;
 mod login;
 mod name;
@@ -22,10 +23,12 @@ pub mod notification_fields;
 mod notifications;
 mod page_task;
 pub mod password;
+mod questions;
 mod reach;
 mod second_click;
 pub mod sessions;
 mod tasks;
+mod unsaved_forms;
 pub mod zone_fields;
 
 use checks::DaemonChecks;
@@ -41,17 +44,20 @@ use dynflare_edit::transaction::TIME_AFTER_SIGNAL;
 use dynflare_engine::round::Interrupt;
 use dynflare_net::http_server::{EventualResponse, IncomingRequest, ServerResponse};
 use dynflare_net::secret::Secret;
+use form::FormData;
 use hyper::Method;
+use kept_secrets::KeptSecrets;
 use layout::FormPage;
 use login::PageLogin;
 use maud::html;
+pub use questions::ttl_choice;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tasks::TaskPages;
-pub use tasks::ttl_choice;
 use tokio::time::{sleep, timeout};
+use unsaved_forms::{UnsavedForms, start_address};
 
 /// The maximum size of a form in bytes. Some secrets are long keys.
 pub const MAX_FORM_SIZE: usize = 64 * 1024;
@@ -82,6 +88,8 @@ pub struct BrowserTasks {
     /// Runs the tasks. They can take minutes, so the status pages have another one.
     thread: PageThread,
     confirmations: PendingConfirmations,
+    secrets: KeptSecrets,
+    unsaved_forms: UnsavedForms,
     triggers: TriggerSender,
     /// Set when the daemon stops.
     interrupt: Interrupt,
@@ -108,6 +116,7 @@ impl BrowserTasks {
             interrupt.clone(),
         );
 
+        let unsaved_forms = pages.unsaved_forms.clone();
         let pages = Arc::new(pages.into());
         let tasks = Self {
             login,
@@ -118,6 +127,8 @@ impl BrowserTasks {
             pages,
             thread: PageThread::default(),
             confirmations,
+            secrets: KeptSecrets::default(),
+            unsaved_forms,
             triggers,
             interrupt,
         };
@@ -159,10 +170,35 @@ impl BrowserTasks {
             // Without a message, the status page after the login would look like the result of the
             // form.
             route if request.method == Method::POST && tasks::ROUTES.contains(&route) => {
-                login::after_lost_form(request).into()
+                login::after_lost_form(&self.keep_answers(request)).into()
             }
-            _ => layout::redirect(PageRoute::Login.address()).into(),
+            _ => login::before_page(request).into(),
         }
+    }
+
+    /// The address at which the user can continue with a form whose session has ended.
+    fn keep_answers(&self, request: &IncomingRequest<'_>) -> String {
+        let route = PageRoute::of(request.path);
+        let form = FormData::of(request);
+        if self.login.is_known_browser(request) {
+            self.unsaved_forms.keep(route, &form)
+        } else {
+            start_address(route, &form)
+        }
+    }
+
+    /// The response to a form with the wrong token. The user may have logged in again in another
+    /// tab.
+    fn refuse_form(&self, request: &IncomingRequest<'_>, frame: &PageFrame) -> ServerResponse {
+        if !self.login.is_known_browser(request) {
+            return foreign_form(frame);
+        }
+
+        let content = html! {
+            p { "The form is from before your last login." }
+            div.buttons { a.secondary href=(self.keep_answers(request)) { "Back to the form" } }
+        };
+        frame.message(403, "Nothing was changed", &content)
     }
 
     fn route_with_session<'a>(
@@ -171,8 +207,10 @@ impl BrowserTasks {
         page: FormPage,
     ) -> RoutingOutcome<'a> {
         let response = match (page.frame.route, page.is_submitted) {
-            (PageRoute::Login, _) => layout::redirect(PageRoute::Home.address()).into(),
-            (_, true) if !sessions::is_own_form(request, &page) => foreign_form(&page.frame).into(),
+            (PageRoute::Login, _) => login::to_next_page(request).into(),
+            (_, true) if !sessions::is_own_form(request, &page.form, &page.frame.token) => {
+                self.refuse_form(request, &page.frame).into()
+            }
             (PageRoute::Logout, true) => self.login.log_out(request).into(),
             (PageRoute::Check, true) => EventualResponse::Later(Box::pin(self.check(page))),
             (route, _) if tasks::ROUTES.contains(&route) => {
@@ -276,7 +314,7 @@ impl PageTasks for BrowserTasks {
         let Some(token) = self.login.form_token(request) else {
             return RoutingOutcome::Answer(self.route_without_session(request));
         };
-        let mut page = FormPage::new(request, PageViewer::Owner, token);
+        let mut page = FormPage::new(request, PageViewer::Owner, token, &self.secrets);
         page.frame.confirmation = self.confirmations.take(&page.form);
         page.frame.has_fixed_names = self.has_fixed_names.load(Ordering::Relaxed);
         page.frame.can_switch_following = self.can_switch_following.load(Ordering::Relaxed);

@@ -7,6 +7,7 @@
 use crate::form::FormData;
 use crate::layout::{self, FormPage};
 use crate::sessions::{self, BrowserSessions, KNOWN_BROWSER, SESSION};
+use crate::unsaved_forms::page_or_home;
 use crate::{PageLog, foreign_form, password};
 use dynflare_config::Settings;
 use dynflare_daemon::page::{PageBody, PageFrame, PageRoute, PageViewer, hidden};
@@ -28,12 +29,11 @@ use std::path::Path;
 use std::sync::Arc;
 use tokio::time::Instant;
 
-/// The key in the query of the login after a form was sent without a session. Its value is the
-/// names that the form wanted to add.
+/// The key in the query of the login after a form was sent without a session.
 const LOST_FORM: &str = "ended";
 
-/// The maximum length of these names in bytes, because they become part of an address.
-const MAX_NAMES_LENGTH: usize = 1000;
+/// The key with the relative address of the page that follows the login.
+const NEXT: &str = "next";
 
 /// Starts and ends the sessions.
 pub(super) struct PageLogin {
@@ -98,6 +98,14 @@ impl PageLogin {
         state.sessions.form_token(request, state.password.as_ref()?, now())
     }
 
+    /// Whether the request comes from the web UI in a browser that has logged in before. Browsers
+    /// omit that cookie from the forms of other sites.
+    pub(super) fn is_known_browser(&self, request: &IncomingRequest<'_>) -> bool {
+        let state = self.state.lock();
+        !sessions::is_cross_site(request)
+            && state.known_browsers.form_token(request, &any_password(), now()).is_some()
+    }
+
     /// The address of the browser, as far as it can be trusted.
     pub(super) fn sender(&self, request: &IncomingRequest<'_>) -> IpAddr {
         self.state.lock().proxies.client(request).unwrap_or(request.peer.ip().to_canonical())
@@ -126,11 +134,7 @@ impl PageLogin {
         (self.log)(format!("page: login from {sender}"));
 
         let session = self.state.lock().sessions.start(request, &configured, now());
-        let next = match FormData::of(request).text(LOST_FORM) {
-            "" => PageRoute::Home.address().to_owned(),
-            names => PageRoute::Add.address_with("names", names),
-        };
-        self.remember_browser(request, layout::redirect(&next).with_header(SET_COOKIE, session))
+        self.remember_browser(request, to_next_page(request).with_header(SET_COOKIE, session))
     }
 
     pub(super) fn log_out(&self, request: &IncomingRequest<'_>) -> ServerResponse {
@@ -209,14 +213,25 @@ fn any_password() -> Secret {
     Secret::new("")
 }
 
-/// Leads to the login, and keeps the names that the user has typed. A pasted URL or an option can
-/// contain a secret, so such a text does not get into the address.
-pub(super) fn after_lost_form(request: &IncomingRequest<'_>) -> ServerResponse {
-    let form = FormData::of(request);
-    let names = form.text("names");
-    let is_kept = names.len() <= MAX_NAMES_LENGTH && !names.contains([':', '/', '?', '@']);
+/// Leads to the login, and from there back to the requested page.
+pub(super) fn before_page(request: &IncomingRequest<'_>) -> ServerResponse {
+    let page = request.path.trim_start_matches('/');
+    let address = request.query.map_or_else(|| page.to_owned(), |query| format!("{page}?{query}"));
 
-    layout::redirect(&PageRoute::Login.address_with(LOST_FORM, if is_kept { names } else { "" }))
+    if page_or_home(&address) != address {
+        return layout::redirect(PageRoute::Login.address());
+    }
+    layout::redirect(&PageRoute::Login.address_with(NEXT, &address))
+}
+
+/// Leads to the login, which says that a form had no effect, and from there to this address.
+pub(super) fn after_lost_form(next: &str) -> ServerResponse {
+    layout::redirect(&format!("{}&{LOST_FORM}=", PageRoute::Login.address_with(NEXT, next)))
+}
+
+/// Leads from the login to the page that the user wanted.
+pub(super) fn to_next_page(request: &IncomingRequest<'_>) -> ServerResponse {
+    layout::redirect(page_or_home(FormData::of(request).text(NEXT)))
 }
 
 /// The page before the first attempt.
@@ -226,7 +241,7 @@ pub(super) fn first_page(request: &IncomingRequest<'_>) -> ServerResponse {
     }
 
     let problem = Problem::error("nothing was changed, because your session has ended")
-        .with_hint("log in, and repeat the change");
+        .with_hint("log in to continue");
     page(request, &[problem])
 }
 
@@ -244,7 +259,7 @@ fn page(request: &IncomingRequest<'_>, problems: &[Problem]) -> ServerResponse {
             input type="password" #password name="password" autocomplete="current-password"
                 autofocus required;
         }
-        (hidden(LOST_FORM, FormData::of(request).text(LOST_FORM)))
+        (hidden(NEXT, page_or_home(FormData::of(request).text(NEXT))))
         button.primary { "Log in" }
     };
     let main = html! {

@@ -4,7 +4,7 @@
 //! ends all sessions. Each form contains a token that follows from the cookie, because other sites
 //! can send forms with the browser's cookies.
 
-use crate::layout::FormPage;
+use crate::form::FormData;
 use dynflare_daemon::page::TOKEN_FIELD;
 use dynflare_net::files::atomic_file;
 use dynflare_net::http_server::{IncomingRequest, header_values};
@@ -78,7 +78,7 @@ pub(super) fn is_encrypted(request: &IncomingRequest<'_>) -> bool {
 
 /// Whether the browser says that another site has sent the request. It only says so to localhost
 /// and over HTTPS (<https://www.w3.org/TR/fetch-metadata/>).
-fn is_cross_site(request: &IncomingRequest<'_>) -> bool {
+pub(super) fn is_cross_site(request: &IncomingRequest<'_>) -> bool {
     header_values(request.headers, "sec-fetch-site").any(|relation| relation != "same-origin")
 }
 
@@ -103,9 +103,9 @@ pub(super) fn is_forwarded(request: &IncomingRequest<'_>) -> bool {
         .any(|name| request.headers.contains_key(*name))
 }
 
-/// Whether a form was sent by a page of the same session.
-pub fn is_own_form(request: &IncomingRequest<'_>, page: &FormPage) -> bool {
-    !is_cross_site(request) && hash(&[page.form.text(TOKEN_FIELD)]) == hash(&[&page.frame.token])
+/// Whether a form was sent by a page of the session with this token.
+pub fn is_own_form(request: &IncomingRequest<'_>, form: &FormData, token: &str) -> bool {
+    !is_cross_site(request) && hash(&[form.text(TOKEN_FIELD)]) == hash(&[token])
 }
 
 impl BrowserSessions {

@@ -3,29 +3,28 @@
 
 use crate::checks::DaemonChecks;
 use crate::confirmations::PendingConfirmations;
-use crate::layout::{self, FormPage, choice};
+use crate::layout::{self, FormPage, NOT_CHANGED};
 use crate::page_task::{PageQuestion, PageTask};
+use crate::questions::{OpenQuestions, SHORTEN_TTL_FIELD, closed_question, deletion_field};
 use crate::second_click::AnsweredForm;
+use crate::unsaved_forms::UnsavedForms;
 use crate::{
-    PageLog, accounts, add, findings, follow_setting, name, notifications, reach, sessions,
-    zone_fields,
+    PageLog, accounts, add, findings, follow_setting, name, notifications, reach, zone_fields,
 };
 use dynflare_config::{ConfigArguments, Environment};
-use dynflare_daemon::page::{PageRoute, hidden, prose};
+use dynflare_daemon::page::PageRoute;
 use dynflare_daemon::trigger::{Trigger, TriggerSender};
 use dynflare_edit::add::AddOptions;
 use dynflare_edit::draft::{ConfigDraft, has_records_argument};
-use dynflare_edit::entries::list_names;
 use dynflare_edit::plan::DnsEffect;
-use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::transaction::{self, TaskContext};
 use dynflare_edit::{EditError, removal};
 use dynflare_engine::round::Interrupt;
 use dynflare_messages::hint::Hint;
+use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
-use dynflare_report::words::capitalize;
 use dynflare_round_setup::open_adapters::OpenAdapters;
-use maud::{Markup, html};
+use maud::html;
 use std::time::Instant;
 
 /// The pages of the tasks.
@@ -40,23 +39,16 @@ pub(super) const ROUTES: [PageRoute; 8] = [
     PageRoute::Unlisted,
 ];
 
-const NOT_CHANGED: &str = "The configuration was not changed";
+/// The field that the server adds to a form once a saved account has turned out to be read-only.
+const NEW_ACCOUNT_FIELD: &str = "needs_new_account";
 
-/// A change that waits for the user's answer. It stays on the server, because it can contain
-/// secrets.
-struct PendingTask {
-    id: String,
-    task: PageTask,
-    shown: DnsEffect,
-}
-
-/// The configuration to change, and the change that waits for the user's answer.
+/// The configuration to change, and the changes that wait for the user's answer.
 pub(super) struct TaskPages {
     environment: Environment,
     arguments: ConfigArguments,
-    pending: Option<PendingTask>,
+    questions: OpenQuestions,
     last_form: Option<AnsweredForm>,
-    kept_account: Option<add::KeptAccount>,
+    pub(super) unsaved_forms: UnsavedForms,
     /// The sessions at the providers. Each request has its own runtime, so they end with it.
     adapters: OpenAdapters,
     confirmations: PendingConfirmations,
@@ -77,9 +69,9 @@ impl TaskPages {
         Self {
             environment: environment.clone(),
             arguments: arguments.clone(),
-            pending: None,
+            questions: OpenQuestions::default(),
             last_form: None,
-            kept_account: None,
+            unsaved_forms: UnsavedForms::default(),
             adapters: OpenAdapters::default(),
             confirmations,
             log,
@@ -114,13 +106,18 @@ impl TaskPages {
         self.adapters.close().await;
 
         result.unwrap_or_else(|error| {
+            let can_resume = page.is_submitted && !matches!(error, EditError::Incomplete(_));
             let title = match error {
                 EditError::Incomplete(_) => "The change is incomplete",
                 _ if page.is_submitted => NOT_CHANGED,
                 _ => "This page needs a valid configuration",
             };
-            let back =
-                html! { p { a href=(page.return_address(PageRoute::Home.address())) { "Back" } } };
+            let address = if can_resume {
+                self.unsaved_forms.keep(page.frame.route, &page.form)
+            } else {
+                page.return_address(PageRoute::Home.address()).to_owned()
+            };
+            let back = html! { p { a href=(address) { "Back" } } };
             page.respond_with_boxes(title, &error.problems(), &back)
         })
     }
@@ -146,44 +143,83 @@ impl TaskPages {
 
     async fn try_answer(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
         let draft = self.open_draft()?;
-        let render = match page.frame.route {
-            PageRoute::Add => return self.add_names(&draft, page).await,
-            PageRoute::Confirm => return self.confirm(page).await,
+        if let Some(unsaved) = self.unsaved_forms.find(page) {
+            return self.show_unsaved(&draft, &unsaved);
+        }
+
+        let result = match page.frame.route {
+            PageRoute::Add => self.add_names(&draft, page).await,
+            PageRoute::Confirm => self.answer_question(&draft, page).await,
             PageRoute::Reach => return reach::answer(&draft, page).await,
             PageRoute::Unlisted if page.is_submitted => {
                 return self.review(follow_setting::change(draft, page)?, page).await;
             }
             PageRoute::Unlisted => return follow_setting::render(&draft, page).await,
-            PageRoute::Name if page.is_submitted && page.form.has("dismiss") => {
+            _ if !page.is_submitted => return self.show_form(&draft, page, &[]),
+            PageRoute::Name if page.form.has("dismiss") => {
                 return self.review(name::dismiss_note(draft, page)?, page).await;
             }
-            PageRoute::Name => name::render,
-            PageRoute::Accounts => accounts::render,
-            // Of the `ROUTES`, only the notifications are left.
-            _ => notifications::render,
-        };
-        if !page.is_submitted {
-            return render(&draft, page, &[]);
-        }
-
-        let task = match page.frame.route {
-            PageRoute::Name => name::change(draft.clone(), page),
-            PageRoute::Accounts => accounts::change(draft.clone(), page).await,
-            _ if page.form.has("test") => {
+            PageRoute::Notifications if page.form.has("test") => {
                 return notifications::test(&draft, page, &self.confirmations).await;
             }
-            _ => notifications::change(draft.clone(), page).await,
-        };
-        let result = match task {
-            Ok(task) => self.review(task, page).await,
-            Err(error) => Err(error),
+            _ => self.change(draft.clone(), page).await,
         };
 
         // After an error that has changed nothing, the form is shown again.
         match result {
-            Ok(_) | Err(EditError::Incomplete(_)) => result,
-            Err(error) => render(&draft, page, &error.with_line(NOT_CHANGED).problems()),
+            Ok(_) => result,
+            Err(EditError::Incomplete(_)) => {
+                self.questions.close(page);
+                result
+            }
+            Err(error) => self.show_form(&draft, page, &error.with_line(NOT_CHANGED).problems()),
         }
+    }
+
+    /// The form with the answers of this page. For a question, that is the form before it.
+    fn show_form(
+        &self,
+        draft: &ConfigDraft,
+        page: &FormPage,
+        problems: &[Problem],
+    ) -> Result<ServerResponse, EditError> {
+        let origin = self.questions.origin(page);
+        let page = origin.as_ref().unwrap_or(page);
+        match page.frame.route {
+            PageRoute::Accounts => accounts::render(draft, page, problems),
+            PageRoute::Add => Ok(add::form_again(page, problems)),
+            PageRoute::Name => name::render(draft, page, problems),
+            PageRoute::Notifications => notifications::render(draft, page, problems),
+            _ => Ok(closed_question(page)),
+        }
+    }
+
+    /// Shows a form again that has had no effect.
+    fn show_unsaved(
+        &mut self,
+        draft: &ConfigDraft,
+        page: &FormPage,
+    ) -> Result<ServerResponse, EditError> {
+        // This notes the ticks of a question. Its task is prepared again.
+        self.questions.take(page);
+
+        let problem = Problem::error("nothing has been saved yet")
+            .with_hint("check your answers below, and try again");
+        self.show_form(draft, page, &[problem])
+    }
+
+    async fn change(
+        &mut self,
+        draft: ConfigDraft,
+        page: &FormPage,
+    ) -> Result<ServerResponse, EditError> {
+        let task = match page.frame.route {
+            PageRoute::Name => name::change(draft, page)?,
+            PageRoute::Accounts => accounts::change(draft, page).await?,
+            // Of the `ROUTES`, only the notifications are left.
+            _ => notifications::change(draft, page).await?,
+        };
+        self.review(task, page).await
     }
 
     async fn add_names(
@@ -202,24 +238,32 @@ impl TaskPages {
             ));
         }
 
-        let mut options = AddOptions::default();
-        loop {
-            let answered =
-                add::answer(draft.clone(), options.clone(), page, &mut self.kept_account);
-            let task = match answered.await {
-                Ok(addition) => PageTask::for_addition(addition, PageRoute::Home.address())?,
-                Err(question) => return Ok(question),
-            };
-            match self.review(task, page).await {
-                Err(EditError::NameNotAllowed(_)) if !options.needs_new_account => {
-                    options.needs_new_account = true;
-                }
-                result @ (Ok(_) | Err(EditError::Incomplete(_))) => return result,
-                Err(error) => {
-                    return Ok(add::form_again(page, &error.with_line(NOT_CHANGED).problems()));
-                }
-            }
+        let needs_new_account = page.form.has(NEW_ACCOUNT_FIELD);
+        let options = AddOptions { needs_new_account, ..AddOptions::default() };
+        let task = match add::answer(draft.clone(), options, page).await {
+            Ok(addition) => PageTask::for_addition(addition, PageRoute::Home.address())?,
+            Err(question) => return Ok(question),
+        };
+
+        let result = self.review(task, page).await;
+        self.try_new_account(result, draft, page).await
+    }
+
+    /// Continues with another account if a saved one may not write the hostnames of this form.
+    async fn try_new_account(
+        &mut self,
+        result: Result<ServerResponse, EditError>,
+        draft: &ConfigDraft,
+        page: &FormPage,
+    ) -> Result<ServerResponse, EditError> {
+        let is_refused = matches!(result, Err(EditError::NameNotAllowed(_)));
+        if !is_refused || page.frame.route != PageRoute::Add || page.form.has(NEW_ACCOUNT_FIELD) {
+            return result;
         }
+
+        let mut page = page.clone();
+        page.form.set(NEW_ACCOUNT_FIELD, "true");
+        Box::pin(self.add_names(draft, &page)).await
     }
 
     /// Makes the change, unless the user must decide something first.
@@ -230,59 +274,37 @@ impl TaskPages {
     ) -> Result<ServerResponse, EditError> {
         task.edit.draft.check_writable()?;
         let planned = task.edit.plan().await?;
-        let Some(PageQuestion { title, button }) = task.required_question(&planned) else {
-            return self.finish(&task, &planned, page).await;
-        };
-
-        let edit = &task.edit;
-        let id = sessions::random_text().expose().to_owned();
-        // If the records have changed, a ticked box may now belong to another record.
-        let keeps_deletions = task.zone_questions().is_some() && !task.is_asked_again;
-        let fields = html! {
-            @if task.is_asked_again { p { strong { "The records have changed in the meantime, so \
-                nothing was done yet." } } }
-            (zone_fields::explanations(edit))
-            (layout::preview(&planned))
-            @for consequence in &edit.consequences { p { (prose(&capitalize(consequence))) "." } }
-            @for (index, concern) in planned.concerns.iter().enumerate() {
-                (layout::concern(concern))
-                @if let Some(offer) = concern.deletion_offer() {
-                    @let field = deletion_field(index);
-                    @let is_checked = keeps_deletions && page.form.has(&field);
-                    (choice("checkbox", &field, "true", is_checked, &offer))
-                }
-            }
-            (ttl_choice(edit, page))
-            (zone_fields::render(edit, task.zone_questions(), page))
-            (hidden("id", &id))
-            div.buttons {
-                (zone_fields::submit_buttons(task.zone_questions(), button))
-                a.secondary href=(page.return_address(&task.return_address)) { "Cancel" }
-            }
-        };
-        let response = page.respond(&title, &[], &page.frame.form(PageRoute::Confirm, &fields));
-        self.pending = Some(PendingTask { id, task, shown: planned });
-        Ok(response)
+        match task.required_question(&planned) {
+            Some(question) => Ok(self.questions.ask(&question, task, planned, page)),
+            None => self.finish(&task, &planned, page).await,
+        }
     }
 
-    async fn confirm(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
-        let pending =
-            self.pending.take_if(|pending| page.is_submitted && pending.id == page.form.text("id"));
-        let Some(PendingTask { mut task, shown, .. }) = pending else {
-            let content = html! {
-                p { "It was already answered, or another question has replaced it." }
-                p {
-                    a href=(PageRoute::History.address()) { "The history" }
-                        " shows what was changed."
-                }
-            };
-            return Ok(page.respond("This question is no longer open", &[], &content));
+    async fn answer_question(
+        &mut self,
+        draft: &ConfigDraft,
+        page: &FormPage,
+    ) -> Result<ServerResponse, EditError> {
+        let Some(origin) = self.questions.origin(page) else { return Ok(closed_question(page)) };
+        // The browser repeats the answer if the user reloads the page with an error.
+        let Some((task, shown)) = self.questions.take(page) else {
+            return self.show_unsaved(draft, &origin);
         };
 
+        let result = self.confirm(task, &shown, page).await;
+        self.try_new_account(result, draft, &origin).await
+    }
+
+    async fn confirm(
+        &mut self,
+        mut task: PageTask,
+        shown: &DnsEffect,
+        page: &FormPage,
+    ) -> Result<ServerResponse, EditError> {
         // The question may have been open for long, and the user has only agreed to what it showed.
         task.edit.draft.check_unchanged()?;
         let mut planned = task.edit.plan().await?;
-        if !planned.is_same_as(&shown) {
+        if !planned.is_same_as(shown) {
             task.question = Some(PageQuestion::new("Continue?", "Continue"));
             task.is_asked_again = true;
             return self.review(task, page).await;
@@ -303,7 +325,7 @@ impl TaskPages {
                 task.edit.delete_other_family(concern)?;
             }
         }
-        let shortens_ttls = page.form.has("shorten_ttl");
+        let shortens_ttls = page.form.has(SHORTEN_TTL_FIELD);
         if shortens_ttls {
             task.edit.shorten_ttls()?;
         }
@@ -311,7 +333,7 @@ impl TaskPages {
         if shortens_ttls || has_choices || !shown.concerns.is_empty() {
             planned = task.edit.plan().await?;
         }
-        if has_choices && planned.goes_beyond(&shown) {
+        if has_choices && planned.goes_beyond(shown) {
             // The user has already answered the question about the TTL.
             task.edit.long_ttls.clear();
             task.is_asked_again = false;
@@ -324,7 +346,7 @@ impl TaskPages {
 
     /// Makes the change, and leads back to where it has started.
     async fn finish(
-        &self,
+        &mut self,
         task: &PageTask,
         planned: &DnsEffect,
         page: &FormPage,
@@ -336,6 +358,7 @@ impl TaskPages {
         let context =
             TaskContext { lock, interrupt: self.interrupt.clone(), after_saving: &|_| None };
         let result = transaction::run(edit, planned, context).await?;
+        self.questions.close(page);
 
         let has_changes = result.has_changed_config || planned.has_changes();
         if has_changes && let Some(sender) = page.sender {
@@ -369,32 +392,5 @@ impl TaskPages {
         };
         let headline = if has_changes { &task.confirmation } else { NOT_CHANGED };
         Ok(self.confirmations.redirect(&task.return_address, headline, &details))
-    }
-}
-
-/// The field with which the user chooses to delete the record of a concern.
-fn deletion_field(index: usize) -> String {
-    format!("delete_{index}")
-}
-
-/// The offer to shorten long TTLs, if there are any.
-pub fn ttl_choice(edit: &PreparedEdit, page: &FormPage) -> Markup {
-    let Some(first) = edit.long_ttls.first() else { return html! {} };
-    let ttl = first.recommended;
-    let effect = if edit.long_ttls.len() == 1 {
-        first.description()
-    } else {
-        let names = list_names(edit.long_ttls.iter().map(|long| &long.selector.name));
-        format!(
-            "after an IP address change, visitors of {names} may get the old address for \
-                 more than {ttl} seconds"
-        )
-    };
-
-    let is_checked = !zone_fields::is_shown_again(page) || page.form.has("shorten_ttl");
-    html! {
-        p { (prose(&capitalize(&effect))) "." }
-        @let offer = format!("Shorten the TTL to {ttl} seconds");
-        (choice("checkbox", "shorten_ttl", "true", is_checked, &offer))
     }
 }

@@ -1,7 +1,7 @@
 //! The fields for the other hostnames of a zone, and for the proxy of new hostnames.
 
 use crate::form::FormData;
-use crate::layout::{self, FormPage, choice};
+use crate::layout::{self, EarlierTicks, FormPage, choice};
 use dynflare_core::name::DomainName;
 use dynflare_daemon::page::{GUIDED_FIELD, PageRoute, hidden, prose};
 use dynflare_edit::add::questions::{
@@ -73,6 +73,14 @@ fn uses_proxy(question: &ProxyQuestion, form: &FormData) -> Option<bool> {
     form.text(&proxy_choice_field(question)).parse().ok()
 }
 
+/// What the user has chosen before this form is shown.
+fn earlier_proxy_choice(question: &ProxyQuestion, page: &FormPage) -> Option<bool> {
+    if is_shown_again(page) {
+        return uses_proxy(question, &page.form);
+    }
+    page.earlier_ticks.get(PROXY_FIELD, question.name.as_str())
+}
+
 fn proxy_choice_field(question: &ProxyQuestion) -> String {
     format!("{PROXY_FIELD}.{}", question.name)
 }
@@ -112,6 +120,39 @@ pub fn read_answers(questions: &AddQuestions, form: &FormData) -> AddAnswers {
     answers
 }
 
+/// Notes the answers in a submitted form, in case the change fails.
+pub(super) fn note_ticks(questions: &AddQuestions, form: &FormData, ticks: &mut EarlierTicks) {
+    let answers = read_answers(questions, form);
+    for name in questions.offered.iter().map(OfferedName::name) {
+        ticks.note(OFFERED_FIELD, name.as_str(), answers.selected.contains(name));
+    }
+    for question in &questions.proxies {
+        if let Some(is_on) = uses_proxy(question, form) {
+            ticks.note(PROXY_FIELD, question.name.as_str(), is_on);
+        }
+    }
+}
+
+/// The preselected answers, except where the user has decided before a failure.
+fn initial_answers(questions: &AddQuestions, ticks: &EarlierTicks) -> AddAnswers {
+    let mut answers = questions.preselected_answers();
+    for name in questions.offered.iter().map(OfferedName::name) {
+        match ticks.get(OFFERED_FIELD, name.as_str()) {
+            Some(true) => answers.selected.insert(name.clone()),
+            Some(false) => answers.selected.remove(name),
+            None => continue,
+        };
+    }
+    for name in questions.proxies.iter().map(|question| &question.name) {
+        match ticks.get(PROXY_FIELD, name.as_str()) {
+            Some(true) => answers.without_proxy.remove(name),
+            Some(false) => answers.without_proxy.insert(name.clone()),
+            None => continue,
+        };
+    }
+    answers
+}
+
 pub(super) fn warnings(edit: &PreparedEdit) -> Markup {
     html! {
         @for warning in &edit.warnings {
@@ -129,7 +170,7 @@ fn question_fields(questions: &AddQuestions, page: &FormPage) -> Markup {
     let answers = if is_shown_again(page) {
         read_answers(questions, &page.form)
     } else {
-        questions.preselected_answers()
+        initial_answers(questions, &page.earlier_ticks)
     };
 
     html! {
@@ -145,7 +186,6 @@ fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers, page: &FormPage)
                 "proxy-choice",
                 "a question about the proxy is still open",
                 "Choose for each hostname below whether it uses the proxy.",
-                &page.form,
             ))
         }
         fieldset.hostnames {
@@ -159,10 +199,10 @@ fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers, page: &FormPage)
                     (choice("checkbox", PROXY_FIELD, name, is_checked, &label))
                 } @else {
                     @let field = proxy_choice_field(proxy);
-                    @let answer = if is_shown_again(page) { page.form.text(&field) } else { "" };
+                    @let answer = earlier_proxy_choice(proxy, page).map(|is_on| is_on.to_string());
                     @for (value, text) in PROXY_CHOICES {
                         @let label = format!("{text} for {}", to_unicode(name));
-                        (choice("radio", &field, value, value == answer, &label))
+                        (choice("radio", &field, value, answer.as_deref() == Some(value), &label))
                     }
                 }
                 @for remark in proxy.remarks() { p.quiet { (remark) } }
@@ -178,7 +218,6 @@ fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormDat
                 "selection",
                 "none of the hostnames below is ticked",
                 "Tick the hostnames to update, or choose \"Update all\" or \"None of them\".",
-                form,
             ))
         }
         fieldset.hostnames {
@@ -196,13 +235,11 @@ fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormDat
 }
 
 /// It has the focus, so that the browser scrolls to the open question.
-fn answer_request(id: &str, reason: &str, advice: &str, form: &FormData) -> Markup {
+fn answer_request(id: &str, reason: &str, advice: &str) -> Markup {
     html! {
         div.problem id=(id) role="alert" tabindex="-1" autofocus {
             p { strong { "Nothing was saved yet, because " (reason) } }
             p { (advice) }
-            // Secrets are never sent back to the browser.
-            @if !form.text("password").is_empty() { p { "Also enter your password again." } }
         }
     }
 }

@@ -164,6 +164,11 @@ impl FakeCloudflare {
         self.state().script.once(on, failure);
     }
 
+    /// Makes every request fail, until this is called with `None`.
+    pub fn fail_all(&self, failure: Option<ScriptedFailure>) {
+        self.state().script.lasting = failure;
+    }
+
     /// From now on, refuses a PATCH without name, type and TTL with code 1004, and 9021 in its
     /// chain. Cloudflare did this on 2020-01-21.
     pub fn refuse_partial_patches(&self) {

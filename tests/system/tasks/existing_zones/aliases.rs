@@ -87,7 +87,7 @@ async fn the_browser_keeps_the_token_after_a_refused_alias() {
     let account = "guided=true&provider=cloudflare&has_credentials=true";
     let fields = format!("{account}&names=www.example.org&proxied=true&token={TOKEN}");
     let refusal = setup.visitor.submit(&first, "/add", &fields).await;
-    refusal.shows(&["use example.org instead", "do not need to enter the credentials again"]);
+    refusal.shows(&["use example.org instead", "use what I entered before"]);
     refusal.shows(&["type=\"checkbox\" name=\"proxied\""]);
 
     let fields = format!("{}&names=example.org", default_answers(&refusal));

@@ -60,7 +60,7 @@ async fn the_web_ui_keeps_the_other_answers_when_it_shows_the_offer_again() {
 }
 
 #[dynflare_testkit::test]
-async fn the_setup_shows_the_offer_again_and_asks_for_the_password_again() {
+async fn the_setup_shows_the_offer_again_and_keeps_the_password() {
     let owner = ZoneOwner::new("@=4+").await;
     let before = owner.config();
     let mut setup = owner.start_setup(&owner.init_line("new.example.org")).await;
@@ -68,10 +68,12 @@ async fn the_setup_shows_the_offer_again_and_asks_for_the_password_again() {
 
     let answers = format!("{}&update=ticked&password={PASSWORD}", default_answers(&form));
     let again = setup.visitor.submit(&form, "/save", &answers).await;
-    again.shows(&[NOTHING_TICKED, "enter your password again"]);
+    again.shows(&[NOTHING_TICKED]);
+    assert!(default_answers(&again).contains(&again.kept_secret("password")));
     assert_eq!(owner.config(), before);
 
     let answers = format!("{}&update=none&also=example.org", default_answers(&again));
     setup.visitor.submit(&again, "/save", &answers).await.shows(&["Dynflare is set up"]);
     assert!(owner.config().contains("records = [\"new.example.org?proxied=true\"]"));
+    assert!(owner.config().contains("page_password"), "{}", owner.config());
 }

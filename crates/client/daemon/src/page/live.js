@@ -79,7 +79,11 @@ addEventListener("DOMContentLoaded", () => {
       if (status !== data) load();
       status = data;
     };
-    events.onerror = () => { timer ??= setTimeout(showDisconnected, TIMEOUT); };
+    events.onerror = () => {
+      timer ??= setTimeout(showDisconnected, TIMEOUT);
+      // The response was no event. If it was the login, loading the page leads there.
+      if (events.readyState === EventSource.CLOSED) load();
+    };
   }
   listen();
   setInterval(() => {

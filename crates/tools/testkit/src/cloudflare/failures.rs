@@ -123,6 +123,7 @@ fn rate_limited(retry_after: Option<u64>) -> Response<Bytes> {
 #[derive(Default)]
 pub(super) struct FailureScript {
     once: Vec<(RequestFilter, ScriptedFailure)>,
+    pub(super) lasting: Option<ScriptedFailure>,
     pub(super) whole_records_only: bool,
     pub(super) no_batch: bool,
 }
@@ -134,6 +135,10 @@ impl FailureScript {
 
     /// Removes and returns the first pending failure for this method.
     pub(super) fn next(&mut self, method: &Method) -> Option<ScriptedFailure> {
+        if self.lasting.is_some() {
+            return self.lasting.clone();
+        }
+
         let hit = self.once.iter().position(|(on, _)| match on {
             RequestFilter::Any => true,
             RequestFilter::Read => method == Method::GET,

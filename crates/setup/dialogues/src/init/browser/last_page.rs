@@ -137,7 +137,8 @@ impl LastPage<'_> {
             (ttl_choice(edit, page))
             (zone_fields::render(edit, Some(&addition.questions), page))
             p.quiet {
-                "Nothing has been changed yet. " a href=(PageRoute::Add.address()) { "Start again" }
+                "Nothing has been changed yet. "
+                a href=(PageRoute::Add.address()) { "Correct the hostname or the credentials" }
             }
             h2 { "Notifications" }
             details open[!page.form.text("notify").is_empty()] {

@@ -8,6 +8,7 @@ use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer};
 use dynflare_daemon::status_server::status_pages::unknown_host;
 use dynflare_engine::now;
 use dynflare_forms::form::FormData;
+use dynflare_forms::kept_secrets::KeptSecrets;
 use dynflare_forms::layout::{self, FormPage};
 use dynflare_forms::sessions::{BrowserSessions, hash, is_own_form, random_text};
 use dynflare_forms::{MAX_FORM_SIZE, foreign_form};
@@ -48,6 +49,7 @@ pub(super) struct LinkHandler {
 #[derive(Default)]
 struct State {
     sessions: BrowserSessions,
+    secrets: KeptSecrets,
     is_key_used: bool,
     wrong_keys: usize,
 }
@@ -75,11 +77,13 @@ impl LinkHandler {
             return Err(self.answer_without_session(request, &mut state));
         };
 
-        let page = FormPage::new(request, PageViewer::Guest, token);
+        let page = FormPage::new(request, PageViewer::Guest, token, &state.secrets);
         match (page.frame.route, page.is_submitted) {
             // This also removes the key from the address bar.
             (PageRoute::Home, _) => Err(layout::redirect(PageRoute::Add.address())),
-            (_, true) if !is_own_form(request, &page) => Err(foreign_form(&PageFrame::default())),
+            (_, true) if !is_own_form(request, &page.form, &page.frame.token) => {
+                Err(foreign_form(&PageFrame::default()))
+            }
             (PageRoute::Add | PageRoute::Save, _) => Ok(page),
             _ => Err(ServerResponse::text(404, "not found")),
         }

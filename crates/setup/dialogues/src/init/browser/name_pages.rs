@@ -4,7 +4,7 @@ use crate::init::browser::LastPage;
 use dynflare_daemon::page::{GUIDED_FIELD, PageRoute};
 use dynflare_edit::add::AddOptions;
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_forms::add::{self, KeptAccount};
+use dynflare_forms::add;
 use dynflare_forms::form::FormData;
 use dynflare_forms::layout::{self, FormPage};
 use dynflare_net::http_server::ServerResponse;
@@ -13,14 +13,15 @@ use dynflare_net::http_server::ServerResponse;
 pub(super) struct NamePages {
     draft: ConfigDraft,
     options: AddOptions,
-    kept_account: Option<KeptAccount>,
+    /// The form that has led to the last page. The user can go back to correct it.
+    accepted_form: Option<FormData>,
     /// Whether the arguments have answered all these pages, so that no form was sent.
     were_skipped: bool,
 }
 
 impl NamePages {
     pub(super) fn new(draft: ConfigDraft, options: AddOptions) -> Self {
-        Self { draft, options, kept_account: None, were_skipped: false }
+        Self { draft, options, accepted_form: None, were_skipped: false }
     }
 
     /// Asks the next question, or leads to the last page.
@@ -30,6 +31,9 @@ impl NamePages {
         last_page: &mut LastPage<'_>,
     ) -> ServerResponse {
         let has_form = page.is_submitted;
+        if !has_form && let Some(form) = &self.accepted_form {
+            return add::form_again(&page.with_form(PageRoute::Add, form.clone()), &[]);
+        }
         if !has_form {
             let guided = (GUIDED_FIELD.to_owned(), "true".to_owned());
             page.form = FormData::from(vec![self.given_names(), guided]);
@@ -40,13 +44,16 @@ impl NamePages {
         // Saving the last page is no consent of a script, because it does that in any case.
         let is_unattended = !page.form.has(GUIDED_FIELD);
         let options = AddOptions { is_unattended, ..self.options.clone() };
-        let answered = add::answer(draft, options, &page, &mut self.kept_account);
+        let answered = add::answer(draft, options, &page);
         let addition = match answered.await {
             Ok(addition) => addition,
             Err(question) => return question,
         };
 
         self.were_skipped = !has_form;
+        if has_form {
+            self.accepted_form = Some(page.form.clone());
+        }
         match last_page.prepare(addition).await {
             Ok(()) => layout::redirect(PageRoute::Save.address()),
             Err(error) => add::form_again(&page, &error.problems()),
@@ -67,7 +74,7 @@ impl NamePages {
 
         last_page.prepared = None;
         let form = FormData::from(vec![self.given_names()]);
-        let response = self.answer(FormPage { form, ..last_form.clone() }, last_page).await;
+        let response = self.answer(last_form.with_form(PageRoute::Add, form), last_page).await;
         last_page.prepared.is_none().then_some(response)
     }
 
