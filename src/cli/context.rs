@@ -74,6 +74,22 @@ impl CommandContext<'_> {
         self.run_confined(SandboxUse::Inspection, secrets, command)
     }
 
+    /// The same for a command that does less if it cannot read the credentials of the accounts.
+    #[cfg(feature = "setup")]
+    pub(super) fn run_with_optional_accounts(
+        &self,
+        command: impl AsyncFn(&Settings, &Output) -> Exit,
+    ) -> Exit {
+        let load = |secrets| config::load(self.environment, &self.invocation.arguments, secrets);
+        let loaded = load(SecretsToRead::ReadRecords).or_else(|_| load(SecretsToRead::Sources));
+
+        self.with_loaded(loaded, SecretsToRead::Sources, &|settings, notices, output| {
+            let exit = self.block_confined(SandboxUse::Inspection, settings, output, &command);
+            print_notices(&notices, output);
+            exit
+        })
+    }
+
     pub(super) fn run_confined(
         &self,
         usage: SandboxUse,
@@ -81,11 +97,21 @@ impl CommandContext<'_> {
         command: impl AsyncFn(&Settings, &Output) -> Exit,
     ) -> Exit {
         self.run_blocking(secrets, move |settings, output| {
-            if let Err(notice) = self.confine(settings, usage) {
-                print_notices(&[*notice], output);
-            }
-            block_on(output.format, command(settings, output))
+            self.block_confined(usage, settings, output, &command)
         })
+    }
+
+    fn block_confined(
+        &self,
+        usage: SandboxUse,
+        settings: &Settings,
+        output: &Output,
+        command: &impl AsyncFn(&Settings, &Output) -> Exit,
+    ) -> Exit {
+        if let Err(notice) = self.confine(settings, usage) {
+            print_notices(&[*notice], output);
+        }
+        block_on(output.format, command(settings, output))
     }
 
     pub(super) fn with_settings(
@@ -93,8 +119,19 @@ impl CommandContext<'_> {
         secrets: SecretsToRead,
         command: &dyn Fn(&Settings, Vec<ConfigNotice>, &Output) -> Exit,
     ) -> Exit {
+        let loaded = config::load(self.environment, &self.invocation.arguments, secrets);
+        self.with_loaded(loaded, secrets, command)
+    }
+
+    /// `secrets` are those that the command cannot do without.
+    fn with_loaded(
+        &self,
+        loaded: Result<(Settings, Vec<ConfigNotice>), Vec<config::Diagnostic>>,
+        secrets: SecretsToRead,
+        command: &dyn Fn(&Settings, Vec<ConfigNotice>, &Output) -> Exit,
+    ) -> Exit {
         let Invocation { ref arguments, output: format, detail, .. } = *self.invocation;
-        let (settings, mut notices) = match config::load(self.environment, arguments, secrets) {
+        let (settings, mut notices) = match loaded {
             Ok(loaded) => loaded,
             Err(errors) => return report_errors(&errors, format),
         };

@@ -9,7 +9,7 @@ use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
 use dynflare_command::privileges::sandbox::SandboxUse;
 use dynflare_command::runtime::block_on;
-use dynflare_config::{Environment, SecretsToRead, Settings};
+use dynflare_config::{Environment, Settings};
 pub(super) use dynflare_diagnose::doctor::MachineReport;
 use dynflare_diagnose::{doctor, reach};
 pub(super) use dynflare_dialogues::init::prepare_first_start;
@@ -81,10 +81,11 @@ pub(super) fn run(
                 ),
             )
         }
-        CliCommand::Reach(target) => context
-            .run(SecretsToRead::Sources, async |settings, output| {
+        CliCommand::Reach(target) => {
+            context.run_with_optional_accounts(async |settings, output| {
                 reach::run(target, settings, output).await
-            }),
+            })
+        }
         CliCommand::Import(arguments) => import::run(arguments, invocation, environment, &plain),
         CliCommand::Init(arguments) => {
             block_on(format, init::run(arguments, invocation, environment, of_task))

@@ -12,6 +12,7 @@ mod bad_days;
 mod cgnat;
 mod clock;
 mod defaults;
+mod diagnosis;
 mod home;
 mod lost_ipv6;
 mod month;

@@ -77,7 +77,7 @@ fn names_a_wrong_record_an_old_answer_of_the_resolver_and_the_proxy() {
     let _web = site.working_service("other", 8443, &[WAN]);
     let result = site.doctor("A:hidden", "hidden.example.org:8443");
     result
-        .reports(0, ["not tested: DNS record, From your network", "no problems found"])
+        .reports(0, ["not tested: cannot read the address behind Cloudflare's proxy: "; 2])
         .shows("proxy forwards TCP port 8443");
 
     let result = site.doctor("A:home", "hidden.example.org:8443");

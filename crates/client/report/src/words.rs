@@ -2,13 +2,14 @@
 
 use crate::revealed_address::{self, OptionPlace};
 use dynflare_core::address::Family;
+use dynflare_core::name::DomainName;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
 pub use dynflare_core::quantity::pluralize;
 use dynflare_core::record::RecordAttributes;
 use dynflare_engine::event::RecordEvent;
 use dynflare_messages::clean::Cleaner;
 pub use dynflare_messages::duration::{format_rounded_duration, format_wait};
-use dynflare_messages::shell::without_commands;
+use dynflare_messages::shell::{quote, without_commands};
 use dynflare_net::text::suggest;
 use dynflare_provider::alias_hint;
 use itertools::Itertools;
@@ -267,8 +268,27 @@ pub fn refusal_cause(refusal: &PlanRefusal, cleaner: &Cleaner) -> String {
     }
 }
 
+/// The hint for a listed hostname with this alias, if it has moved to Cloudflare Tunnel.
+pub fn tunnel_hint(name: &DomainName, alias_target: &str) -> Option<String> {
+    let is_tunnel = alias_target.trim_end_matches('.').ends_with(".cfargotunnel.com");
+    is_tunnel.then(|| {
+        format!(
+            "the hostname uses Cloudflare Tunnel, which needs no IP address; to stop updating it, \
+             run `dynflare remove {} --keep-records`",
+            quote(name.as_str())
+        )
+    })
+}
+
 /// A suggestion for solving this.
 pub fn refusal_hint(refusal: &PlanRefusal, event: &RecordEvent) -> String {
+    if let PlanRefusal::Cname(alias) = refusal
+        && event.is_address()
+        && event.entry.app.is_none()
+        && let Some(hint) = tunnel_hint(&event.key.name, &alias.content)
+    {
+        return hint;
+    }
     if let Some(hint) = &event.refusal.conflict_hint {
         return hint.clone();
     }

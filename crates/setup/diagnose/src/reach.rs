@@ -2,13 +2,14 @@
 //! that is broken.
 //!
 //! [`gather`] collects the facts for each address family, and [`name_links`] and [`port_links`]
-//! judge them. Nothing is changed, and no provider is asked.
+//! judge them. Nothing is changed.
 
 mod facts;
 mod gather;
 pub mod link;
 mod name_links;
 mod port_links;
+mod provider;
 mod target;
 
 pub use target::ReachTarget;
@@ -33,6 +34,8 @@ pub struct VisitorPath {
     pub family: Family,
     /// The outcomes of the links, in their order.
     outcomes: Vec<LinkOutcome>,
+    /// Says that Cloudflare's proxy connects these visitors over the other family.
+    pub note: Option<String>,
 }
 
 /// Checks the way to a service, and prints the result.
@@ -71,7 +74,17 @@ pub async fn follow(target: &ReachTarget, settings: &Settings) -> [VisitorPath; 
     let [v4, v6] = Box::pin(gather::gather(target, settings)).await;
     // A name without any address is reported once.
     let is_unused = !v4.is_used() && !v6.is_used();
-    [VisitorPath::judge(target, &v4, is_unused), VisitorPath::judge(target, &v6, false)]
+    let mut ipv4 = VisitorPath::judge(target, &v4, is_unused);
+    let mut ipv6 = VisitorPath::judge(target, &v6, false);
+
+    // The proxy accepts visitors of both families, and prefers IPv4 for its own connection:
+    // <https://developers.cloudflare.com/network/ipv6-compatibility/>.
+    if v4.has_origin() && v6.is_proxied() {
+        ipv6.continue_over(&ipv4, &v6);
+    } else if v6.has_origin() && v4.is_proxied() {
+        ipv4.continue_over(&ipv6, &v4);
+    }
+    [ipv4, ipv6]
 }
 
 impl VisitorPath {
@@ -105,7 +118,34 @@ impl VisitorPath {
             }
         }
 
-        Self { family: facts.family, outcomes }
+        Self { family: facts.family, outcomes, note: None }
+    }
+
+    /// Takes the links behind the proxy from the path that the proxy uses. A fault of this path's
+    /// own links then stops no visitor, and only remains as a note.
+    fn continue_over(&mut self, used: &Self, facts: &VisitorFacts) {
+        let mut unused_fault = None;
+        for ((link, outcome), own) in used.links().zip(&mut self.outcomes) {
+            let is_before_proxy = match link {
+                VisitorLink::Resolver | VisitorLink::Proxy => true,
+                VisitorLink::Inside => facts.home_address().is_some(),
+                _ => false,
+            };
+            if is_before_proxy {
+                continue;
+            }
+
+            let own = std::mem::replace(own, LinkOutcome { hint: None, ..outcome.clone() });
+            if own.state == LinkState::Broken {
+                unused_fault.get_or_insert(own.message);
+            }
+        }
+
+        let route = format!("Cloudflare's proxy connects these visitors over {}", used.family);
+        self.note = Some(match unused_fault {
+            Some(fault) => format!("{route}, so this does not affect them: {fault}"),
+            None => route,
+        });
     }
 
     /// The links with their names, in the order in which a visitor needs them.
@@ -150,7 +190,8 @@ impl VisitorPath {
         // The fix for the first broken link, or how to test the links that were not tested.
         let hints =
             self.outcomes.iter().map(|outcome| detail.hint_line(outcome.hint.clone())).join("");
-        Block::Text(format!("{}: {}{hints}", self.family, self.headline()))
+        let note = self.note.as_ref().map(|note| format!("\n  note: {note}")).unwrap_or_default();
+        Block::Text(format!("{}: {}{hints}{note}", self.family, self.headline()))
     }
 
     fn table(&self) -> Option<Block> {
@@ -176,6 +217,7 @@ impl VisitorPath {
             "family": self.family.as_str(),
             "first_broken": self.first_broken().map(|(link, _)| link.to_string()),
             "links": links,
+            "note": self.note,
         })
     }
 }

@@ -65,7 +65,8 @@ impl RecordPlace {
         matches!(self.adapter, Some(Adapter::Push(_)))
     }
 
-    pub(super) fn may_be_proxied(&self) -> bool {
+    /// Whether its provider has a proxy.
+    pub fn may_be_proxied(&self) -> bool {
         let Some(Adapter::Records(adapter)) = &self.adapter else { return false };
         adapter.info().supports(AttributeKind::Proxied)
     }
@@ -166,6 +167,23 @@ pub(crate) async fn records(places: &[RecordPlace]) -> Vec<LookupResult> {
     with_records(find_zones(places).await).await
 }
 
+/// The addresses and the alias of a hostname in the zone of this place. `None` if the provider does
+/// not show its records.
+pub async fn hostname_records(
+    place: &RecordPlace,
+    name: &DomainName,
+) -> Result<Option<Vec<Record>>, Fault> {
+    let types = [RecordType::A, RecordType::Aaaa, RecordType::Cname];
+    let places = types.map(|rtype| place.with_key(RrSetKey { name: name.clone(), rtype }));
+
+    let mut all = Vec::new();
+    for result in records(&places).await {
+        let Some(found) = result? else { return Ok(None) };
+        all.extend(found.records);
+    }
+    Ok(Some(all))
+}
+
 /// Adds the records to the results of [`find_zones`].
 pub(crate) async fn with_records(mut results: Vec<LookupResult>) -> Vec<LookupResult> {
     let mut by_zone: HashMap<_, Vec<&mut LookupResult>> = HashMap::new();
@@ -181,8 +199,13 @@ pub(crate) async fn with_records(mut results: Vec<LookupResult>) -> Vec<LookupRe
     results
 }
 
-/// The same for names that may have become aliases, and then have no other records. Most providers
-/// refuse to read those, which fails the listing of the whole zone.
+/// Why the provider does not return the records of this place, if it can list records.
+pub async fn find_read_fault(place: RecordPlace) -> Option<Fault> {
+    records(&[place]).await.remove(0).err()
+}
+
+/// Like [`records`], for names that may have become aliases, and then have no other records. Most
+/// providers refuse to read those, which fails the listing of the whole zone.
 pub(crate) async fn remaining_records(places: &[RecordPlace]) -> Vec<LookupResult> {
     let mut results = records(places).await;
     for (place, result) in places.iter().zip(&mut results) {

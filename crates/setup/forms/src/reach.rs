@@ -30,7 +30,9 @@ pub(super) async fn answer(
     draft: &ConfigDraft,
     page: &FormPage,
 ) -> Result<ServerResponse, EditError> {
-    let settings = draft.settings(SecretsToRead::Sources)?;
+    let settings = draft
+        .settings(SecretsToRead::ReadRecords)
+        .or_else(|_| draft.settings(SecretsToRead::Sources))?;
     let selector = RecordSelector::parse(page.form.text("name"));
     let record = settings.all_records().find(|record| selector.selects(record));
     let record = record.ok_or_else(|| {
@@ -78,6 +80,7 @@ fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
     html! {
         div.card.panel {
             h2 { (icon.with_text(&format!("{}: {result}", path.family))) }
+            @if let Some(note) = &path.note { p.quiet { (prose(note)) "." } }
             ol.chain {
                 @for (link, outcome) in path.used_links() {
                     (render_link(link, outcome, first_broken, page))

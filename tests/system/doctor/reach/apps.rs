@@ -38,7 +38,7 @@ fn never_advises_adding_a_hostname_that_discovery_knows() {
         }
     };
     check("direct.example.org:443", "IPv4: visitors can connect");
-    check("shop.example.org:443", "IPv4: no problems found");
+    check("shop.example.org:443", "credentials in the configuration are missing");
     check("shop.example.org:22", "`dynflare.proxied=false`");
     check("admin.example.org:443", "it is in `exclude`");
     check("secret.example.org:443", "it is in `exclude`");

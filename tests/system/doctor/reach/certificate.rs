@@ -13,7 +13,7 @@ fn a_proxied_hostname_two_levels_below_its_zone_gets_a_hint_for_https() {
     let _http = site.working_service("app", 8080, &[PROXY]);
 
     site.doctor("A:app.home", "app.home.example.org:443")
-        .reports(0, ["no problems found", "has no AAAA record"])
+        .reports(0, ["cannot read the address behind", "has no AAAA record"])
         .hints("app-home.example.org")
         .hints("only covers one level below example.org");
 

@@ -6,7 +6,7 @@ use crate::block::Block;
 use crate::human::DetailLevel;
 use crate::time_format::TimeFormatter;
 use crate::words::{join_and, join_some, pluralize};
-use dynflare_core::record::RecordType;
+use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::saved_state::ReplacedAddress;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
@@ -96,6 +96,14 @@ const PROXY_EFFECT: &str = "Cloudflare's proxy may send visitors there";
 /// What it means that a name has these values next to those of the other family.
 pub fn describe_other_family(name: &str, rtype: &str, values: &str, is_proxied: bool) -> String {
     describe(name, &record_term(rtype), values, other_family_effect(rtype, is_proxied))
+}
+
+/// The message and the hint if this record keeps the proxy on for a hostname that should be direct.
+pub fn explain_remaining_proxy(RrSetKey { name, rtype }: &RrSetKey) -> (String, String) {
+    (
+        format!("the proxy stays on for {name}, because its {rtype} record is proxied"),
+        format!("turn off the proxy for that {rtype} record at Cloudflare, or delete the record"),
+    )
 }
 
 fn other_family_effect(rtype: &str, is_proxied: bool) -> &'static str {

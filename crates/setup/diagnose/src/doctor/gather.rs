@@ -5,6 +5,7 @@ mod forwarded_https;
 mod local;
 mod network;
 mod other_addresses;
+mod paused;
 mod providers;
 mod resolution;
 
@@ -122,11 +123,12 @@ async fn check_with_accounts(
     findings.extend(judge_records(coverage, &events, cleaner));
 
     let history = value_or_report(history, &mut findings);
-    let (other_addresses, unlisted, resolution, forwarded) = tokio::join!(
+    let (other_addresses, unlisted, resolution, forwarded, paused) = tokio::join!(
         other_addresses::check(settings, saved_state.clone(), &events, &adapters, cleaner),
         unlisted_names::diagnose(&events, &history.events, settings, &saved_state, &adapters),
         resolution::check_resolution(settings, &events, network),
         forwarded_https::check(settings, &events, &saved_state, network),
+        paused::check(settings, &saved_state, network, &adapters),
     );
     adapters.close().await;
     findings.extend(other_addresses);
@@ -135,6 +137,7 @@ async fn check_with_accounts(
     }
     findings.extend(resolution);
     findings.extend(forwarded);
+    findings.extend(paused);
 
     if let Some(warning) = warning {
         findings.push(files::judge_read_error(&warning.to_string(), cleaner));

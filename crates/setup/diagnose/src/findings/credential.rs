@@ -28,6 +28,8 @@ pub struct CredentialFacts<'a> {
     pub report: CredentialReport<'a>,
     /// The zones of its records, as far as they are known.
     pub zones: &'a BTreeSet<DomainName>,
+    /// Whether unlisted hostnames follow the address, which needs its other zones, too.
+    pub updates_unlisted: bool,
     /// The time, in seconds since 1970.
     pub now: u64,
 }
@@ -142,10 +144,9 @@ fn permission_findings(
     if permissions.scope == PermissionScope::WholeUser {
         let message =
             format!("the {noun} gives full access to the user's account, not only to DNS");
-        let hint = format!(
-            "create a token with Zone.DNS:Edit for {} instead ({page})",
-            zone_list(facts.zones)
-        );
+        let zones =
+            if facts.updates_unlisted { "your domains".to_owned() } else { zone_list(facts.zones) };
+        let hint = format!("create a token with Zone.DNS:Edit for {zones} instead ({page})");
         findings.push(facts.finding(ProblemLevel::Warning, message).hint(hint));
     }
     findings.push(facts.finding(ProblemLevel::Ok, summary));
@@ -230,7 +231,7 @@ fn excessive_permissions(
 
     let names: BTreeSet<&DomainName> = visible.iter().map(|zone| &zone.name).collect();
     let unused = names.iter().filter(|name| !facts.zones.contains(**name)).count();
-    if unused > 0 && !facts.zones.is_empty() {
+    if unused > 0 && !facts.zones.is_empty() && !facts.updates_unlisted {
         let accessible = pluralize(names.len(), "zone");
         let used = zone_list(facts.zones);
         let message =
@@ -288,6 +289,7 @@ mod tests {
             account: "cf",
             report: CredentialReport::Permissions(permissions),
             zones: &zones,
+            updates_unlisted: false,
             now: NOW,
         };
         let findings = judge(&facts, &Cleaner::default());
@@ -419,6 +421,7 @@ mod tests {
                 account: "cf",
                 report: CredentialReport::Permissions(&permissions),
                 zones: &zones,
+                updates_unlisted: false,
                 now: NOW,
             };
             let findings = judge(&facts, &Cleaner::default());
@@ -469,7 +472,13 @@ mod tests {
             (CredentialReport::NotTried, ProblemLevel::Note),
             (CredentialReport::NoRequest, ProblemLevel::Note),
         ] {
-            let facts = CredentialFacts { account: "x", report, zones: &zones, now: NOW };
+            let facts = CredentialFacts {
+                account: "x",
+                report,
+                zones: &zones,
+                updates_unlisted: false,
+                now: NOW,
+            };
             let findings = of_findings(judge(&facts, &Cleaner::default()));
             assert_eq!(findings.iter().map(|one| one.0).collect::<Vec<_>>(), [level], "{report:?}");
         }

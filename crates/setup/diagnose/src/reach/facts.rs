@@ -1,10 +1,11 @@
 //! What is known about the way to a service. `gather.rs` collects it.
 
 use crate::coverage::AppCoverage;
+use crate::reach::provider::ProviderAnswer;
 use dynflare_config::RecordSettings;
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
+use dynflare_core::record::{Record, RecordType, RrSetKey};
 use dynflare_engine::confirm::ResolverAnswer;
 use dynflare_engine::round::ExpectedAddresses;
 use dynflare_net::connection::local_address::is_in_local_network;
@@ -21,8 +22,8 @@ pub(super) struct VisitorFacts {
     pub(super) record: Option<RecordSettings>,
     /// What discovery does with the hostname.
     pub(super) app: Option<AppCoverage>,
-    /// The name of the configured record that answers for the other family.
-    pub(super) other_family_name: Option<String>,
+    /// The configured record that answers for the other family.
+    pub(super) other_family: Option<RecordSettings>,
     /// The configured name that the user may have meant.
     pub(super) similar_name: Option<String>,
     /// The addresses at each name server that has answered.
@@ -30,6 +31,7 @@ pub(super) struct VisitorFacts {
     /// The answer of the resolver, or its error. `None` if it could not be asked in time.
     pub(super) resolved: Option<Result<ResolverAnswer, String>>,
     pub(super) expected: ExpectedAddresses,
+    pub(super) provider: ProviderAnswer,
     /// The zone of the name that the visitor enters. It is only looked up for a proxied name.
     pub(super) proxied_zone: Option<DomainName>,
     /// `None` if there is no address to test.
@@ -113,6 +115,38 @@ impl VisitorFacts {
         self.addresses().iter().any(|address| is_proxy(*address))
     }
 
+    /// Whether a name server lacks the addresses that the record should have, or has others.
+    pub(super) fn is_outdated_in_dns(&self) -> bool {
+        let Some(expected) = &self.expected.addresses else { return false };
+        self.published.iter().any(|addresses| {
+            addresses.is_empty() || !addresses.iter().all(|address| expected.contains(address))
+        })
+    }
+
+    /// The records of this type behind the proxy, if the provider has listed them.
+    pub(super) fn hidden_records(&self, rtype: RecordType) -> Option<Vec<&Record>> {
+        let ProviderAnswer::Records(records) = &self.provider else { return None };
+        Some(records.iter().filter(|record| record.key.rtype == rtype).collect())
+    }
+
+    /// The addresses of this family behind the proxy, if the provider has listed them.
+    pub(super) fn hidden_addresses(&self) -> Option<Vec<IpAddr>> {
+        let records = self.hidden_records(self.key.rtype)?;
+        Some(records.iter().filter_map(|record| record.content.parse().ok()).collect())
+    }
+
+    /// The alias behind the proxy, if the hostname has become one.
+    pub(super) fn hidden_alias(&self) -> Option<&Record> {
+        self.hidden_records(RecordType::Cname)?.first().copied()
+    }
+
+    /// Whether the proxy has an address of this family to connect to. Without the provider's
+    /// listing, the configuration decides.
+    pub(super) fn has_origin(&self) -> bool {
+        let is_listed = self.hidden_addresses().map(|addresses| !addresses.is_empty());
+        self.is_proxied() && is_listed.unwrap_or(self.record.is_some())
+    }
+
     /// The address whose port is tested. If the record is wrong, this is the correct address, which
     /// reveals further problems.
     pub(super) fn service_address(&self) -> Option<IpAddr> {
@@ -121,7 +155,8 @@ impl VisitorFacts {
         }
         // The proxy answers for both families, and a name that Dynflare does not update may lead to
         // a tunnel.
-        if self.is_proxied() && self.record.is_none() {
+        let is_unlisted = self.record.is_none() && !self.has_origin();
+        if self.is_proxied() && is_unlisted || self.hidden_alias().is_some() {
             return None;
         }
 

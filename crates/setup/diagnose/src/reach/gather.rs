@@ -5,6 +5,7 @@
 use crate::coverage::{AppCoverage, NameCoverage};
 use crate::reach::ReachTarget;
 use crate::reach::facts::{PortFacts, VisitorFacts};
+use crate::reach::provider::{ProviderAnswer, ProviderQuery};
 use dynflare_command::detection::detect_nat;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::{Family, check_publishable};
@@ -13,17 +14,18 @@ use dynflare_core::record::RrSetKey;
 use dynflare_daemon::discovery::find_apps;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, ResolverAnswer};
 use dynflare_engine::round::ExpectedAddresses;
-use dynflare_messages::explanation::fault_cause;
+use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_net::connection::local_address;
 use dynflare_net::connection::port_probe::{PortProtocol, PortState, probe};
 use dynflare_net::interfaces::interface_with;
 use dynflare_net::{Network, SocketBinding};
 use dynflare_report::nat::{NatReport, Reachability};
+use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::{self as round_setup, time_limit};
 use dynflare_source::router::{RouterForwarding, query_forwarding};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
 /// The time for the router, which may delay its answer to the search by a second.
 const ROUTER_TIME: Duration = Duration::from_secs(2);
@@ -34,6 +36,9 @@ const ADDRESS_TIME: Duration = Duration::from_millis(2500);
 /// The time for both steps.
 const TOTAL_TIME: Duration = Duration::from_millis(4500);
 
+/// The time for the provider, which is asked between these steps.
+const PROVIDER_TIME: Duration = Duration::from_secs(3);
+
 /// What the checks of both families share.
 struct Survey<'s> {
     target: &'s ReachTarget,
@@ -41,6 +46,7 @@ struct Survey<'s> {
     coverage: NameCoverage<'s>,
     network: Network,
     confirmer: Confirmer,
+    adapters: OpenAdapters,
     start: Instant,
 }
 
@@ -56,28 +62,63 @@ pub(super) async fn gather(target: &ReachTarget, settings: &Settings) -> [Visito
     let coverage = NameCoverage { settings, state: &state, has_silent_platform };
 
     let confirmer = Confirmer::new(network.clone(), ConfirmationSettings::default());
-    let survey = Survey { target, settings, coverage, network, confirmer, start: Instant::now() };
+    let adapters = OpenAdapters::default();
+    let start = Instant::now();
+    let survey = Survey { target, settings, coverage, network, confirmer, adapters, start };
 
     let (ipv4, ipv6) = tokio::join!(survey.gather(Family::V4), survey.gather(Family::V6));
+    survey.adapters.close().await;
     [ipv4, ipv6]
 }
 
 impl Survey<'_> {
     async fn gather(&self, family: Family) -> VisitorFacts {
-        let (facts, router) = tokio::join!(self.find_addresses(family), self.ask_router(family));
+        let (mut facts, router) =
+            tokio::join!(self.find_addresses(family), self.ask_router(family));
+
+        // A slow provider must not use up the time for the ports.
+        let asked = Instant::now();
+        facts.provider = Box::pin(self.ask_provider(&facts)).await;
+        let deadline = self.start + time_limit(self.settings, TOTAL_TIME) + asked.elapsed();
+
         let (port, proxied_zone) = tokio::join!(
-            Box::pin(self.check_port(&facts, router)),
-            Box::pin(self.find_proxied_zone(&facts))
+            Box::pin(self.check_port(&facts, router, deadline)),
+            Box::pin(self.find_proxied_zone(&facts, deadline))
         );
         VisitorFacts { proxied_zone, port, ..facts }
     }
 
-    async fn find_proxied_zone(&self, facts: &VisitorFacts) -> Option<DomainName> {
+    /// The provider is only asked about a configured hostname for which DNS is not enough.
+    async fn ask_provider(&self, facts: &VisitorFacts) -> ProviderAnswer {
+        let Some(record) = facts.record.as_ref().or(facts.other_family.as_ref()) else {
+            return ProviderAnswer::Nothing;
+        };
+        let query = ProviderQuery { record, settings: self.settings, adapters: &self.adapters };
+        let request = async {
+            if facts.is_proxied() {
+                query.read_behind_proxy(&facts.key.name).await
+            } else if facts.record.is_some() && facts.is_used() && facts.is_outdated_in_dns() {
+                query.test_access().await
+            } else {
+                ProviderAnswer::Nothing
+            }
+        };
+
+        timeout(time_limit(self.settings, PROVIDER_TIME), request).await.unwrap_or_else(|_| {
+            let cause = "the provider did not answer in time";
+            ProviderAnswer::Unreadable(Explanation::new(cause, "try again later"))
+        })
+    }
+
+    async fn find_proxied_zone(
+        &self,
+        facts: &VisitorFacts,
+        deadline: Instant,
+    ) -> Option<DomainName> {
         if !facts.is_proxied() {
             return None;
         }
 
-        let deadline = self.start + time_limit(self.settings, TOTAL_TIME);
         let search = self.confirmer.find_zone(self.target.name.clone());
         let (zone, _) = timeout_at(deadline, search).await.ok()??;
         Some(zone)
@@ -126,12 +167,13 @@ impl Survey<'_> {
             family,
             key,
             record: record.cloned(),
-            other_family_name: other_family.map(|record| record.name().to_string()),
+            other_family: other_family.cloned(),
             app,
             similar_name,
             published,
             resolved,
             expected,
+            provider: ProviderAnswer::Nothing,
             proxied_zone: None,
             port: None,
         }
@@ -181,6 +223,7 @@ impl Survey<'_> {
         &self,
         facts: &VisitorFacts,
         router: RouterForwarding,
+        deadline: Instant,
     ) -> Option<PortFacts> {
         let address = facts.service_address()?;
         let has_own_source = facts.record.as_ref().is_some_and(|record| record.source.is_some());
@@ -211,7 +254,7 @@ impl Survey<'_> {
         let (device_state, elsewhere, outside, inside_state, is_public_open) = tokio::join!(
             probe(device, self.target.protocol),
             self.find_other_listener(device),
-            self.ask_own_server(address, is_private),
+            self.ask_own_server(address, is_private, deadline),
             probe(self.with_port(inside), self.target.protocol),
             public_probe,
         );
@@ -270,7 +313,12 @@ impl Survey<'_> {
     }
 
     /// Whether the user's echo server can connect to the port. The error says why it has not tried.
-    async fn ask_own_server(&self, address: IpAddr, is_private: bool) -> Result<bool, String> {
+    async fn ask_own_server(
+        &self,
+        address: IpAddr,
+        is_private: bool,
+        deadline: Instant,
+    ) -> Result<bool, String> {
         if is_private {
             return Err(format!("{address} is not a public IP address"));
         }
@@ -290,7 +338,7 @@ impl Survey<'_> {
 
         let limit = time_limit(self.settings, TOTAL_TIME);
         let request = server.ask(self.with_port(address), &self.network, limit);
-        match timeout_at(self.start + limit, request).await {
+        match timeout_at(deadline, request).await {
             Ok(Ok(has_connected)) => Ok(has_connected),
             Ok(Err(fault)) => {
                 let cleaner = self.settings.cleaner();

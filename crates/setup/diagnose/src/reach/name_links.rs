@@ -5,11 +5,12 @@ use crate::coverage::{AppCoverage, add_hint};
 use crate::reach::ReachTarget;
 use crate::reach::facts::{VisitorFacts, is_proxy};
 use crate::reach::link::{LinkOutcome, LinkRelevance};
-use dynflare_core::record::RrSetKey;
+use crate::reach::provider::ProviderAnswer;
+use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
 use dynflare_net::connection::port_probe::PortProtocol;
-use dynflare_report::words::{format_rounded_duration, join_and};
+use dynflare_report::words::{format_rounded_duration, join_and, tunnel_hint};
 use std::net::IpAddr;
 
 /// The ports that Cloudflare's proxy passes, for HTTP and for HTTPS
@@ -33,7 +34,7 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
         return LinkOutcome::not_tested(format!("no name server of {name} has answered"))
             .with_hint(network_hint());
     };
-    if facts.is_proxied() && facts.record.is_none() && facts.other_family_name.is_none() {
+    if facts.is_proxied() && facts.record.is_none() && facts.other_family.is_none() {
         let message =
             format!("Dynflare does not update {name}, and Cloudflare's proxy hides its IP address");
         let fix = "add the hostname, unless a tunnel or another client keeps it up to date";
@@ -44,13 +45,7 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
             .concerning(LinkRelevance::AllVisitors);
     }
     if facts.is_proxied() {
-        return LinkOutcome::not_tested(
-            "the hostname points to Cloudflare's proxy, which hides your IP address",
-        )
-        .with_hint(Hint::command(
-            "to compare the address at Cloudflare with yours, run `dynflare plan`",
-            HintAction::Diagnose,
-        ));
+        return judge_hidden_record(facts);
     }
 
     let fix = record_fix(facts);
@@ -76,9 +71,7 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
                 "a name server returns {} for {name}, but this machine has no {family} address",
                 list(wrong)
             ),
-            format!(
-                "delete the {rtype} record at your provider, unless it belongs to another machine"
-            ),
+            deletion_fix(*rtype),
         ),
         Some(wrong) => LinkOutcome::broken(
             format!(
@@ -89,6 +82,64 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
             fix,
         ),
     }
+}
+
+/// Compares the addresses to which the proxy connects with this machine's.
+fn judge_hidden_record(facts: &VisitorFacts) -> LinkOutcome {
+    let RrSetKey { name, rtype } = &facts.key;
+    let family = facts.family;
+
+    if let Some(alias) = facts.hidden_alias() {
+        let message = format!("{name} is an alias of {}, so it has no IP address", alias.content);
+        let hint = tunnel_hint(&alias.key.name, &alias.content);
+        return LinkOutcome::not_tested(message)
+            .with_hint(hint.map_or_else(network_hint, Hint::from))
+            .concerning(LinkRelevance::AllVisitors);
+    }
+    let Some(hidden) = facts.hidden_addresses() else { return judge_unread_record(facts) };
+
+    let message = format!("Cloudflare's proxy connects to {} for {name}", list(&hidden));
+    let Some(expected) = &facts.expected.addresses else {
+        return LinkOutcome::not_tested(format!(
+            "{message}, but your current IP address is unknown"
+        ))
+        .with_hint(network_hint());
+    };
+
+    if hidden.is_empty() && (expected.is_empty() || facts.record.is_none()) {
+        LinkOutcome::not_tested(format!("{name} has no {rtype} record behind the proxy"))
+    } else if hidden.is_empty() {
+        LinkOutcome::broken(
+            format!("Cloudflare has no {rtype} record for {name}"),
+            record_fix(facts),
+        )
+    } else if hidden.iter().all(|address| expected.contains(address)) {
+        LinkOutcome::ok(message)
+    } else if expected.is_empty() {
+        let message = format!("{message}, but this machine has no {family} address");
+        LinkOutcome::broken(message, deletion_fix(*rtype))
+    } else {
+        LinkOutcome::broken(format!("{message} instead of {}", list(expected)), record_fix(facts))
+    }
+}
+
+/// Says why the address behind the proxy is unknown.
+fn judge_unread_record(facts: &VisitorFacts) -> LinkOutcome {
+    let (ProviderAnswer::Denied(reason) | ProviderAnswer::Unreadable(reason)) = &facts.provider
+    else {
+        return LinkOutcome::not_tested(
+            "the hostname points to Cloudflare's proxy, which hides your IP address",
+        );
+    };
+
+    let message = format!("cannot read the address behind Cloudflare's proxy: {}", reason.cause);
+    LinkOutcome::not_tested(message)
+        .with_hint(reason.hint.clone().unwrap_or_default())
+        .concerning(LinkRelevance::AllVisitors)
+}
+
+fn deletion_fix(rtype: RecordType) -> String {
+    format!("delete the {rtype} record at your provider, unless it belongs to another machine")
 }
 
 /// How a record gets the current address.
@@ -105,14 +156,18 @@ fn record_fix(facts: &VisitorFacts) -> Hint {
                 HintAction::set(name, "paused", false),
             )
         }
-        Some(_) => {
-            "run `dynflare update --force`; if that changes nothing, check the record at your \
-             provider"
-                .into()
-        }
+        Some(_) => match &facts.provider {
+            ProviderAnswer::Denied(refusal) => {
+                Hint::from("Dynflare cannot update it, because the credentials were rejected")
+                    .and(refusal.hint.clone().unwrap_or_default())
+            }
+            _ => "run `dynflare update --force`; if that changes nothing, check the record at \
+                  your provider"
+                .into(),
+        },
         None => {
             let advice = format!("Dynflare does not update this {} record", facts.key.rtype);
-            let Some(name) = &facts.other_family_name else {
+            let Some(name) = facts.other_family.as_ref().map(|other| other.name().as_str()) else {
                 return with_add_command(&advice, facts);
             };
 
@@ -208,6 +263,20 @@ fn judge_proxy(target: &ReachTarget, facts: &VisitorFacts) -> LinkOutcome {
 fn proxy_fix(facts: &VisitorFacts) -> Hint {
     let name = &facts.key.name;
     let advice = Hint::from("turn the proxy off, which reveals your IP address");
+
+    // One proxied record hides the whole hostname, and `dynflare set` only changes listed ones.
+    let is_listed = |rtype| {
+        facts.record.iter().chain(&facts.other_family).any(|record| record.key().rtype == rtype)
+    };
+    for rtype in [RecordType::A, RecordType::Aaaa].into_iter().filter(|rtype| !is_listed(*rtype)) {
+        let records = facts.hidden_records(rtype).unwrap_or_default();
+        if records.iter().any(|record| record.attributes.proxied == Some(true)) {
+            return advice.and(format!(
+                "do that at Cloudflare, also for the {rtype} record of {name}, which Dynflare \
+                 does not update"
+            ));
+        }
+    }
 
     match &facts.app {
         None => {

@@ -13,7 +13,7 @@ use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_provider::Adapter;
 use dynflare_provider::push::OmittedFamily;
 use dynflare_report::address_notes::group::NoteGroup;
-use dynflare_report::address_notes::text::describe_other_family;
+use dynflare_report::address_notes::text::{describe_other_family, explain_remaining_proxy};
 use dynflare_report::address_notes::{
     self, AddressNote, AddressNoteKind, LookedUpRecords, advice, saving,
 };
@@ -65,8 +65,25 @@ pub(super) async fn check(
         findings.push(finding.hint(hint.cleaned(cleaner)));
     }
 
+    findings.extend(remaining_proxies(&looked_up, settings));
+
     let remembered = address_notes::find(&state, Some(settings), &LookedUpRecords::new());
     findings.extend(outdated_notes(&remembered, &notes, settings));
+    findings
+}
+
+/// A note for each hostname whose entry turns the proxy off, while its other record keeps it on.
+fn remaining_proxies(looked_up: &LookedUpRecords, settings: &Settings) -> Vec<Finding> {
+    let direct = settings.records.iter().filter(|record| record.attributes.proxied == Some(false));
+    let direct: BTreeSet<_> = direct.map(|record| (&record.account, record.name())).collect();
+
+    let mut findings = Vec::new();
+    for (AccountRrSetKey { account, key }, found) in looked_up {
+        if found.is_proxied && direct.contains(&(account, &key.name)) {
+            let (message, hint) = explain_remaining_proxy(key);
+            findings.push(Finding::prominent_note(Record, message).hint(hint));
+        }
+    }
     findings
 }
 

@@ -114,7 +114,13 @@ pub(super) fn check_credentials(
             (None, None) => CredentialReport::NoRequest,
         };
 
-        let facts = CredentialFacts { account, report, zones: &zones, now: dynflare_engine::now() };
+        let facts = CredentialFacts {
+            account,
+            report,
+            zones: &zones,
+            updates_unlisted: settings.general.update_unlisted.value,
+            now: dynflare_engine::now(),
+        };
         let source = settings.credential_sources.get(account);
         for finding in credential::judge(&facts, cleaner) {
             findings.push(with_source(finding, account, source));
