@@ -2,7 +2,7 @@
 
 use crate::support::configured_user::{ADDRESS, ConfiguredUser, HOME, ORG_TOKEN};
 use crate::support::web_ui::{PASSWORD, log_in, start_web_ui, start_with_password};
-use dynflare_testkit::cloudflare::FakeRecord;
+use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord};
 use dynflare_testkit::harness::wait_for;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -38,6 +38,71 @@ async fn the_setting_is_turned_on_and_off_after_a_forecast_and_changes_no_record
     }
     assert_eq!(home.lab.cloudflare.writes().len(), before.1);
     assert!(home.run(&["history"]).await.stdout.contains("turned `update_unlisted` on"));
+}
+
+#[dynflare_testkit::test]
+async fn each_hostname_with_the_address_that_would_not_follow_has_its_reason_and_a_link() {
+    let home = ConfiguredUser::new().await;
+    for line in [
+        "add kept.example.org paused.example.org",
+        "remove kept.example.org --keep-records",
+        "set paused.example.org paused=true",
+    ] {
+        home.type_in(line).await.exits(0);
+    }
+    for record in [
+        FakeRecord::new("A", "other.example.org", ADDRESS).comment("dynflare:other"),
+        FakeRecord::new("A", "two.example.org", ADDRESS),
+        FakeRecord::new("A", "two.example.org", "198.51.100.9"),
+    ] {
+        home.lab.cloudflare.add_record("example.org", record);
+    }
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    log_in(&mut visitor).await;
+
+    let page = visitor.get("/unlisted").await;
+    page.shows(&["None today; the list below has the reasons"]);
+    for (label, reason, link) in [
+        ("kept", "you have removed it", "add?names=cloudflare%3Aexample.org%3AA%3Akept"),
+        ("other", "the comment of its record", "add?names="),
+        ("paused", "it is paused", "name?name="),
+        ("two", "it has several A records", "add?names="),
+    ] {
+        let item = page.body.split("<li>").find(|item| item.starts_with(label)).expect(label);
+        assert!(item.contains(&format!("your IPv4 address, but {reason}")), "{item}");
+        assert!(item.contains(&format!("href=\"{link}")), "{item}");
+    }
+
+    home.lab.cloudflare.remove_token(ORG_TOKEN);
+    visitor.get("/unlisted").await.shows(&["Unknown, because", "because updates fail: "]);
+}
+
+#[dynflare_testkit::test]
+async fn pausing_or_removing_the_last_hostname_says_that_the_others_stop_following() {
+    for (line, reason) in [
+        ("set home.example.org paused=true", "all your listed hostnames at Cloudflare are paused"),
+        ("remove home.example.org --keep-records", "none of your listed hostnames is at"),
+    ] {
+        let home = ConfiguredUser::new().await;
+        home.edit("records = [", "update_unlisted = true\nrecords = [");
+        let _daemon = home.start_daemon(&[]).await;
+
+        let result = home.type_in(line).await.exits(0).text();
+        assert!(result.contains(&format!("no longer follow your IP address, because {reason}")));
+        let status = home.run(&["status"]).await.text();
+        assert!(status.contains(&format!("because {reason}")), "{status}");
+    }
+}
+
+#[dynflare_testkit::test]
+async fn with_the_setting_the_diagnosis_does_not_advise_limiting_the_token() {
+    let home = ConfiguredUser::new().await;
+    home.lab.cloudflare.add_token(ORG_TOKEN, FakePermissions::all());
+    let advises = async || home.run(&["doctor", "-v"]).await.text().contains("limit it to");
+
+    assert!(advises().await);
+    home.edit("records = [", "update_unlisted = true\nrecords = [");
+    assert!(!advises().await);
 }
 
 #[dynflare_testkit::test]

@@ -421,5 +421,5 @@ async fn check_says_if_the_setting_has_no_effect_and_plan_says_that_hostnames_fo
         .env("DUCKDNS_TOKEN", "a7c4d0ad-114e-40ef-ba1d-d217904a50f2")
         .env("DYNFLARE_UPDATE_UNLISTED", "true");
     let note = check.run().await.exits(0).stderr;
-    assert!(note.contains("no effect, because none of your hostnames is at Cloudflare"), "{note}");
+    assert!(note.contains("because none of your listed hostnames is at Cloudflare"), "{note}");
 }

@@ -73,7 +73,7 @@ fn visit(home: &SimulatedHome, rtype: &str) -> Option<bool> {
     Some(!is_old && home.lab.enter(LabHost::INTERNET, connect).is_ok())
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_port_check_agrees_with_visitors_for_each_kind_of_hostname() {
     let Some(home) = start_home() else { return };
     let states = [None, Some(true), Some(false)];
@@ -101,7 +101,7 @@ async fn the_port_check_agrees_with_visitors_for_each_kind_of_hostname() {
     }
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(multi_thread)]
 async fn the_diagnosis_names_the_repair_for_a_pause_a_hidden_proxy_a_tunnel_and_a_token() {
     let Some(home) = start_home() else { return };
     let _server = listen(&home, "0.0.0.0");
@@ -139,4 +139,22 @@ async fn the_diagnosis_names_the_repair_for_a_pause_a_hidden_proxy_a_tunnel_and_
         let output = says(&["doctor", SERVICE], &["dynflare login cloudflare"]);
         assert!(!output.contains("--force"), "{output}");
     }
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn a_hostname_that_only_follows_with_ipv4_says_so_in_the_diagnosis_and_the_web_ui() {
+    let Some(mut home) = start_home() else { return };
+    set_records(&home, [Some(true), None], false);
+    for (rtype, address) in TYPES.into_iter().zip(home.network.addresses(&home.lab)) {
+        home.provider.add_record(FakeRecord::new(rtype, "shop.example.org", &address.to_string()));
+    }
+    home.variables = vec![("DYNFLARE_UPDATE_UNLISTED", "true")];
+
+    let text = home.run(&["doctor"]).text();
+    assert!(text.contains("shop.example.org will only follow your IPv4 address"), "{text}");
+    assert!(text.contains("dynflare add cloudflare:example.org:A+AAAA:shop"), "{text}");
+    assert!(!text.contains("will follow") && !text.contains("will not be updated"), "{text}");
+
+    let page = super::web_ui::open_as_owner(&home, "unlisted");
+    assert!(page.contains("your IPv6 address, but none of your listed hostnames"), "{page}");
 }

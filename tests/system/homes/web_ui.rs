@@ -24,6 +24,17 @@ fn add_in_web_ui(home: &SimulatedHome, record: &str) -> String {
     post("add", &format!("form_token={token}&names={record}"))
 }
 
+/// Starts a daemon, and returns the page with this relative address after the login.
+pub(super) fn open_as_owner(home: &SimulatedHome, address: &str) -> String {
+    let command = home.command(&["run"]).env("DYNFLARE_PAGE_PASSWORD", PASSWORD);
+    let _daemon = home.lab.spawn(LabHost::HOME, command);
+    home.wait_until("the web UI answers", || home.get("/login").code == 0);
+
+    let form = format!("password={PASSWORD}&next={address}");
+    let command = ["curl", "-sL", "-b", "", "--data", &form, "http://127.0.0.1:9153/login"];
+    home.lab.run_in(LabHost::HOME, &command).exits(0).stdout
+}
+
 #[dynflare_testkit::test(multi_thread)]
 async fn the_question_shows_the_replaced_address_once_at_a_write_only_provider() {
     let Some(home) = SimulatedHome::new(OnlyIpv4, ProviderKind::NoIp, Daemon) else { return };

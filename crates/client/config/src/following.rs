@@ -35,6 +35,8 @@ pub enum FollowEffect {
 pub enum FollowObstacle {
     /// Dynflare updates no hostname at Cloudflare.
     NoCloudflare,
+    /// All listed hostnames at Cloudflare are paused.
+    Paused,
     /// No hostname gets the public address of the default route.
     NoPublicAddress,
     /// The state is not saved, so a restart during a detour would look like a first start.
@@ -60,7 +62,9 @@ impl FollowEffect {
         match explicit {
             _ if !unlisted.following().is_on() => Self::Off,
             Some(own) if !own.general.update_unlisted.value => Self::Off,
-            Some(own) if !own.is_without_records() => Self::of(own, unlisted),
+            Some(own) if !own.is_without_records() || own.has_record_list => {
+                Self::of(own, unlisted)
+            }
             Some(_) | None => obstacle_in_addresses(unlisted).map_or(Self::Active, Self::Blocked),
         }
     }
@@ -76,7 +80,8 @@ fn obstacle_in_settings(settings: &Settings) -> Option<FollowObstacle> {
 
     let has_cloudflare_account = settings.provider_ids.values().contains(&cloudflare::INFO.id);
     if !(records().any(may_be_cloudflare) || (has_apps && has_cloudflare_account)) {
-        return Some(FollowObstacle::NoCloudflare);
+        let is_paused = settings.paused.iter().any(|record| is_at_cloudflare(record, settings));
+        return Some(if is_paused { FollowObstacle::Paused } else { FollowObstacle::NoCloudflare });
     }
     if !has_apps && !records().any(is_public) {
         return Some(FollowObstacle::NoPublicAddress);

@@ -99,7 +99,8 @@ pub fn describe_obstacle(obstacle: FollowObstacle) -> String {
 /// The clause that follows "because".
 pub fn reason(obstacle: FollowObstacle) -> &'static str {
     match obstacle {
-        FollowObstacle::NoCloudflare => "none of your hostnames is at Cloudflare",
+        FollowObstacle::NoCloudflare => "none of your listed hostnames is at Cloudflare",
+        FollowObstacle::Paused => "all your listed hostnames at Cloudflare are paused",
         FollowObstacle::NoPublicAddress => "each of your hostnames has its own source or uplink",
         FollowObstacle::NoSavedState => {
             "Dynflare cannot remember your IP address without a state directory that it can write"
@@ -115,8 +116,9 @@ pub fn reason(obstacle: FollowObstacle) -> &'static str {
 pub fn remedy(obstacle: FollowObstacle) -> &'static str {
     match obstacle {
         FollowObstacle::NoCloudflare => {
-            "list each hostname instead, because only Cloudflare's zones are searched"
+            "list one hostname at Cloudflare, and each hostname at another provider"
         }
+        FollowObstacle::Paused => "resume one of them",
         FollowObstacle::NoSavedState => "set `state_dir` to a directory that Dynflare can write",
         FollowObstacle::NoPublicAddress | FollowObstacle::Address(_) => {
             "list each hostname instead"

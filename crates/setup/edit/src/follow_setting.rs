@@ -1,6 +1,8 @@
 //! Turns `update_unlisted` on or off, and shows beforehand which hostnames would follow. The task
 //! changes no record.
 
+mod staying;
+
 use crate::draft::ConfigDraft;
 use crate::file_edit::FileEdit;
 use crate::own_addresses::OwnAddresses;
@@ -9,12 +11,15 @@ use crate::prepared::PreparedEdit;
 use crate::unlisted_names::notes::describe_large_account;
 use crate::{EditError, further_zones};
 use dynflare_command::output_file::check_writable;
-use dynflare_config::following::FollowEffect;
+use dynflare_config::following::{FollowEffect, is_public};
+use dynflare_config::record::{complete_notation, with_options};
 use dynflare_config::{
-    ClaimedNames, Environment, Origin, SecretsToRead, Settings, belongs_to_other_client,
+    Environment, Origin, RecordSettings, SecretsToRead, Settings, belongs_to_other_client,
 };
+use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
-use dynflare_core::saved_state::SavedState;
+use dynflare_core::record::{Record, RecordType};
+use dynflare_core::saved_state::{SavedState, UnlistedState};
 use dynflare_daemon::discovery::find_apps;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundMode;
@@ -26,6 +31,8 @@ use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use dynflare_unlisted::follow::{self, FollowingHostnames};
 use itertools::Itertools as _;
+use staying::StayFacts;
+pub use staying::StayReason;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
@@ -38,17 +45,21 @@ pub struct FollowPreview {
     pub staying: Vec<PreviewRecord>,
     /// Why no hostname would follow, or why the lists may lack some, as sentences.
     pub remarks: Vec<String>,
+    /// Whether the setting can have no effect.
+    pub is_blocked: bool,
 }
 
-/// An A or AAAA record that the configuration does not list.
+/// An A or AAAA record that Dynflare does not update.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct PreviewRecord {
     /// Its hostname.
     pub name: DomainName,
     /// Its address.
     pub address: IpAddr,
-    /// Whether this machine has that address.
-    pub is_own_address: bool,
+    /// Why it would not follow, although this machine has that address.
+    pub reason: Option<StayReason>,
+    /// The entry that lists the hostname with each type that has this machine's address.
+    pub entry: String,
 }
 
 /// Whether a change of the file could give the setting another value.
@@ -79,6 +90,22 @@ pub fn switch(draft: ConfigDraft, is_on: bool) -> Result<PreparedEdit, EditError
     Ok(edit)
 }
 
+/// Adds a note if unlisted hostnames have followed with the settings from `before` the change, and
+/// no longer do.
+pub(crate) fn note_end(edit: &mut PreparedEdit, before: &Settings) -> Result<(), EditError> {
+    let effect = |settings: &Settings| FollowEffect::of(settings, &UnlistedState::default());
+    if effect(before) == FollowEffect::Active
+        && let FollowEffect::Blocked(obstacle) = effect(&*edit.draft.settings_without_secrets()?)
+    {
+        edit.note(format!(
+            "your unlisted hostnames no longer follow your IP address, because {}; {}",
+            follow_status::reason(obstacle),
+            follow_status::remedy(obstacle)
+        ));
+    }
+    Ok(())
+}
+
 /// Plans a check with the setting, and lists the zones that it covers.
 pub async fn preview(draft: &ConfigDraft) -> Result<FollowPreview, EditError> {
     let mut settings = Settings::clone(&*draft.settings(SecretsToRead::ReadRecords)?);
@@ -89,18 +116,38 @@ pub async fn preview(draft: &ConfigDraft) -> Result<FollowPreview, EditError> {
     let mut preview = FollowPreview::default();
     let listings = preview.list_covered_zones(&events, &settings, &draft.adapters).await;
     let forecast = follow::forecast(&listings, &events, &settings, &state);
-    let own = OwnAddresses::of_round(&events).current;
 
+    // An unlisted hostname can have an IP version that no listed one has.
+    let mut own = OwnAddresses::of_round(&events);
+    let records = listings.iter().flat_map(|listing| listing.zone.hostnames().values().flatten());
+    let families: BTreeSet<_> = records.filter_map(|record| record.key.rtype.family()).collect();
+    for family in families {
+        own.look_up_briefly(family, &settings, &state).await;
+    }
+
+    let mut facts = StayFacts::new(&settings, &state);
+    let public = settings.records.iter().filter(|record| is_public(record));
+    facts.used_families = public.filter_map(|record| record.key().rtype.family()).collect();
+    let doubted = own.current.iter().filter(|address| state.unlisted().doubt(**address).is_some());
+    facts.blocked_families = doubted.map(|address| Family::of(*address)).collect();
+
+    let fault = events.iter().find_map(|event| event.outcome.fault());
     if let FollowEffect::Blocked(obstacle) = forecast.effect {
         let reason = follow_status::reason(obstacle);
         preview.remarks.insert(0, format!("the setting has no effect, because {reason}"));
-    } else if own.is_empty() || events.iter().any(|event| event.outcome.fault().is_some()) {
-        let remark = "the update check fails at the moment, so these lists may be incomplete";
+        preview.is_blocked = true;
+        facts.blocked_families.extend(Family::BOTH);
+    } else if let Some(fault) = fault {
+        let cause = fault_cause(fault, &settings.cleaner());
+        preview
+            .remarks
+            .push(format!("these lists may be incomplete, because updates fail: {cause}"));
+    } else if own.current.is_empty() {
+        let remark = "these lists may be incomplete, because your IP address is unknown";
         preview.remarks.push(remark.to_owned());
     }
 
-    let claimed = ClaimedNames::decided(Some(&settings), &state);
-    preview.sort_records(&listings, &claimed, &forecast.hostnames, &own);
+    preview.sort_records(&listings, &settings, &facts, &forecast.hostnames, &own.current);
     Ok(preview)
 }
 
@@ -154,27 +201,55 @@ impl FollowPreview {
     fn sort_records(
         &mut self,
         listings: &[ZoneListing],
-        claimed: &ClaimedNames<'_>,
+        settings: &Settings,
+        facts: &StayFacts<'_>,
         following: &FollowingHostnames,
         own: &BTreeSet<IpAddr>,
     ) {
-        let mut records = Vec::new();
-        for listing in listings {
-            for record in listing.zone.hostnames().values().flatten() {
-                let name = record.key.name.clone();
-                if let Ok(address) = record.content.parse()
-                    && !claimed.contains(&listing.account, &name)
-                {
-                    let is_own_address = own.contains(&address);
-                    records.push(PreviewRecord { name, address, is_own_address });
+        let updated: BTreeSet<_> = settings.records.iter().map(RecordSettings::key).collect();
+        let hostnames = listings.iter().flat_map(|listing| {
+            listing.zone.hostnames().iter().map(move |(name, records)| (listing, name, records))
+        });
+
+        // Two accounts can have the same zone.
+        for (listing, name, records) in hostnames.unique_by(|(_, name, _)| *name) {
+            let entry = entry_for(listing, name, records, own);
+            for record in records.iter().filter(|record| !updated.contains(&record.key)) {
+                let Some(address) = record.address() else { continue };
+                let mut shown = PreviewRecord {
+                    name: name.clone(),
+                    address,
+                    reason: None,
+                    entry: entry.clone(),
+                };
+
+                if following.get(name).is_some_and(|from| from.contains(&address)) {
+                    self.following.push(shown);
+                } else if own.contains(&address) {
+                    let family = Family::of(address);
+                    shown.reason =
+                        Some(facts.reason(&listing.account, &record.key, family, records));
+                    self.staying.push(shown);
+                } else if !facts.is_claimed(&listing.account, name) {
+                    self.staying.push(shown);
                 }
             }
         }
-
-        // Two accounts can have the same zone.
-        (self.following, self.staying) = records.into_iter().unique().partition(|record| {
-            following.get(&record.name).is_some_and(|from| from.contains(&record.address))
-        });
-        self.staying.sort_by_key(|record| !record.is_own_address);
+        self.staying.sort_by_key(|record| record.reason.is_none());
     }
+}
+
+fn entry_for(
+    listing: &ZoneListing,
+    name: &DomainName,
+    records: &[Record],
+    own: &BTreeSet<IpAddr>,
+) -> String {
+    let is_own = |record: &&Record| record.address().is_some_and(|value| own.contains(&value));
+    let types: Vec<RecordType> =
+        records.iter().filter(is_own).map(|record| record.key.rtype).sorted().dedup().collect();
+
+    let entry = complete_notation(&listing.account, Some(listing.zone.name()), &types, name);
+    let options = listing.zone_id.as_ref().map(|id| format!("zone_id={id}"));
+    with_options(&entry, &options.unwrap_or_default())
 }

@@ -6,7 +6,6 @@ mod receivers;
 mod ttl;
 mod types;
 
-use crate::EditError;
 use crate::draft::ConfigDraft;
 use crate::dropped_families;
 use crate::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
@@ -14,6 +13,7 @@ use crate::entry_parts::{EntryEdit, EntryOptions};
 use crate::file_edit::FileEdit;
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::removal::RemovalKind;
+use crate::{EditError, follow_setting};
 use dynflare_config::RecordSelector;
 use dynflare_core::record::RecordType;
 use dynflare_core::record::notation::split_options;
@@ -80,6 +80,7 @@ pub fn set(
         && entries.iter().filter(|entry| entry.has_addresses()).count() > 1;
     let request = OptionRequest { selector: RecordSelector::parse(selector), options, types };
     change(&mut edit, &[request], dropped)?;
+    follow_setting::note_end(&mut edit, &settings)?;
 
     let names = list_names(entries.iter().map(|entry| &entry.label));
     edit.summary = summarize(&given, &names).into();

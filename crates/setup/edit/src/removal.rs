@@ -1,6 +1,5 @@
 //! Removes names, and accounts without names.
 
-use crate::EditError;
 use crate::accounts::may_share_records;
 use crate::deletion::DeletionRequest;
 use crate::draft::ConfigDraft;
@@ -9,6 +8,7 @@ use crate::file_edit::FileEdit;
 use crate::lookup::{self, RecordPlace};
 use crate::prepared::PreparedEdit;
 use crate::summary::TaskSummary;
+use crate::{EditError, follow_setting};
 use dynflare_command::status;
 use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
@@ -74,6 +74,7 @@ pub fn remove(
         edit.summary = TaskSummary::of_names("forgot", list_names(&selection.leftover_labels));
     }
     forget_accounts(&mut edit, &selection.accounts)?;
+    follow_setting::note_end(&mut edit, &settings)?;
     Ok(edit)
 }
 

@@ -61,11 +61,20 @@ pub async fn diagnose(
         further_zones::search(events, settings, adapters, TIME_FOR_NOTES),
     );
     let listings = results.into_iter().flatten().chain(further.listings).collect_vec();
-    let FollowForecast { effect, hostnames: following } =
+    let FollowForecast { effect, hostnames: mut following } =
         follow::forecast(&listings, events, settings, state);
     let names = search(&listings, &mut addresses, true, settings, state).await;
 
-    let mut notes = notes::describe_for_doctor(&without_following(names, &following), settings);
+    // A hostname of which only one IP version follows gets one note instead of two opposite ones.
+    let (partial, staying): (Vec<_>, Vec<_>) = without_following(names, &following)
+        .into_iter()
+        .partition(|one| one.previous.is_empty() && following.contains_key(&one.name));
+
+    let mut notes = notes::describe_for_doctor(&staying, settings);
+    notes.extend(notes::describe_partly_following(&partial, &following, settings));
+    for one in &partial {
+        following.remove(&one.name);
+    }
     notes.extend(notes::describe_following(&following, settings));
     match effect {
         FollowEffect::Blocked(obstacle) => notes.push(notes::describe_obstacle(obstacle)),

@@ -3,10 +3,11 @@
 use crate::layout::FormPage;
 use crate::page_task::PageTask;
 use dynflare_config::Settings;
-use dynflare_daemon::page::{PageRoute, paragraph, prose, text};
+use dynflare_core::address::Family;
+use dynflare_daemon::page::{PageRoute, name_address, paragraph, prose, text};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_edit::follow_setting::{self, PreviewRecord};
+use dynflare_edit::follow_setting::{self, FollowPreview, PreviewRecord, StayReason};
 use dynflare_edit::prepared::{PreparedEdit, TaskKind};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_report::follow_status::FollowSwitch;
@@ -48,10 +49,14 @@ pub(super) async fn render(
         @for remark in &preview.remarks { (paragraph(&format!("{remark}."))) }
 
         h2 { "These " (verb) " follow" }
-        (render_records("following", &preview.following, "None today.", false))
+        @if preview.following.is_empty() {
+            p #following { (explain_empty_list(&preview)) }
+        } @else {
+            (render_records("following", &preview.following))
+        }
         @if !preview.staying.is_empty() {
             h2 { "These " (verb) " not follow" }
-            (render_records("staying", &preview.staying, "", true))
+            (render_records("staying", &preview.staying))
         }
 
         p.remark { (prose(&keeping_out)) }
@@ -61,23 +66,66 @@ pub(super) async fn render(
     Ok(page.respond(title, &[], &content))
 }
 
-fn render_records(id: &str, records: &[PreviewRecord], none: &str, are_staying: bool) -> Markup {
-    let (shown, others) = records.split_at(records.len().min(MAX_OFFERED));
+fn explain_empty_list(preview: &FollowPreview) -> &'static str {
+    if preview.is_blocked {
+        "None, because the setting has no effect."
+    } else if !preview.remarks.is_empty() {
+        "Unknown, because Dynflare could not check all your hostnames; see above."
+    } else if preview.staying.iter().any(|record| record.reason.is_some()) {
+        "None today; the list below has the reasons."
+    } else {
+        "None today, because no other hostname has your IP address."
+    }
+}
+
+/// Only the records with other addresses are shortened, because the user need not act on those.
+fn render_records(id: &str, records: &[PreviewRecord]) -> Markup {
+    let has_other_address = |record: &PreviewRecord| id == "staying" && record.reason.is_none();
+    let complete = records.iter().take_while(|record| !has_other_address(record)).count();
+    let (shown, others) = records.split_at(records.len().min(complete + MAX_OFFERED));
     html! {
-        @if shown.is_empty() { p id=(id) { (none) } } @else {
-            ul id=(id) {
-                @for PreviewRecord { name, address, is_own_address } in shown {
-                    li {
-                        (text(name.as_str())) " points to " code.value { (address) }
-                        @if are_staying && *is_own_address {
-                            ", your IP address; add this hostname if it should follow"
-                        }
+        ul id=(id) {
+            @for record in shown {
+                li {
+                    (text(record.name.as_str())) " points to " code.value { (record.address) }
+                    @if let Some(reason) = &record.reason {
+                        ", your " (Family::of(record.address)) " address, but "
+                        (prose(&describe(reason))) ". " (render_remedy(record, reason))
                     }
                 }
-                @if !others.is_empty() { li { "and " (others.len()) " more" } }
             }
+            @if !others.is_empty() { li { "and " (others.len()) " more" } }
         }
     }
+}
+
+fn describe(reason: &StayReason) -> String {
+    let clause = match reason {
+        StayReason::Paused(_) => "it is paused",
+        StayReason::OtherVersionListed(_) => "it is only listed with the other IP version",
+        StayReason::Kept => "you have removed it, and kept its DNS records",
+        StayReason::Discovery => "its app is not running, or `[discovery]` excludes it",
+        StayReason::OtherOwner => "the comment of its record names another owner",
+        StayReason::SeveralRecords(rtype) => return format!("it has several {rtype} records"),
+        StayReason::UnusedFamily(family) => {
+            return format!("none of your listed hostnames is updated with {family}");
+        }
+        StayReason::Blocked => "the setting has no effect on this address",
+        StayReason::HeldBack => {
+            "it had that address before this machine, or its domain was added since"
+        }
+    };
+    clause.to_owned()
+}
+
+fn render_remedy(record: &PreviewRecord, reason: &StayReason) -> Markup {
+    let own_page = |account| name_address(account, record.name.as_str());
+    let (address, label) = match reason {
+        StayReason::Paused(account) => (own_page(account), "Resume it"),
+        StayReason::OtherVersionListed(account) => (own_page(account), "Change its IP versions"),
+        _ => (PageRoute::Add.address_with("names", &record.entry), "Add this hostname"),
+    };
+    html! { a href=(address) { (label) } }
 }
 
 /// The button, or what to set instead if the configuration cannot be saved.

@@ -3,6 +3,8 @@
 use crate::hostname_search::{self, MAX_OFFERED, UnlistedHostname};
 use crate::words::{join_and, join_some};
 use dynflare_config::Settings;
+use dynflare_core::address::Family;
+use dynflare_core::record::RecordType;
 use dynflare_messages::hint::Hint;
 use itertools::Itertools as _;
 
@@ -39,6 +41,22 @@ pub fn previous_address_note(names: &[&UnlistedHostname], settings: &Settings) -
 
     let condition = format!("if {pronoun} should point to this machine");
     UnlistedNote { message, hint: adding_hint(&condition, names, settings) }
+}
+
+/// The note about hostnames with both of this machine's addresses that only follow this family.
+pub fn one_family_note(
+    family: Family,
+    names: &[&UnlistedHostname],
+    settings: &Settings,
+) -> UnlistedNote {
+    let other = family.other();
+    let message = format!(
+        "{} will only follow your {family} address; the {} record also has your {other} address, \
+         but will keep it after a change",
+        subject(names),
+        RecordType::from(other)
+    );
+    UnlistedNote { message, hint: adding_hint("to update both IP versions", names, settings) }
 }
 
 fn subject(names: &[&UnlistedHostname]) -> String {

@@ -4,11 +4,13 @@ use crate::further_zones::MAX_ZONES;
 use crate::unlisted_names::{MAX_OFFERED, UnlistedName};
 use dynflare_config::Settings;
 use dynflare_config::following::FollowObstacle;
+use dynflare_core::address::Family;
 use dynflare_report::follow_status;
 use dynflare_report::hostname_search::notes::{
-    UnlistedNote, current_address_note, join_with_rest, previous_address_note,
+    UnlistedNote, current_address_note, join_with_rest, one_family_note, previous_address_note,
 };
 use dynflare_report::hostname_search::{self, UnlistedHostname};
+use dynflare_report::words::group;
 use dynflare_unlisted::follow::FollowingHostnames;
 
 /// The hostnames with a previous address get their own note, because they may be on another server.
@@ -47,6 +49,23 @@ pub(super) fn describe_following(
     let mark = hostname_search::foreign_mark(Some(settings));
     let hint = format!("to keep a hostname out, write `{mark}` into the comment of its record");
     Some(UnlistedNote { message, hint: hint.into() })
+}
+
+/// The notes of `doctor` about hostnames with both of this machine's addresses, of which only one
+/// follows.
+pub(super) fn describe_partly_following(
+    names: &[UnlistedName],
+    following: &FollowingHostnames,
+    settings: &Settings,
+) -> Vec<UnlistedNote> {
+    let mut by_family = Vec::new();
+    for one in names {
+        let from = following.get(&one.name).into_iter().flatten();
+        by_family.extend(from.map(|address| (Family::of(*address), &one.0)));
+    }
+
+    let note = |(family, names): (Family, Vec<_>)| one_family_note(family, &names, settings);
+    group(by_family).into_iter().map(note).collect()
 }
 
 /// The note of `doctor` if `update_unlisted` has no effect.
