@@ -102,6 +102,10 @@ pub struct Scheduler {
     /// Whether the sentinel has requested its last round for an address that it had not seen yet.
     is_sighting_new: bool,
     file: Debounce,
+    /// When a task has saved files that are not being loaded yet.
+    saved_by_task: Option<MonotonicTime>,
+    /// Whether the last load has been one for a task.
+    is_task_load: bool,
     /// Why the configuration file is invalid.
     config_wrong: Option<String>,
     /// How long an incident must have lasted before the user is notified.
@@ -126,6 +130,8 @@ impl Scheduler {
             sentinel: None,
             is_sighting_new: false,
             file: Debounce::new(timing::FILE_QUIET, timing::INTERFACE_LIMIT),
+            saved_by_task: None,
+            is_task_load: false,
             config_wrong: None,
             lasting: timing::INCIDENT_DELAY,
             last_healthy: None,
@@ -160,6 +166,7 @@ impl Scheduler {
                 self.handle_late_answers(&outcomes, now, &mut actions);
             }
             DaemonEvent::ConfigChanged => self.file.note(now.at),
+            DaemonEvent::ConfigSaved => self.saved_by_task = Some(now.at),
             DaemonEvent::Loaded(loaded) => self.handle_loaded_config(loaded, now, &mut actions),
             DaemonEvent::Withdrawn => {
                 if matches!(self.phase, Phase::Stopping(ShutdownPhase::Deletions(_))) {
@@ -178,11 +185,11 @@ impl Scheduler {
         match &self.phase {
             Phase::New => Some(MonotonicTime::START),
             Phase::Idle => {
-                let others = [self.sentinel, self.file.due()];
+                let others = [self.sentinel, self.load_due()];
                 others.into_iter().flatten().chain(self.next_round().map(|(at, _)| at)).min()
             }
             Phase::Round(round) if round.stopped_asking => Some(round.until),
-            Phase::Round(round) => [Some(round.until), self.requests.due(), self.file.due()]
+            Phase::Round(round) => [Some(round.until), self.requests.due(), self.load_due()]
                 .into_iter()
                 .flatten()
                 .min(),

@@ -79,6 +79,27 @@ async fn the_form_shows_what_was_changed_in_the_dashboard_and_can_restore_it() {
 }
 
 #[dynflare_testkit::test]
+async fn each_quick_change_is_checked_before_its_result_while_another_hostname_fails() {
+    let home = ConfiguredUser::new().await;
+    home.edit("# my router", "\"oops.exmaple.org\",");
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+    let reader = visitor.clone();
+    let load_status = async || {
+        let body = reader.send("GET", "/status", "", "").await.body;
+        serde_json::from_str::<serde_json::Value>(&body).expect("JSON")
+    };
+    let has_checked = |status: &serde_json::Value| status["counters"]["rounds"] != 0;
+    let first = wait_for(load_status, has_checked).await["counters"]["rounds"].as_u64();
+
+    for change in 1..=10 {
+        visitor.submit(&page, "/name", &format!("name={HOME}&ttl={}", 100 + change)).await;
+        let rounds = load_status().await["counters"]["rounds"].as_u64();
+        assert!(rounds >= first.map(|first| first + change), "{change}: {rounds:?}");
+    }
+}
+
+#[dynflare_testkit::test]
 async fn results_and_errors_use_the_words_of_the_form() {
     let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_with_password(&home).await;

@@ -122,6 +122,8 @@ struct ReloadState {
     lifts_suspensions: bool,
     /// The versions of the files when loading began.
     files: FileVersions,
+    /// Their versions when a task last asked for a reload.
+    task_files: Option<FileVersions>,
 }
 
 /// The state of the daemon.

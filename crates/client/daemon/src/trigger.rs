@@ -65,6 +65,8 @@ pub enum Trigger {
 pub enum ReloadCause {
     /// A file has changed.
     File,
+    /// A task has saved the files, and waits for the result.
+    Task,
     /// The user requested it.
     Requested,
 }
@@ -119,7 +121,7 @@ impl Trigger {
             Self::SourceFile => Some(TriggerKind::SourceFiles),
             Self::Resumed | Self::ClockSet => Some(TriggerKind::Resume),
             Self::Kick | Self::Reload(ReloadCause::Requested) => Some(TriggerKind::Kick),
-            Self::Reload(ReloadCause::File) => Some(TriggerKind::Config),
+            Self::Reload(ReloadCause::File | ReloadCause::Task) => Some(TriggerKind::Config),
             Self::Apps(_) | Self::HostStatus | Self::Stop => None,
         }
     }

@@ -40,6 +40,9 @@ pub enum DaemonEvent {
     Answered(Vec<(usize, AttemptOutcome)>),
     /// The configuration file has changed, or the user requested a reload.
     ConfigChanged,
+    /// A task has replaced the files completely, and the user waits for the result. They are loaded
+    /// at once, and the round after that does not count against the limit.
+    ConfigSaved,
     /// The configuration was loaded: the new settings, or why they are invalid.
     Loaded(Result<Box<SchedulerSettings>, String>),
     /// The deletions for `on_stop` have finished.

@@ -20,6 +20,11 @@ impl Scheduler {
         matches!(self.phase, Phase::Loading)
     }
 
+    /// When the configuration is loaded, if it has changed.
+    pub(super) fn load_due(&self) -> Option<MonotonicTime> {
+        self.saved_by_task.or_else(|| self.file.due())
+    }
+
     pub(super) fn handle_loaded_config(
         &mut self,
         loaded: Result<Box<SchedulerSettings>, String>,
@@ -42,6 +47,9 @@ impl Scheduler {
                     actions.push(SchedulerAction::Tell(IncidentNotification::ConfigRight));
                 }
                 self.replace_settings(*settings, now, TrackedRecord::reset);
+                if self.is_task_load {
+                    self.requests.exempt_from_limit();
+                }
                 self.plan_regular(now);
                 self.plan_sentinel(now);
             }

@@ -13,6 +13,8 @@ pub(super) struct RoundRequests {
     requested: Option<MonotonicTime>,
     interfaces: Debounce,
     bucket: TokenBucket,
+    /// Whether the requested round neither needs nor uses a token.
+    is_exempt: bool,
 }
 
 impl RoundRequests {
@@ -22,6 +24,7 @@ impl RoundRequests {
             requested: None,
             interfaces: Debounce::new(INTERFACE_QUIET, INTERFACE_LIMIT),
             bucket: TokenBucket::new(ROUND_BURST, ROUND_INTERVAL),
+            is_exempt: false,
         }
     }
 
@@ -36,12 +39,17 @@ impl RoundRequests {
         self.cause = self.cause.max(Some(cause));
     }
 
+    /// Lets the requested round start at once, and leaves the tokens for other requests.
+    pub(super) fn exempt_from_limit(&mut self) {
+        self.is_exempt = true;
+    }
+
     /// When a requested round can start.
     pub(super) fn due(&self) -> Option<MonotonicTime> {
         let first = [self.requested, self.interfaces.due()].into_iter().flatten().min()?;
         // A request by the user is not delayed, and neither is the first round of a new writer.
         let is_urgent = matches!(self.cause, Some(RoundCause::Kick | RoundCause::WriterChanged));
-        Some(if is_urgent { first } else { first.max(self.bucket.ready()) })
+        Some(if is_urgent || self.is_exempt { first } else { first.max(self.bucket.ready()) })
     }
 
     /// When a requested round can start, and its reason.
@@ -60,7 +68,9 @@ impl RoundRequests {
             return None;
         }
         // A round requested by the user also uses a token, if there is one.
-        let _paced = self.bucket.take(now);
+        if !self.is_exempt {
+            let _paced = self.bucket.take(now);
+        }
         let cause = self.cause;
         self.clear();
         cause
@@ -71,5 +81,6 @@ impl RoundRequests {
         self.interfaces.clear();
         self.requested = None;
         self.cause = None;
+        self.is_exempt = false;
     }
 }

@@ -40,6 +40,7 @@ impl Scheduler {
 
     /// Performs all steps that are due.
     pub(super) fn advance(&mut self, now: CurrentTime, actions: &mut Vec<SchedulerAction>) {
+        let is_load_due = self.load_due().is_some_and(|due| due <= now.at);
         match &mut self.phase {
             Phase::Round(round) if round.until <= now.at => {
                 actions.push(SchedulerAction::DropRound);
@@ -48,8 +49,7 @@ impl Scheduler {
                 self.advance(now, actions);
             }
             Phase::Round(round) => {
-                let file = self.file.due().is_some_and(|due| due <= now.at);
-                if !round.stopped_asking && (file || self.requests.is_due(now.at)) {
+                if !round.stopped_asking && (is_load_due || self.requests.is_due(now.at)) {
                     round.stopped_asking = true;
                     actions.push(SchedulerAction::StopAsking);
                 }
@@ -69,7 +69,9 @@ impl Scheduler {
     }
 
     fn idle(&mut self, now: CurrentTime, actions: &mut Vec<SchedulerAction>) {
-        if self.file.take(now.at) {
+        if self.load_due().is_some_and(|due| due <= now.at) {
+            self.file.clear();
+            self.is_task_load = self.saved_by_task.take().is_some();
             self.phase = Phase::Loading;
             actions.push(SchedulerAction::Load);
             return;

@@ -522,6 +522,21 @@ fn a_refused_credential_is_reported_at_once_and_retried_after_its_wait() {
 }
 
 #[test]
+fn each_change_by_a_task_is_loaded_and_checked_at_once() {
+    let mut scheduler = settled();
+    for _ in 0..20 {
+        assert_eq!(scheduler.handle_event(now(10), DaemonEvent::ConfigChanged), []);
+        let actions = scheduler.handle_event(now(10), DaemonEvent::ConfigSaved);
+        assert_eq!(actions, [SchedulerAction::Load]);
+
+        let loaded = DaemonEvent::Loaded(Ok(Box::new(wants(timing()))));
+        let actions = scheduler.handle_event(now(10), loaded);
+        assert!(matches!(actions[..], [SchedulerAction::Round { cause: RoundCause::Reload, .. }]));
+        scheduler.handle_event(now(10), DaemonEvent::RoundEnded(RoundReport::default()));
+    }
+}
+
+#[test]
 fn an_invalid_configuration_keeps_the_old_one_and_is_reported_once() {
     let mut scheduler = settled();
     scheduler.handle_event(now(10), DaemonEvent::ConfigChanged);

@@ -10,9 +10,6 @@ use tokio::time::timeout;
 /// How long the browser waits. After a slower check, the page updates itself.
 const MAX_WAIT: Duration = Duration::from_secs(4);
 
-/// How long a failure may last after a change, before the page shows it.
-const RECOVERY_TIME: Duration = Duration::from_secs(2);
-
 /// The status of the daemon, and the number of its checks at an earlier time.
 pub(super) struct DaemonChecks {
     status: Option<watch::Receiver<Arc<DaemonStatus>>>,
@@ -42,22 +39,21 @@ impl DaemonChecks {
     /// Returns whether a later check has ended in time. Without names to update, there is none.
     pub(super) async fn wait_for_next(&self) -> bool {
         let Some(mut status) = self.status.clone() else { return false };
-        let has_ended = |status: &Arc<DaemonStatus>| {
-            status.counters.rounds > self.earlier
-                || status.records.iter().all(|record| record.state == RecordState::Paused)
-        };
-        timeout(MAX_WAIT, status.wait_for(has_ended)).await.is_ok()
+        timeout(MAX_WAIT, status.wait_for(|status| self.has_ended(status))).await.is_ok()
     }
 
     /// The same after a change of the configuration. A check that has started just before still
-    /// used the old one, so its failure may be outdated.
+    /// used the old one. The daemon starts the next one in the same step in which it loads the new.
     pub(super) async fn wait_for_new_config(self) {
-        self.wait_for_next().await;
-
-        let Some(mut status) = self.status else { return };
-        let has_no_failure = |status: &Arc<DaemonStatus>| {
-            !status.records.iter().any(|record| record.condition().is_failure())
+        let Some(mut status) = self.status.clone() else { return };
+        let is_checked = |status: &Arc<DaemonStatus>| {
+            self.has_ended(status) && !status.in_round && !status.config.files.have_changed()
         };
-        timeout(RECOVERY_TIME, status.wait_for(has_no_failure)).await.ok();
+        timeout(MAX_WAIT, status.wait_for(is_checked)).await.ok();
+    }
+
+    fn has_ended(&self, status: &DaemonStatus) -> bool {
+        status.counters.rounds > self.earlier
+            || status.records.iter().all(|record| record.state == RecordState::Paused)
     }
 }

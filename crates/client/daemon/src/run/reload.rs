@@ -21,6 +21,15 @@ impl Daemon {
         self.recorder.scheduler.handle_event(now, DaemonEvent::ConfigChanged)
     }
 
+    /// Whether the files are still as a task has saved them, and are loaded or being loaded. The
+    /// watcher can report that change after the task, which must not cause a second reload.
+    pub(super) fn has_loaded_task_files(&self) -> bool {
+        let is_accepted =
+            !self.guard.is_outdated() && self.recorder.daemon.config_mistake.is_none();
+        let is_loaded = is_accepted || self.recorder.scheduler.is_loading_config();
+        is_loaded && self.reload.task_files.as_ref().is_some_and(|files| !files.have_changed())
+    }
+
     /// Lets the next round retry the stopped updates, if the user has requested a reload.
     pub(super) fn lift_suspensions_if_requested(&mut self) {
         if std::mem::take(&mut self.reload.lifts_suspensions) {

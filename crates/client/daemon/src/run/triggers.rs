@@ -19,6 +19,12 @@ impl Daemon {
             Trigger::Resumed => DaemonEvent::Noticed(RoundTrigger::Resumed),
             Trigger::ClockSet => DaemonEvent::Noticed(RoundTrigger::ClockSet),
             Trigger::Kick => DaemonEvent::Noticed(RoundTrigger::Kick),
+            Trigger::Reload(ReloadCause::Task) => {
+                self.reload.task_files = Some(self.guard.files().current());
+                self.reload.is_config_changed = true;
+                DaemonEvent::ConfigSaved
+            }
+            Trigger::Reload(ReloadCause::File) if self.has_loaded_task_files() => DaemonEvent::Tick,
             Trigger::Reload(reason) => {
                 // A changed file is no request by the user.
                 self.reload.lifts_suspensions |= reason == ReloadCause::Requested;

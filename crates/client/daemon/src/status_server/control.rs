@@ -163,7 +163,7 @@ async fn reload(
     if !is_current(&status.borrow()) {
         // If the queue is full or the time is up, the report says that the files are not loaded
         // yet.
-        triggers.try_send(Trigger::Reload(ReloadCause::File)).ok();
+        triggers.try_send(Trigger::Reload(ReloadCause::Task)).ok();
         drop(tokio::time::timeout(RELOAD_WAIT, status.wait_for(is_current)).await);
     }
     ConfigReport::of(&status.borrow())

@@ -183,7 +183,7 @@ async fn reload(
         .await
         .map_err(|error| error.to_string())?;
     let message = match cause {
-        ReloadCause::File => "the changed configuration is active",
+        ReloadCause::File | ReloadCause::Task => "the changed configuration is active",
         ReloadCause::Requested => "the configuration was reloaded",
     };
     log(LogEvent::Lifecycle(message.to_owned()));
