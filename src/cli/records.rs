@@ -17,9 +17,13 @@ use dynflare_provider::{Adapter, ProviderZone, RecordFilter};
 use dynflare_report::event::LogEvent;
 use dynflare_report::json as report;
 use dynflare_round_setup as round_setup;
+use futures_util::{StreamExt as _, stream};
 use itertools::Itertools;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// How many zones are read at the same time, as in a round.
+const PARALLEL_ZONES: usize = 32;
 
 /// A row of the listing, for any kind of provider.
 struct Row {
@@ -85,6 +89,7 @@ async fn find_records(settings: &Settings, saved_state: &SavedState) -> Listing 
     let mut listing = Listing::default();
     let mut failed_zones: BTreeSet<(&str, &DomainName)> = BTreeSet::new();
 
+    announce_zone_lookups(settings, &accounts);
     for record in &settings.records {
         let adapter = &accounts[&record.account];
         if record.zone.as_ref().is_some_and(|zone| failed_zones.contains(&(&record.account, zone)))
@@ -117,8 +122,10 @@ async fn find_records(settings: &Settings, saved_state: &SavedState) -> Listing 
     }
     listing.faults.dedup();
 
-    for ((account, zone), keys) in zones {
-        let (rows, mut faults) = list_rows(&accounts[&account], &zone, &keys).await;
+    let reads =
+        zones.iter().map(|((account, zone), keys)| list_rows(&accounts[account], zone, keys));
+    let results: Vec<_> = stream::iter(reads).buffered(PARALLEL_ZONES).collect().await;
+    for ((account, zone), (rows, mut faults)) in zones.into_keys().zip(results) {
         faults.dedup();
         if !rows.is_empty() || faults.is_empty() {
             listing.listed.push((account.clone(), zone, rows));
@@ -128,6 +135,17 @@ async fn find_records(settings: &Settings, saved_state: &SavedState) -> Listing 
 
     round_setup::close_accounts(&accounts).await;
     listing
+}
+
+/// Lets an adapter list all zones at once if that needs fewer requests.
+fn announce_zone_lookups(settings: &Settings, accounts: &BTreeMap<String, Adapter>) {
+    let without_id = settings.records.iter().filter(|record| record.zone_id.is_none());
+    let zones = without_id.filter_map(|record| Some((&record.account, record.zone.as_ref()?)));
+    for (account, count) in zones.unique().counts_by(|(account, _)| account) {
+        if let Adapter::Records(adapter) = &accounts[account] {
+            adapter.expect_zone_lookups(count);
+        }
+    }
 }
 
 async fn find_zone(adapter: &Adapter, record: &RecordSettings) -> Result<ProviderZone, Fault> {

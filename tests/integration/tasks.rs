@@ -6,6 +6,8 @@ mod accounts;
 mod everyday;
 #[cfg(unix)]
 mod init;
+#[cfg(unix)]
+mod requests;
 #[cfg(target_os = "linux")]
 mod safe_changes;
 #[cfg(unix)]

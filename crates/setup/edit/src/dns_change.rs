@@ -1,7 +1,9 @@
 //! The writes of a task that no check makes: deleting records, shortening a TTL in the setup, and
 //! undoing changes.
 
-use crate::lookup::{self, FoundRecords, LookupResult, PARALLEL_REQUESTS, RecordPlace};
+use crate::lookup::{
+    self, FoundRecords, LookupResult, PARALLEL_REQUESTS, PARALLEL_ZONES, RecordPlace,
+};
 use crate::name_answer::values_of;
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::{DEFAULT_TTL, PlanEffect, RecordChange, RrSetReplacement, Steps};
@@ -157,20 +159,25 @@ pub(super) async fn write(writes: &[RrSetWrite<'_>]) -> Vec<Result<(), Fault>> {
         (&found.account, &found.zone)
     });
 
-    let mut results = vec![Ok(()); writes.len()];
-    for indices in indices_by_zone.into_values() {
+    let requests = indices_by_zone.into_values().map(|indices| async move {
         let in_zone = indices.iter().map(|index| &writes[*index]).collect_vec();
-        let FoundRecords { adapter, zone, .. } = in_zone[0].found;
-        let written = match adapter {
-            Adapter::Records(adapter) => write_records(adapter.as_ref(), zone, &in_zone).await,
-            Adapter::RrSets(adapter) => write_sets(adapter.as_ref(), zone, &in_zone).await,
-            Adapter::Push(_) => vec![Err(write_only_fault()); in_zone.len()],
-        };
-        for (index, result) in indices.into_iter().zip(written) {
-            results[index] = result;
-        }
+        indices.into_iter().zip(write_zone(&in_zone).await).collect_vec()
+    });
+
+    let mut results = vec![Ok(()); writes.len()];
+    for (index, result) in stream::iter(requests).buffer_unordered(PARALLEL_ZONES).concat().await {
+        results[index] = result;
     }
     results
+}
+
+async fn write_zone(writes: &[&RrSetWrite<'_>]) -> Vec<Result<(), Fault>> {
+    let FoundRecords { adapter, zone, .. } = writes[0].found;
+    match adapter {
+        Adapter::Records(adapter) => write_records(adapter.as_ref(), zone, writes).await,
+        Adapter::RrSets(adapter) => write_sets(adapter.as_ref(), zone, writes).await,
+        Adapter::Push(_) => vec![Err(write_only_fault()); writes.len()],
+    }
 }
 
 async fn write_records(

@@ -18,9 +18,10 @@ use dynflare_provider::{
 };
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
+use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -33,6 +34,10 @@ const REFERRAL_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How many requests of one step are sent to a provider at the same time.
 pub(super) const PARALLEL_REQUESTS: usize = 8;
+
+/// How many zones are read or written at the same time, as in a round. An adapter whose provider
+/// allows fewer requests lets the others wait.
+pub(super) const PARALLEL_ZONES: usize = 32;
 
 /// Everything that is needed to find a record set at its provider.
 #[derive(Clone)]
@@ -59,6 +64,22 @@ impl RecordPlace {
     /// Another type of the same name.
     pub(super) fn with_type(&self, rtype: RecordType) -> Self {
         self.with_key(RrSetKey { name: self.key.key.name.clone(), rtype })
+    }
+
+    /// The name of its zone, if the provider must only be asked for the identifier.
+    fn zone_to_find(&self) -> Option<&DomainName> {
+        self.zone.as_ref().filter(|_| self.zone_id.is_none())
+    }
+
+    async fn find_zone(&self) -> Result<Option<ProviderZone>, Fault> {
+        let Some(adapter) = &self.adapter else { return Ok(None) };
+        zone(adapter, (self.zone.as_ref(), self.zone_id.as_deref()), &self.key.key.name).await
+    }
+
+    fn without_records(&self, zone: ProviderZone) -> Option<FoundRecords> {
+        let AccountRrSetKey { account, key } = self.key.clone();
+        let adapter = self.adapter.clone()?;
+        Some(FoundRecords { account, adapter, zone, key, records: Vec::new() })
     }
 
     pub(super) fn is_write_only(&self) -> bool {
@@ -193,9 +214,7 @@ pub(crate) async fn with_records(mut results: Vec<LookupResult>) -> Vec<LookupRe
         }
     }
 
-    for in_zone in by_zone.into_values() {
-        fill_in_records(in_zone).await;
-    }
+    stream::iter(by_zone.into_values()).for_each_concurrent(PARALLEL_ZONES, fill_in_records).await;
     results
 }
 
@@ -246,34 +265,54 @@ async fn fill_in_records(mut results: Vec<&mut LookupResult>) {
     }
 }
 
-/// The results without their records. An account that fails is not asked again.
+/// The results without their records.
 pub(crate) async fn find_zones(places: &[RecordPlace]) -> Vec<LookupResult> {
-    let mut failures: BTreeMap<&str, Fault> = BTreeMap::new();
-    let mut results = Vec::new();
-    for place in places {
-        let account = place.key.account.as_str();
-        let result = match failures.get(account) {
-            Some(fault) => Err(fault.clone()),
-            None => find_zone_of(place).await,
-        };
+    let by_account = places.iter().into_group_map_by(|place| &place.key.account);
+    let lookups = by_account
+        .iter()
+        .map(async |(account, places)| (*account, find_zones_in_account(places).await.into_iter()));
+    let mut results: HashMap<_, _> = join_all(lookups).await.into_iter().collect();
 
-        if let Err(fault) = &result
-            && fault.class != FaultClass::NoSuchZone
-        {
-            failures.insert(account, fault.clone());
-        }
-        results.push(result);
-    }
-    results
+    let result_of = |place: &RecordPlace| results.get_mut(&place.key.account)?.next();
+    places.iter().filter_map(result_of).collect()
 }
 
-async fn find_zone_of(place: &RecordPlace) -> LookupResult {
-    let Some(adapter) = &place.adapter else { return Ok(None) };
-    let AccountRrSetKey { account, key } = place.key.clone();
+/// An account that fails is not asked again, so the first zone is looked up alone. The other named
+/// zones follow together. Without a zone's name, the adapter answers from what it has found before.
+async fn find_zones_in_account(places: &[&RecordPlace]) -> Vec<LookupResult> {
+    let named = places.iter().copied().filter(|place| place.zone_to_find().is_some());
+    let mut unknown = named.unique_by(|place| place.zone_to_find()).collect_vec();
+    if let Some(Adapter::Records(adapter)) = &places[0].adapter {
+        adapter.expect_zone_lookups(unknown.len());
+    }
 
-    let configured = (place.zone.as_ref(), place.zone_id.as_deref());
-    let Some(zone) = zone(adapter, configured, &key.name).await? else { return Ok(None) };
-    Ok(Some(FoundRecords { account, adapter: adapter.clone(), zone, key, records: Vec::new() }))
+    let mut known: HashMap<_, Result<Option<ProviderZone>, Fault>> = HashMap::new();
+    let mut failure: Option<Fault> = None;
+    let mut results = Vec::new();
+    for place in places {
+        let name = place.zone_to_find();
+        if failure.is_none() && name.is_some() && !known.contains_key(&name) {
+            let count = if known.is_empty() { 1 } else { unknown.len() };
+            let lookups = unknown
+                .drain(..count)
+                .map(|place| async move { (place.zone_to_find(), place.find_zone().await) });
+            let found: Vec<_> = stream::iter(lookups).buffered(PARALLEL_ZONES).collect().await;
+            known.extend(found);
+        }
+
+        let zone = match (known.get(&name), &failure) {
+            (Some(zone), _) => zone.clone(),
+            (None, Some(fault)) => Err(fault.clone()),
+            (None, None) => place.find_zone().await,
+        };
+        if let Err(fault) = &zone
+            && fault.class != FaultClass::NoSuchZone
+        {
+            failure = Some(fault.clone());
+        }
+        results.push(zone.map(|zone| place.without_records(zone?)));
+    }
+    results
 }
 
 async fn list(

@@ -67,6 +67,15 @@ impl PreparedEdit {
             records.map(|record| self.with_own_decisions(record.clone(), state)).collect();
         let mut round = setup.round(settings, records, state.clone().for_task(), mode);
         round.skip_waiting_times();
+
+        // The update checks DNS anyway. Before it, only a write-only provider needs that.
+        let is_write_only = |record: &ManagedRecord| self.draft.is_write_only(&record.account);
+        if self.kind == TaskKind::Login
+            && mode == RoundMode::Plan
+            && !round.records.iter().any(is_write_only)
+        {
+            round.dns = None;
+        }
         round.interrupt = interrupt.clone();
 
         // A check does not know what the user has named, so its plan must not promise that.
