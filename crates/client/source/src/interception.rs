@@ -11,6 +11,13 @@ use crate::{Engine, SourceError, SourceQuestion};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::quorum::Opinion;
 use std::net::IpAddr;
+use std::pin::pin;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// How long the unused address may answer after both services. A device that intercepts the queries
+/// answers all three at about the same time.
+const LATE_ANSWER_TIME: Duration = Duration::from_millis(200);
 
 /// The servers to query.
 #[derive(Debug)]
@@ -131,13 +138,30 @@ pub async fn observe(
     question: SourceQuestion<'_>,
 ) -> ProbeResults {
     let [first, second] = &probes.services;
-    let (one, other, unused_address) = tokio::join!(
-        first.ask(question),
-        second.ask(question),
-        probes.unused_address.ask(question)
-    );
-    let services = [(first.spec(), probe_answer(one)), (second.spec(), probe_answer(other))];
-    ProbeResults { agreed, services, unused_address: probe_answer(unused_address) }
+    let services = async {
+        let (one, other) = tokio::join!(first.ask(question), second.ask(question));
+        [one, other].map(probe_answer)
+    };
+    let unused_address = async { probe_answer(probes.unused_address.ask(question).await) };
+
+    let ([one, other], unused_address) = collect_answers(services, unused_address).await;
+    ProbeResults { agreed, services: [(first.spec(), one), (second.spec(), other)], unused_address }
+}
+
+/// The unused address usually never answers, so its query ends shortly after those to the services.
+async fn collect_answers(
+    services: impl Future<Output = [ProbeAnswer; 2]>,
+    unused_address: impl Future<Output = ProbeAnswer>,
+) -> ([ProbeAnswer; 2], ProbeAnswer) {
+    let mut services = pin!(services);
+    let mut unused_address = pin!(unused_address);
+    tokio::select! {
+        answer = &mut unused_address => (services.await, answer),
+        answers = &mut services => {
+            let late = timeout(LATE_ANSWER_TIME, unused_address).await;
+            (answers, late.unwrap_or(ProbeAnswer::Nothing))
+        }
+    }
 }
 
 fn probe_answer(answer: Result<Opinion, SourceError>) -> ProbeAnswer {
@@ -238,6 +262,20 @@ mod tests {
         ] {
             let found = finding(agreed, one, other, unused_address);
             assert_eq!(found, expected, "{agreed:?} {one:?} {other:?} {unused_address:?}");
+        }
+    }
+
+    #[dynflare_testkit::test(start_paused)]
+    async fn the_unused_address_only_counts_shortly_after_the_services() {
+        for (delay, expected) in
+            [(0, ProbeAnswer::Other), (150, ProbeAnswer::Other), (1000, ProbeAnswer::Nothing)]
+        {
+            let unused_address = async {
+                tokio::time::sleep(Duration::from_millis(delay)).await;
+                ProbeAnswer::Other
+            };
+            let answers = collect_answers(async { [ProbeAnswer::Other; 2] }, unused_address).await;
+            assert_eq!(answers, ([ProbeAnswer::Other; 2], expected), "{delay} ms");
         }
     }
 }

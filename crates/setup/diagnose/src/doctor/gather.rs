@@ -17,6 +17,7 @@ use crate::findings::{
 };
 use dynflare_command::notification_targets;
 use dynflare_config::{Diagnostic, Settings};
+use dynflare_core::saved_state::SavedState;
 use dynflare_daemon::discovery;
 use dynflare_edit::unlisted_names;
 use dynflare_engine::state_file::LoadedState;
@@ -26,6 +27,7 @@ use dynflare_net::Network;
 use dynflare_net::time::server_clocks::ServerClocks;
 use dynflare_report::event::RecordEvent;
 use dynflare_report::history::{self, HistoryContents};
+use dynflare_report::history_event::HistoryEvent;
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use network::check_network;
@@ -91,18 +93,29 @@ async fn check_with_accounts(
     let history = read_history(settings, cleaner);
     let adapters = OpenAdapters::default();
 
-    let (network_results, plan, permissions) = tokio::join!(
+    // The checks that depend on the plan do not wait for those of the network.
+    let record_checks = async {
+        let plan = providers::plan_changes(settings, saved_state.clone(), network, &adapters);
+        let plan = spawn_check(Record, plan).await;
+        let unforeseen_reads = providers::unforeseen_reads(settings, network, &adapters);
+
+        let events = plan.as_deref().unwrap_or_default();
+        let history = history.as_ref().map(|history| &history.events[..]).unwrap_or_default();
+        let checks = check_after_plan(events, history, settings, &saved_state, &adapters, network);
+        let further = Box::pin(checks).await;
+        (plan, unforeseen_reads, further)
+    };
+    let (network_results, (plan, unforeseen_reads, further), permissions) = tokio::join!(
         check_network(settings, arguments, network, cleaner),
-        spawn_check(
-            Record,
-            providers::plan_changes(settings, saved_state.clone(), network, &adapters)
-        ),
+        Box::pin(record_checks),
         spawn_check(Credential, providers::query_permissions(settings, network)),
     );
+    adapters.close().await;
+
     let CheckResults { mut findings, is_offline, dead_line } = network_results;
     let events = value_or_report(plan, &mut findings);
     let permissions = value_or_report(permissions, &mut findings);
-    settings.add_unforeseen_reads(&providers::unforeseen_reads(settings, network, &adapters));
+    settings.add_unforeseen_reads(&unforeseen_reads);
 
     for note in problems.notes.iter().chain(&problems.stops) {
         findings.push(Finding::warning(Configuration, note));
@@ -123,21 +136,7 @@ async fn check_with_accounts(
     findings.extend(judge_records(coverage, &events, cleaner));
 
     let history = value_or_report(history, &mut findings);
-    let (other_addresses, unlisted, resolution, forwarded, paused) = tokio::join!(
-        other_addresses::check(settings, saved_state.clone(), &events, &adapters, cleaner),
-        unlisted_names::diagnose(&events, &history.events, settings, &saved_state, &adapters),
-        resolution::check_resolution(settings, &events, network),
-        forwarded_https::check(settings, &events, &saved_state, network),
-        paused::check(settings, &saved_state, network, &adapters),
-    );
-    adapters.close().await;
-    findings.extend(other_addresses);
-    for note in unlisted {
-        findings.push(Finding::prominent_note(Record, note.message).hint(note.hint));
-    }
-    findings.extend(resolution);
-    findings.extend(forwarded);
-    findings.extend(paused);
+    findings.extend(further);
 
     if let Some(warning) = warning {
         findings.push(files::judge_read_error(&warning.to_string(), cleaner));
@@ -146,6 +145,33 @@ async fn check_with_accounts(
 
     let is_offline = is_offline && !events.iter().any(providers::has_answered);
     CheckResults { findings, is_offline, dead_line }
+}
+
+/// The checks that need the planned records.
+async fn check_after_plan(
+    events: &[RecordEvent],
+    history: &[HistoryEvent],
+    settings: &Settings,
+    state: &SavedState,
+    adapters: &OpenAdapters,
+    network: &Network,
+) -> Vec<Finding> {
+    let cleaner = settings.cleaner();
+    let (mut findings, unlisted, resolution, forwarded, paused) = tokio::join!(
+        other_addresses::check(settings, state.clone(), events, adapters, &cleaner),
+        unlisted_names::diagnose(events, history, settings, state, adapters),
+        resolution::check_resolution(settings, events, network),
+        forwarded_https::check(settings, events, state, network),
+        paused::check(settings, state, network, adapters),
+    );
+
+    for note in unlisted {
+        findings.push(Finding::prominent_note(Record, note.message).hint(note.hint));
+    }
+    findings.extend(resolution);
+    findings.extend(forwarded);
+    findings.extend(paused);
+    findings
 }
 
 /// The finding about a hostname that is not configured replaces those about its pending changes.
