@@ -9,7 +9,7 @@ use crate::interrupted::{find_fake, is_success};
 use crate::zone_round::{NEW, ZoneRounds};
 use dynflare_core::fault::FaultClass;
 use dynflare_testkit::http_server::reply;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -61,20 +61,25 @@ pub(crate) async fn updates_three_names_in_a_zone_that_each_change_locks(fake: &
 }
 
 #[dynflare_testkit::test(start_paused)]
-async fn a_write_that_stays_locked_is_sent_four_times_and_does_not_pause_the_account() {
+async fn a_zone_that_stays_locked_gets_four_attempts_per_round_and_does_not_pause_the_account() {
     let hostingde = find_fake("hostingde");
-    let is_locked = move |asked: &Asked| hostingde.writes(asked) && asked.body.contains("host0");
-    let fake =
-        intercepted(hostingde, move |asked| hostingde.zone_busy().filter(|_| is_locked(asked)));
-    let rounds = ZoneRounds::new(fake, 2, 2).await;
+    let is_locked = Arc::new(AtomicBool::new(true));
+    let shared = Arc::clone(&is_locked);
+    let fake = intercepted(hostingde, move |asked: &Asked| {
+        hostingde.zone_busy().filter(|_| hostingde.writes(asked) && shared.load(Ordering::Relaxed))
+    });
+    let rounds = ZoneRounds::new(fake, 20, 20).await;
 
-    let outcomes = rounds.run(NEW).await;
+    for outcome in rounds.run(NEW).await {
+        let fault = outcome.fault().expect("a failure");
+        assert_eq!(fault.class, FaultClass::RateLimited);
+        assert_eq!(fault.what, "the provider is still saving another change to the zone");
+    }
+    assert_eq!(rounds.world.writes(), 4);
 
-    assert_eq!(outcomes.iter().map(is_success).collect::<Vec<_>>(), [false, false, true, true]);
-    let fault = outcomes[0].fault().expect("a failure");
-    assert_eq!(fault.class, FaultClass::RateLimited);
-    assert_eq!(fault.what, "the provider is still saving another change to the zone");
-    assert_eq!(rounds.world.writes(), 4 + 4 + 2);
+    is_locked.store(false, Ordering::Relaxed);
+    tokio::time::sleep(Duration::from_secs(15)).await;
+    rounds.complete(NEW).await;
 }
 
 /// Runs a round for eight hostnames in which every second write gets this error. Returns whether

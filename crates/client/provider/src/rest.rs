@@ -22,6 +22,7 @@ mod current_records;
 mod data_format;
 mod json_list;
 mod lists;
+mod locked_zones;
 mod paging;
 mod prelude;
 mod record_lister;

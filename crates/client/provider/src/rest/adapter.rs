@@ -8,6 +8,7 @@ use crate::push::ShortDigest;
 use crate::rest::api_client::{ApiClient, RequestSubject};
 use crate::rest::current_records::{CurrentRecord, CurrentRecords};
 use crate::rest::lists::ZoneEntry;
+use crate::rest::locked_zones::LockedZones;
 use crate::rest::record_lister::RecordLister;
 use crate::rest::records::{ApiRecord, NewRecord, RecordQuery, RecordWritability};
 use crate::rest::response::{ApiResponse, JsonExt};
@@ -43,6 +44,7 @@ pub(super) struct RestAdapter {
     /// The records that were behind the provider's CDN when they were last read.
     cdn_records: parking_lot::Mutex<BTreeSet<RrSetKey>>,
     aliases: BlockingAliases,
+    locked_zones: LockedZones,
     provider_entries: ProviderEntries,
     /// The zones whose records had no effect when they were last read, with the reason.
     ineffective_zones: parking_lot::Mutex<BTreeMap<ProviderZone, Fault>>,
@@ -67,6 +69,7 @@ impl RestAdapter {
             routed_records: parking_lot::Mutex::default(),
             cdn_records: parking_lot::Mutex::default(),
             aliases: BlockingAliases::default(),
+            locked_zones: LockedZones::default(),
             provider_entries: ProviderEntries::default(),
             ineffective_zones: parking_lot::Mutex::default(),
             restrictions: parking_lot::Mutex::default(),

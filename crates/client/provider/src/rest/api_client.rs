@@ -75,6 +75,8 @@ pub(super) struct ApiClient {
     /// Set if the API has also rejected the next one-time password. No login waits for another one
     /// until one succeeds.
     has_waited_in_vain: AtomicBool,
+    /// Whether the last write has ended with the refusal of a locked zone.
+    was_zone_busy: AtomicBool,
     permits: Semaphore,
     /// Locked during a write, because many APIs only accept one change to a zone at a time.
     pub(super) write_lock: AsyncMutex<()>,
@@ -150,6 +152,7 @@ impl ApiClient {
             session: Mutex::default(),
             login_lock: AsyncMutex::default(),
             has_waited_in_vain: AtomicBool::new(false),
+            was_zone_busy: AtomicBool::new(false),
             permits: Semaphore::new(MAX_PARALLEL),
             write_lock: AsyncMutex::default(),
         }
@@ -421,7 +424,17 @@ impl ApiClient {
         };
 
         let last_attempt = self.budget.send_throttled(effect, attempt, signal).await;
+        if effect == RequestEffect::Write {
+            let is_busy =
+                matches!(&last_attempt, Ok(Ok(Reply::Refused(_, refusal))) if refusal.is_zone_busy);
+            self.was_zone_busy.store(is_busy, Ordering::Relaxed);
+        }
         last_attempt.map_err(|error| error.into_fault(self.info.name))?
+    }
+
+    /// Whether the last write has given up because its zone stayed locked.
+    pub(super) fn was_zone_busy(&self) -> bool {
+        self.was_zone_busy.load(Ordering::Relaxed)
     }
 
     /// What a refusal shows about the API's limits.

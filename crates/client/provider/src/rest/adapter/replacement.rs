@@ -26,10 +26,31 @@ impl RestAdapter {
         step: &RrSetReplacement,
         earlier: Option<&Fault>,
     ) -> Result<(), Fault> {
+        let arrival = tokio::time::Instant::now();
+        self.locked_zones.check(zone, arrival)?;
+        let _guard = self.client.write_lock.lock().await;
+        self.locked_zones.check(zone, arrival)?;
+
+        let result = self.read_and_replace(zone, step, earlier).await;
+        if let Err(fault) = &result
+            && fault.class == FaultClass::RateLimited
+            && self.client.was_zone_busy()
+        {
+            self.locked_zones.note(zone, fault);
+        }
+        result
+    }
+
+    /// The caller holds the lock for writes.
+    async fn read_and_replace(
+        &self,
+        zone: &ProviderZone,
+        step: &RrSetReplacement,
+        earlier: Option<&Fault>,
+    ) -> Result<(), Fault> {
         let client = &self.client;
         let query = self.query(zone, &step.expect.key);
 
-        let _guard = client.write_lock.lock().await;
         let ReadOutcome { mut current, other_data } = self.read(zone, query.key, None).await?;
         let short_ttl = current.short_ttl(step);
         let raising = client.api.ttl_raising;
