@@ -142,7 +142,7 @@ pub(crate) fn open(
 ) -> Result<Box<dyn AppPlatform>, String> {
     let api = |server| PlatformApi::new(network, server);
     Ok(match settings {
-        PlatformSettings::Caddy(server) => Box::new(caddy::Caddy(api(server))),
+        PlatformSettings::Caddy(server) => Box::new(caddy::Caddy::new(api(server))),
         PlatformSettings::Docker(server) => Box::new(docker::Docker::new(api(server))),
         PlatformSettings::Kubernetes(cluster) => {
             Box::new(kubernetes::Kubernetes::new(network, cluster)?)
