@@ -18,6 +18,7 @@ mod reaction;
 mod scale;
 mod servers;
 pub(crate) mod soak;
+mod tasks;
 mod traffic;
 
 pub(crate) use child::measure_for_parent;
@@ -180,6 +181,28 @@ pub(crate) fn print_single_runs(program: &str) -> Result<(), String> {
     let (probe, remote, local) = measured(Path::new(program))?;
     println!("{}", page::section(&probe, &remote, &local));
     println!("{}", blocked::section(Path::new(program))?);
+    Ok(())
+}
+
+/// Measures the tasks, the reports and the web UI of an existing program, and prints the figures.
+pub(crate) fn tasks(program: &str, options: &[&str]) -> Result<(), String> {
+    name_servers::run_in_lab(&[&["measure-tasks", program], options].concat())
+}
+
+/// The same on the host of the lab. The options are the round trip in milliseconds, and the numbers
+/// of hostnames.
+pub(crate) fn print_tasks(program: &str, options: &[&str]) -> Result<(), String> {
+    let parse = |text: &&str| text.parse().map_err(|_| format!("`{text}` is not a number"));
+    let numbers: Vec<u32> = options.iter().map(parse).collect::<Result<_, _>>()?;
+    let (round_trip, sizes) = match numbers.split_first() {
+        Some((milliseconds, sizes)) => (Duration::from_millis((*milliseconds).into()), sizes),
+        None => (ROUND_TRIP, &[][..]),
+    };
+
+    println!("Measured on {}.", page::machine());
+    for hostnames in if sizes.is_empty() { &tasks::SIZES } else { sizes } {
+        println!("\n{}", tasks::section(Path::new(program), *hostnames, round_trip)?);
+    }
     Ok(())
 }
 

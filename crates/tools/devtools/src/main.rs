@@ -46,6 +46,9 @@ fn main() -> ExitCode {
             Ok(rounds) => bench::soak(program, rounds),
             Err(_) => Err(format!("invalid number of rounds `{rounds}`")),
         },
+        ["tasks", program, options @ ..] => bench::tasks(program, options),
+        // `tasks` starts this process in the lab.
+        ["measure-tasks", program, options @ ..] => bench::print_tasks(program, options),
         ["traffic", program] => bench::traffic(std::path::Path::new(program)),
         _ => Err("unknown task or arguments; run `cargo xtask` for a list".to_owned()),
     };

@@ -85,6 +85,9 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   soak PROGRAM [ROUNDS]
                   measure memory, CPU time and wake-ups over 10,000 rounds, a day, and an idle \
                       minute
+  tasks PROGRAM [MILLISECONDS [HOSTNAMES]...]
+                  measure each task, report and page of the web UI with this round trip \
+                      (default: 50) and these numbers of hostnames, and print the figures
   test            install what the tests need, and run all tests and checks, as CI does
   test quick      run the format check, the lints, and `cargo test`, which needs only Rust
   traffic PROGRAM
@@ -101,9 +104,11 @@ fn main() -> ExitCode {
             &arguments,
         ),
         ["docs" | "live", ..] => run_program(&["--package", "devtools"], &arguments),
-        ["bench" | "cluster" | "dns" | "home" | "reaction" | "scale" | "soak" | "traffic", ..] => {
-            run_program(&["--profile", "measure", "--package", "devtools"], &arguments)
-        }
+        [
+            "bench" | "cluster" | "dns" | "home" | "reaction" | "scale" | "soak" | "tasks"
+            | "traffic",
+            ..,
+        ] => run_program(&["--profile", "measure", "--package", "devtools"], &arguments),
         ["build", platform] => cross::run(platform, cross::Size::Full),
         ["build", platform, "small"] => cross::run(platform, cross::Size::Small),
         ["emulate", platform] => emulate::run(platform),

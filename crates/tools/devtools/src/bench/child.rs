@@ -31,6 +31,8 @@ impl RunMeasurement {
 pub(crate) enum RunEnd {
     /// The program ends by itself.
     Exit,
+    /// The same, and its exit code may report a finding.
+    Report,
     /// The program is a server. It is stopped as soon as it prints its address.
     Started,
 }
@@ -69,7 +71,7 @@ pub(super) fn run(
     run_until(program, arguments, variables, RunEnd::Exit)
 }
 
-fn run_until(
+pub(super) fn run_until(
     program: &Path,
     arguments: &[String],
     variables: &[(&str, String)],
@@ -99,7 +101,9 @@ fn run_until(
     }
     let used = child.wait4().map_err(failed)?;
     let wall = began.elapsed();
-    if !used.status.success() {
+    // The exit code 2 stands for a wrong command or configuration.
+    let has_finding = end == RunEnd::Report && used.status.code().is_some_and(|code| code != 2);
+    if !used.status.success() && !has_finding {
         return Err(format!("{}: {}\n{errors}", program.display(), used.status));
     }
     Ok(RunMeasurement {

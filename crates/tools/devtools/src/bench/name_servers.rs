@@ -7,7 +7,7 @@
 use crate::bench::lookup_services;
 use domain::base::iana::Rcode;
 use domain::base::{Message, MessageBuilder, Name, Rtype};
-use domain::rdata::{A, Ns};
+use domain::rdata::{A, Ns, Txt};
 use dynflare_testkit::cloudflare::FakeCloudflare;
 use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use std::net::Ipv4Addr;
@@ -17,17 +17,27 @@ use tokio::net::UdpSocket;
 
 const RESOLVER: Ipv4Addr = Ipv4Addr::LOCALHOST;
 const SERVERS: [(&str, Ipv4Addr); 2] = [
-    ("ns1.example.net", Ipv4Addr::new(192, 0, 2, 53)),
+    ("ns1.example.net", Ipv4Addr::new(192, 0, 2, 55)),
     ("ns2.example.net", Ipv4Addr::new(192, 0, 2, 54)),
 ];
 const TTL: u32 = 60;
+
+/// The servers of OpenDNS and Google with which `doctor` tests for intercepted queries.
+const PROBED_SERVERS: [Ipv4Addr; 2] =
+    [Ipv4Addr::new(208, 67, 222, 222), Ipv4Addr::new(216, 239, 32, 10)];
+
+/// The address from which that test expects no answer.
+const SILENT_SERVER: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 53);
+
+/// What those servers report as the address of the machine.
+pub(super) const OWN_ADDRESS: Ipv4Addr = Ipv4Addr::new(203, 0, 113, 7);
 
 /// Runs a task of this program on a host that has the addresses of the servers.
 pub(super) fn run_in_lab(arguments: &[&str]) -> Result<(), String> {
     let lab = NetworkLab::new(LabTopology::Plain)
         .ok_or("cannot create network namespaces on this machine")?;
     lab.resolver(LabHost::HOME, &RESOLVER.to_string());
-    for (_, address) in SERVERS {
+    for address in [SERVERS[0].1, SERVERS[1].1, PROBED_SERVERS[1], SILENT_SERVER] {
         lab.ip(LabHost::HOME, &format!("addr add {address}/32 dev lo"));
     }
     lookup_services::prepare_host(&lab);
@@ -53,9 +63,14 @@ impl BenchZones {
     /// Starts the servers, which run until the runtime ends. They delay each response by a round
     /// trip.
     pub(super) async fn serve(self, round_trip: Duration) -> Result<(), String> {
-        for address in [RESOLVER].into_iter().chain(SERVERS.map(|(_, address)| address)) {
+        let servers = SERVERS.map(|(_, address)| address);
+        for address in [RESOLVER, SILENT_SERVER].into_iter().chain(servers).chain(PROBED_SERVERS) {
             let socket = UdpSocket::bind((address, 53)).await;
             let socket = socket.map_err(|error| format!("cannot listen at {address}: {error}"))?;
+            if address == SILENT_SERVER {
+                tokio::spawn(async move { while socket.recv(&mut [0; 1500]).await.is_ok() {} });
+                continue;
+            }
             tokio::spawn(self.clone().answer_queries(
                 Arc::new(socket),
                 address == RESOLVER,
@@ -95,6 +110,11 @@ impl BenchZones {
             for (server, _) in SERVERS {
                 response.push((owner, TTL, Ns::new(Name::vec_from_str(server).ok()?))).ok()?;
             }
+        } else if name == "myip.opendns.com" {
+            response.push((owner, 0, A::new(OWN_ADDRESS))).ok()?;
+        } else if name == "o-o.myaddr.l.google.com" {
+            let text = Txt::<Vec<u8>>::build_from_slice(OWN_ADDRESS.to_string().as_bytes()).ok()?;
+            response.push((owner, 0, text)).ok()?;
         } else if question.qtype() == Rtype::A {
             for address in self.addresses(&name) {
                 response.push((owner, TTL, A::new(address))).ok()?;
