@@ -100,6 +100,23 @@ async fn each_quick_change_is_checked_before_its_result_while_another_hostname_f
 }
 
 #[dynflare_testkit::test]
+async fn deleting_a_hostname_names_its_aliases_in_the_web_ui_and_in_the_terminal() {
+    let home = ConfiguredUser::new().await;
+    for (name, target) in [("a", HOME), ("b", "a.example.org"), ("c", "www.example.org")] {
+        let alias = FakeRecord::new("CNAME", &format!("{name}.example.org"), target);
+        home.lab.cloudflare.add_record(ZONE, alias);
+    }
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    let warning = "a.example.org and b.example.org will stop working too, because they are aliases \
+                   of home.example.org";
+    visitor.submit(&page, "/name", &format!("name={HOME}&task=delete")).await.shows(&[warning]);
+    let removed = home.run(&["remove", HOME, "--delete-records", "--yes"]).await.exits(0);
+    assert!(removed.stderr.contains(warning), "{removed:?}");
+}
+
+#[dynflare_testkit::test]
 async fn results_and_errors_use_the_words_of_the_form() {
     let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_with_password(&home).await;

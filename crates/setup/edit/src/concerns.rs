@@ -47,6 +47,8 @@ pub enum ConcernKind {
         /// Whether the preview has the previous address, too. It lacks local addresses from DNS.
         is_in_preview: bool,
     },
+    /// Aliases of a deleted hostname stop working.
+    BreaksAliases,
     /// `add` narrows an `A+AAAA` entry to one type, although the user may only want to add that.
     GivesUpRecord,
     /// A record of the other family stays. Contains the record if the task can delete it.

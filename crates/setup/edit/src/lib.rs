@@ -16,6 +16,7 @@
 
 pub mod accounts;
 pub mod add;
+mod broken_aliases;
 pub mod concerns;
 pub mod config_keys;
 mod deletion;

@@ -71,7 +71,7 @@ impl RecordPlace {
         self.zone.as_ref().filter(|_| self.zone_id.is_none())
     }
 
-    async fn find_zone(&self) -> Result<Option<ProviderZone>, Fault> {
+    pub(super) async fn find_zone(&self) -> Result<Option<ProviderZone>, Fault> {
         let Some(adapter) = &self.adapter else { return Ok(None) };
         zone(adapter, (self.zone.as_ref(), self.zone_id.as_deref()), &self.key.key.name).await
     }

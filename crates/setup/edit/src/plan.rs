@@ -1,6 +1,5 @@
 //! Asks the providers what a change would do to DNS. Nothing is written.
 
-use crate::EditError;
 use crate::concerns::{self, ConcernKind, DeletableRecords, NameConcern};
 use crate::deletion::DeletionRequest;
 use crate::entries::{ConfigEntries, list_names};
@@ -11,6 +10,7 @@ use crate::name_change::{self, AnswerChange};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::preview::{self, NamePreviews};
 use crate::returning_names;
+use crate::{EditError, broken_aliases};
 use dynflare_config::RecordSelector;
 use dynflare_core::record::zone::ANSWERING_TYPES;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
@@ -105,6 +105,9 @@ impl PreparedEdit {
         }
 
         effect.concerns = concerns::find(self, &changes, &effect.events, &state)?;
+        if effect.deletes_records {
+            effect.concerns.extend(Box::pin(broken_aliases::find(&changes)).await);
+        }
         Ok(effect)
     }
 
