@@ -117,6 +117,23 @@ async fn deleting_a_hostname_names_its_aliases_in_the_web_ui_and_in_the_terminal
 }
 
 #[dynflare_testkit::test]
+async fn turning_the_proxy_off_names_the_other_record_that_keeps_it_on() {
+    let home = ConfiguredUser::new().await;
+    home.run(&["set", HOME, "type=A", "proxied=true", "--yes"]).await.exits(0);
+    home.lab.cloudflare.add_record(ZONE, FakeRecord::new("AAAA", HOME, "2001:db8::9").proxied());
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    let reason = "the proxy stays on for home.example.org, because its AAAA record is proxied";
+    let question = visitor.submit(&page, "/name", &format!("name={HOME}&proxied=false")).await;
+    let result = visitor.submit(&page, "/confirm", &question_id(&question)).await;
+    result.shows(&[&format!("Saved, but {reason}")]);
+
+    let repeated = home.run(&["set", HOME, "proxied=false"]).await.exits(0);
+    assert!(repeated.stderr.contains(reason), "{repeated:?}");
+}
+
+#[dynflare_testkit::test]
 async fn results_and_errors_use_the_words_of_the_form() {
     let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_with_password(&home).await;

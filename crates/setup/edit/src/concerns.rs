@@ -15,14 +15,14 @@ use dynflare_config::RecordSettings;
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::{ANSWERING_TYPES, has_proxy, reveals_address};
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey, contains_content};
+use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey, contains_content};
 use dynflare_core::saved_state::{RecordDetails, SavedState};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_net::interfaces::interface_with;
 use dynflare_provider::alias_hint;
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::update_url;
-use dynflare_report::address_notes::text::describe_other_family;
+use dynflare_report::address_notes::text::{describe_other_family, explain_remaining_proxy};
 use dynflare_report::revealed_address::{OptionPlace, explain_revealed};
 use dynflare_report::words::join_some;
 use std::collections::{BTreeMap, BTreeSet};
@@ -49,6 +49,8 @@ pub enum ConcernKind {
     },
     /// Aliases of a deleted hostname stop working.
     BreaksAliases,
+    /// The user turns the proxy off, but another record of the name keeps it on.
+    ProxyStays,
     /// `add` narrows an `A+AAAA` entry to one type, although the user may only want to add that.
     GivesUpRecord,
     /// A record of the other family stays. Contains the record if the task can delete it.
@@ -117,7 +119,7 @@ pub(super) fn find(
         concerns.extend(facts.redirection(change).or_else(|| facts.private_redirection(change)));
         concerns.extend(facts.remaining_alias(change));
         concerns.extend(facts.revealed_address(change).or_else(|| facts.direct_record(change)));
-        concerns.extend(facts.other_family(change));
+        concerns.extend(facts.remaining_proxy(change).or_else(|| facts.other_family(change)));
     }
     concerns.extend(events.iter().filter_map(|event| facts.forgotten_source(event)));
     concerns.extend(edit.named.keys().filter_map(|key| facts.missing_ipv4(key)));
@@ -188,6 +190,21 @@ impl Facts<'_> {
             message: format!("{}: {}", change.name(), explanation.cause),
             hint: explanation.hint.map(|hint| hint.to_string()),
         })
+    }
+
+    fn remaining_proxy(&self, change: &AnswerChange) -> Option<NameConcern> {
+        let turns_proxy_off = |rtype| {
+            let named = self.edit.named.get(&change.place.with_type(rtype).key);
+            named.is_some_and(|named| named.turns_proxy_off)
+        };
+        let after = change.after.as_ref().filter(|after| after.has_own_records())?;
+        let proxied = after.records().into_iter().find(Record::is_proxied)?;
+        if turns_proxy_off(proxied.key.rtype) || !ADDRESS_TYPES.into_iter().any(turns_proxy_off) {
+            return None;
+        }
+
+        let (message, hint) = explain_remaining_proxy(&proxied.key);
+        Some(NameConcern { kind: ConcernKind::ProxyStays, message, hint: Some(hint) })
     }
 
     /// A name that leaves a wildcard, or loses a value at a write-only provider. The plan shows all

@@ -56,6 +56,12 @@ impl DnsEffect {
         self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::RevealsAddress))
     }
 
+    /// Says why the proxy stays on, although the user has turned it off.
+    pub fn remaining_proxy(&self) -> Option<&str> {
+        let concern = self.concerns.iter().find(|one| matches!(one.kind, ConcernKind::ProxyStays));
+        Some(&concern?.message)
+    }
+
     /// Whether `add` stops the updates of a record.
     pub fn gives_up_record(&self) -> bool {
         self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::GivesUpRecord))

@@ -90,6 +90,8 @@ impl PageTask {
             PageQuestion::new("Keep your IP address hidden?", "Save")
         } else if zone_questions.is_some() {
             return Some(PageQuestion::new("Update your other hostnames too?", "Save"));
+        } else if planned.remaining_proxy().is_some() {
+            PageQuestion::new("The proxy will stay on", "Save")
         } else if !planned.concerns.is_empty() {
             PageQuestion::new("This hostname also has another IP address", "Save")
         } else if let Some(question) = &self.question {

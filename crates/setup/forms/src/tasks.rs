@@ -390,7 +390,11 @@ impl TaskPages {
             }
             (setup_link)
         };
-        let headline = if has_changes { &task.confirmation } else { NOT_CHANGED };
-        Ok(self.confirmations.redirect(&task.return_address, headline, &details))
+        let headline = match planned.remaining_proxy() {
+            _ if !has_changes => NOT_CHANGED.to_owned(),
+            Some(reason) => format!("Saved, but {reason}"),
+            None => task.confirmation.clone(),
+        };
+        Ok(self.confirmations.redirect(&task.return_address, &headline, &details))
     }
 }
