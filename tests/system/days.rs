@@ -15,8 +15,8 @@
 //! `DYNFLARE_TEST_SEEDS=0..50` selects other days, and `DYNFLARE_TEST_PROGRAM` is the path of
 //! another build to test. [`transcript`] compares two builds.
 //!
-//! [`families`], [`history`], [`incidents`], [`left_behind`], [`messages`] and [`wanted`] have other
-//! days, with the same clock and servers.
+//! [`families`], [`history`], [`incidents`], [`left_behind`], [`messages`] and [`wanted`] have
+//! other days, with the same clock and servers.
 
 mod accounts;
 mod clock;

@@ -144,6 +144,7 @@ async fn a_bad_day_of_fifteen_hostnames_takes_a_few_lines() {
 async fn only_an_update_check_with_the_public_address_gets_an_event() {
     let lab = world().await;
     lab.update(RECORDS, &["plan"]).await;
+    lab.update(RECORDS, &["doctor"]).await;
     lab.update(&["cloudflare:example.org:A:vps?source=static:203.0.113.80"], &[]).await.exits(0);
     assert_eq!(events(&lab, "address").await.len(), 0);
 

@@ -36,6 +36,9 @@ async fn host_id_does_not_guess_between_the_prefixes_of_two_interfaces() {
 
     world.command(&["update"], &config.replace("::1234", "::1234&source=interface:br-lan"), 0);
     assert_eq!(published(), ["2001:db8:e3::1234"]);
+
+    let history = world.command(&["history", "--json"], &config, 0);
+    assert!(!history.contains(r#""kind":"address""#), "no record has this machine's: {history}");
 }
 
 #[dynflare_testkit::test(multi_thread)]

@@ -14,6 +14,9 @@ const CAUSE: &str = "probably belongs to your VPN on the interface `wg0`";
 /// The routes of OpenVPN, which leave the default route alone.
 const START: &str = "route add 0.0.0.0/1 via 192.0.2.1\nroute add 128.0.0.0/1 via 192.0.2.1";
 
+/// The kind of the history's event for a public address.
+const NEW_ADDRESS: &str = r#""kind":"address""#;
+
 /// A home with the interface `wg0`, which has no routes to the Internet yet.
 fn with_vpn() -> Option<DaemonNetwork> {
     let world = DaemonNetwork::new()?;
@@ -49,6 +52,10 @@ async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
         );
     }
     assert_eq!(world.contents(), [OWN]);
+
+    let history = world.command(&["history", "--json"], &config, 0);
+    let addresses: Vec<_> = history.lines().filter(|line| line.contains(NEW_ADDRESS)).collect();
+    assert!(matches!(addresses[..], [line] if line.contains(OWN)), "{history}");
 
     world.command(&["update", "--source", "static:203.0.113.8", "--panel", "1"], &config, 0);
     assert_eq!(world.contents(), ["203.0.113.8"], "the user has chosen this address");

@@ -363,4 +363,7 @@ async fn a_standby_does_not_offer_to_delete_the_records_of_the_writer() {
 
     let (status, _) = standby.ask(&["status"]).await;
     assert!(status.contains("standby") && !status.contains("no longer updated"), "{status}");
+
+    let (history, _) = standby.ask(&["history", "--json"]).await;
+    assert!(!history.contains(r#""kind":"address""#), "only the writer saves it: {history}");
 }

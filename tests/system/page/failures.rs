@@ -1,7 +1,9 @@
 //! Walks through each form of the web UI, and injects each failure before each step. The user only
 //! follows what the page offers, and gives each answer once, unless Dynflare has restarted.
 
+mod checks;
 mod html_form;
+mod setup;
 
 use crate::page::visitor::{activate, fill, wait_for_text};
 use crate::support::configured_user::{
@@ -40,6 +42,15 @@ enum Failure {
     Restart,
 }
 
+const FAILURES: [Failure; 6] = [
+    Failure::BadGateway,
+    Failure::RejectedToken,
+    Failure::ReadOnlyToken,
+    Failure::EndedLogin,
+    Failure::NewLogin,
+    Failure::Restart,
+];
+
 struct Task {
     start: &'static str,
     /// The texts to type and the checkboxes to click.
@@ -60,8 +71,10 @@ struct Walk {
 }
 
 impl Walk {
-    async fn start() -> Self {
+    /// `prepare` can change the configuration before the daemon starts.
+    async fn start(prepare: fn(&ConfiguredUser)) -> Self {
         let home = ConfiguredUser::new().await;
+        prepare(&home);
         for name in ["blog.example.net", "shop.example.net"] {
             home.lab.cloudflare.add_record("example.net", FakeRecord::new("A", name, ADDRESS));
         }
@@ -93,9 +106,9 @@ impl Walk {
     }
 
     /// Logs in, or follows a link, until the page has a form of the task.
-    async fn find_form(&mut self, mut page: Response, task: &Task) -> HtmlForm {
+    async fn find_form(&mut self, mut page: Response, buttons: &[&str]) -> HtmlForm {
         for _ in 0..3 {
-            let mut forms = task.buttons.iter().map(|text| HtmlForm::with_button(&page.body, text));
+            let mut forms = buttons.iter().map(|text| HtmlForm::with_button(&page.body, text));
             if let Some(form) = forms.find_map(|form| form) {
                 return form;
             }
@@ -160,7 +173,7 @@ impl Walk {
         let mut page = self.visitor.clone().get(task.start).await;
 
         for step in 0..=2 * task.steps {
-            let mut form = self.find_form(page, task).await;
+            let mut form = self.find_form(page, task.buttons).await;
             answers.retain(|(name, value)| {
                 !form.answer(name, &value.replace(RECEIVER, self.receiver.base()))
             });
@@ -202,10 +215,13 @@ fn main(page: &Response) -> &str {
 }
 
 async fn walk_through(task: Task) {
-    use Failure::{BadGateway, EndedLogin, NewLogin, ReadOnlyToken, RejectedToken, Restart};
-    for failure in [BadGateway, RejectedToken, ReadOnlyToken, EndedLogin, NewLogin, Restart] {
+    walk_through_after(|_| {}, task).await;
+}
+
+async fn walk_through_after(prepare: fn(&ConfiguredUser), task: Task) {
+    for failure in FAILURES {
         for step in 0..task.steps {
-            Walk::start().await.finish(&task, failure, step).await;
+            Walk::start(prepare).await.finish(&task, failure, step).await;
         }
     }
 }
@@ -292,6 +308,30 @@ async fn replacing_the_credentials() {
         is_done: |home| home.read("token").trim() == NEW_TOKEN,
     })
     .await;
+}
+
+#[dynflare_testkit::test]
+async fn removing_an_unused_account() {
+    let task = Task {
+        start: "/credentials",
+        answers: &[],
+        buttons: &["Remove this account"],
+        steps: 1,
+        is_done: |home| !has(home, "duckdns"),
+    };
+    walk_through_after(|home| home.append("[providers.duckdns]\ntoken = \"s3cret\""), task).await;
+}
+
+#[dynflare_testkit::test]
+async fn dismissing_the_note_about_a_hostname_that_is_no_longer_updated() {
+    let task = Task {
+        start: "/",
+        answers: &[],
+        buttons: &["Dismiss this note"],
+        steps: 1,
+        is_done: |home| home.read("state/memory.json").contains("\"kept\""),
+    };
+    walk_through_after(|home| home.edit(HOME, "nas.example.org"), task).await;
 }
 
 #[dynflare_testkit::test]

@@ -1,5 +1,5 @@
-//! The timeline in a real browser: its tooltips by mouse, by touch and by keyboard, and a month with
-//! three bad days.
+//! The timeline in a real browser: its tooltips by mouse, by touch and by keyboard, and a month
+//! with three bad days.
 
 use crate::page::fixture::{Stage, now, ordinary, past};
 use dynflare_report::history_event::HistoryEvent;

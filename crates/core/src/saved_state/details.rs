@@ -37,7 +37,7 @@ pub struct RecordDetails {
     /// While the record fails: the values that were last read at the provider.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub values: Option<Vec<String>>,
-    /// While an A or AAAA record fails: the addresses that it should have, as far as they are known.
+    /// While an A or AAAA record fails: the addresses that it should have, if they are known.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub desired: Vec<String>,
     /// While the record fails: what the user can do.

@@ -186,7 +186,7 @@ pub(crate) fn print_single_runs(program: &str) -> Result<(), String> {
 
 /// Measures the tasks, the reports and the web UI of an existing program, and prints the figures.
 pub(crate) fn tasks(program: &str, options: &[&str]) -> Result<(), String> {
-    name_servers::run_in_lab(&[&["measure-tasks", program], options].concat())
+    name_servers::run_behind_upnp_router(&[&["measure-tasks", program], options].concat())
 }
 
 /// The same on the host of the lab. The options are the round trip in milliseconds, and the numbers

@@ -9,7 +9,7 @@ use domain::base::iana::Rcode;
 use domain::base::{Message, MessageBuilder, Name, Rtype};
 use domain::rdata::{A, Ns, Txt};
 use dynflare_testkit::cloudflare::FakeCloudflare;
-use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
+use dynflare_testkit::lab::{LabHost, LabTopology, Miniupnpd, NetworkLab};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -34,6 +34,17 @@ pub(super) const OWN_ADDRESS: Ipv4Addr = Ipv4Addr::new(203, 0, 113, 7);
 
 /// Runs a task of this program on a host that has the addresses of the servers.
 pub(super) fn run_in_lab(arguments: &[&str]) -> Result<(), String> {
+    run_at_home(&prepare_lab()?, arguments)
+}
+
+/// The same behind a router that answers UPnP and NAT-PMP.
+pub(super) fn run_behind_upnp_router(arguments: &[&str]) -> Result<(), String> {
+    let lab = prepare_lab()?;
+    let _router = Miniupnpd::start(&lab).ok_or("miniupnpd is not installed")?;
+    run_at_home(&lab, arguments)
+}
+
+fn prepare_lab() -> Result<NetworkLab, String> {
     let lab = NetworkLab::new(LabTopology::Plain)
         .ok_or("cannot create network namespaces on this machine")?;
     lab.resolver(LabHost::HOME, &RESOLVER.to_string());
@@ -41,7 +52,10 @@ pub(super) fn run_in_lab(arguments: &[&str]) -> Result<(), String> {
         lab.ip(LabHost::HOME, &format!("addr add {address}/32 dev lo"));
     }
     lookup_services::prepare_host(&lab);
+    Ok(lab)
+}
 
+fn run_at_home(lab: &NetworkLab, arguments: &[&str]) -> Result<(), String> {
     let failed = |error: std::io::Error| format!("cannot start the measurement: {error}");
     let mut command = lab.command_in(LabHost::HOME, "env");
     let status = command

@@ -80,8 +80,8 @@ impl RoundRecord<'_> {
         let question = DnsQuestion { zone, key, expected: facts.values, deadline };
         let answers = access.name_servers.look_up(question).await?;
 
-        // The first resolver may have an internal copy of the zone. If it was slow, the next one has
-        // named the public servers, where such a record is not meant to appear.
+        // The first resolver may have an internal copy of the zone. If it was slow, the next one
+        // has named the public servers, where such a record is not meant to appear.
         let has_record = answers.iter().any(|answer| answer.contains_all(facts.values));
         let is_public =
             || facts.provider == DnsProvider::Cloudflare || self.dns_state().is_proven();

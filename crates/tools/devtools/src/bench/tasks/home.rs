@@ -72,10 +72,9 @@ impl<'p> TaskHome<'p> {
         let authority = CertificateAuthority::new();
         let servers = runtime.block_on(start_servers(&cloudflare, &authority, round_trip))?;
 
-        // The lab's router does not answer, so `add` and `doctor` would wait 1.5 seconds for it.
         let config = format!(
             "version = 1\nrecords = {records:?}\nallow = [\"203.0.113.0/24\"]\n\
-             listen = \"{WEB_UI}\"\nrouter_events = \"off\"\n\n\
+             listen = \"{WEB_UI}\"\n\n\
              [providers.cloudflare]\nbase_url = \"{}/client/v4\"\ntoken = \"file:token99\"\n",
             servers.0.base()
         );
