@@ -437,7 +437,7 @@ fn a_missing_address_family_is_one_line_without_errors() {
     status.addresses = vec![v4, v6];
     let text = visible_text(&shown(&status, &[]));
     assert!(text.contains("The hostname is up to date"), "{text}");
-    assert!(text.contains("IPv4 203.0.113.7 No IPv6 on this connection Hostnames"), "{text}");
+    assert!(text.contains("IPv4 203.0.113.7 No IPv6 on this connection Last"), "{text}");
     assert!(!text.contains("AAAA"), "{text}");
     assert!(!text.contains("service-1") && !text.contains("problem"), "{text}");
 
