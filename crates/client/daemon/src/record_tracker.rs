@@ -433,7 +433,8 @@ impl RecordTracker {
     }
 
     /// Notes whether this event ends a reported failure. Its cause comes from the saved state,
-    /// because an earlier process may have seen it.
+    /// because an earlier process may have seen it. Call this before [`Self::note_details`], which
+    /// forgets what was read during the failure.
     pub(super) fn note_ended_failure(
         &mut self,
         event: &RecordEvent,
@@ -443,11 +444,16 @@ impl RecordTracker {
         let key = event.account_rrset_key();
         let has_ended = self.status.right && has_notified_incident(state, &key);
 
+        // If reading has failed, this event shows that the cause is gone.
+        let was_read = state.details(&key).is_some_and(|details| details.values.is_some());
+        let has_write_failed = was_read || event.provider.is_write_only();
+
         let incident = state.troubles.of(&key).filter(|_| has_ended);
         self.status.ended_failure = incident.map(|incident| EndedFailure {
             cause: incident.overall_cause().to_owned(),
             has_same_values: !changes.iter().any(|change| change.details.is_changed()),
-            needs_no_update: event.outcome.is_unchanged()
+            needs_no_update: has_write_failed
+                && event.outcome.is_unchanged()
                 && incident.impact.is_some_and(FailureImpact::is_wrong_address),
         });
     }

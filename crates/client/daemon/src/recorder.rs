@@ -189,11 +189,11 @@ impl Recorder {
         let mut ended = state.open_warnings(&key);
 
         let is_new = tracker.note_outcome(event, now, cleaner);
+        tracker.note_ended_failure(event, &changes, state);
         let warnings = tracker.note_details(event, state, now, cleaner);
         let dns = tracker.note_dns(event, state, now, cleaner);
         let has_other_news = !changes.is_empty() || dns.is_some();
         let outdated = tracker.note_outdated(event, has_other_news, state, now, cleaner);
-        tracker.note_ended_failure(event, &changes, state);
         tracker.note_problem_start(&key, state);
 
         let recoveries = dns.iter().chain(&outdated).filter_map(|one| one.details.ended_since());

@@ -133,6 +133,19 @@ fn the_return_of_the_old_address_does_not_claim_that_updates_work() {
 }
 
 #[test]
+fn a_new_token_after_a_correction_in_the_dashboard_is_a_recovery() {
+    run_judged_day(|home| {
+        home.live_through(&[DEAD_TOKEN, NewAddress(V4)], 20 * MINUTE);
+        home.live_through(&[Correction(Cloudflare)], 20 * MINUTE);
+        home.take_messages();
+
+        home.live_through(&[Repair(Cloudflare)], 10 * MINUTE);
+        let messages = home.take_messages().join("\n");
+        assert!(messages.contains("work again") && !messages.contains("may fail"), "{messages}");
+    });
+}
+
+#[test]
 fn a_reverted_edit_in_the_dashboard_is_called_that() {
     run_day(
         |promise| promise == Promise::DayCanBeJudged,
