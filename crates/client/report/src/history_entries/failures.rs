@@ -2,7 +2,7 @@
 //!
 //! Each end says when its problem began, and the reports since then give the causes. A *report* is
 //! an alarm or a warning. After the last end, a record only has a problem if the status says so. An
-//! alarm that belongs to neither has an unknown end, as in the files of earlier versions.
+//! alarm that belongs to neither has an unknown end, as in earlier versions or another job.
 //!
 //! | time | event of the record | failure |
 //! |---|---|---|
@@ -13,12 +13,14 @@
 //!
 //! The search for apps is treated like a record: its events are those without one.
 
+use crate::history_entries::ONE_CHECK;
 use crate::history_entries::causes::{ProblemCause, read_causes};
 use crate::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
 use crate::status::{DaemonStatus, FailureImpact, RecordCondition, RecordStatus};
+use crate::words::group;
 use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 use std::ops::Range;
 
@@ -39,7 +41,7 @@ pub enum ProblemState {
     Lasts,
     /// The history has its end.
     Ended,
-    /// Neither, because an earlier version has not saved the end.
+    /// Neither, because an earlier version has not saved the end, or it belongs to another job.
     EndUnknown,
 }
 
@@ -53,6 +55,8 @@ pub(super) struct RecordFailure<'a> {
     pub(super) time: Range<u64>,
     /// For how many seconds of that time the record was outdated.
     pub(super) outdated_seconds: u64,
+    /// Whether it has ended without an update. The user may then have corrected the record earlier.
+    pub(super) lacks_update: bool,
     pub(super) causes: Vec<ProblemCause<'a>>,
     /// The events that it stands for.
     pub(super) events: Vec<&'a HistoryEvent>,
@@ -80,13 +84,22 @@ pub(super) fn find_failures<'a>(
     status: &'a DaemonStatus,
     now: u64,
 ) -> Vec<RecordFailure<'a>> {
+    let changes = events.iter().filter(|event| event.details.is_changed());
+    let changes: BTreeSet<_> = changes.map(|change| (change.record.as_ref(), change.at)).collect();
+
     let mut failures = Vec::new();
     let mut open: BTreeMap<Option<&RecordIdentity>, OpenReports<'a>> = BTreeMap::new();
     for event in events {
         if let Some(since) = event.details.ended_since() {
             let reports = open.entry(event.record.as_ref()).or_default();
             let own = reports.take_since(since, |report| belongs_to(report, since));
-            failures.push(ended_failure(event, since, &own));
+            let mut failure = ended_failure(event, since, &own);
+
+            let first_change = changes.range((failure.record, since)..).next();
+            failure.lacks_update = first_change.is_none_or(|&(record, at)| {
+                record != failure.record || at.saturating_sub(event.at) > ONE_CHECK
+            });
+            failures.push(failure);
         } else if event.details.is_alarm() || event.details.is_warning() {
             open.entry(event.record.as_ref()).or_default().0.push(event);
         }
@@ -103,10 +116,12 @@ pub(super) fn find_failures<'a>(
         failures.extend(lasting_search_failure(open.entry(None).or_default(), now));
     }
 
-    let reports = open.into_values().flat_map(|reports| reports.0);
-    for alarm in reports.filter(|report| report.details.is_alarm()) {
-        let (record, time) = (alarm.record.as_ref(), report_start(alarm)..alarm.at);
-        failures.push(RecordFailure::new(record, ProblemState::EndUnknown, time, &[alarm]));
+    for (record, reports) in open {
+        let alarms = reports.0.into_iter().filter(|report| report.details.is_alarm());
+        for (start, alarms) in group(alarms.map(|alarm| (report_start(alarm), alarm))) {
+            let time = start..alarms.last().map_or(start, |last| last.at);
+            failures.push(RecordFailure::new(record, ProblemState::EndUnknown, time, &alarms));
+        }
     }
     failures
 }
@@ -132,7 +147,17 @@ impl<'a> RecordFailure<'a> {
             Some(_) => (HistoryProblemKind::FailedUpdates, alarms),
         };
         let causes = read_causes(&events, &time);
-        Self { record, kind, state, end: None, time, outdated_seconds: 0, causes, events }
+        Self {
+            record,
+            kind,
+            state,
+            end: None,
+            time,
+            outdated_seconds: 0,
+            lacks_update: false,
+            causes,
+            events,
+        }
     }
 
     /// For how many seconds the record was outdated, if it has stayed so since this was seen.

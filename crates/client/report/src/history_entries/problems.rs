@@ -99,7 +99,10 @@ impl<'a> HistoryProblem<'a> {
             (_, false) => "the records had",
             (_, true) => "the records have had",
         };
-        let duration = failure_duration(outdated.iter().map(|one| one.outdated_seconds));
+        let at_least =
+            |one: &RecordFailure<'_>| if one.lacks_update { 0 } else { one.outdated_seconds };
+        let duration =
+            failure_duration(outdated.iter().flat_map(|one| [at_least(one), one.outdated_seconds]));
         Some(format!("{subject} an old address for {duration}"))
     }
 

@@ -2,11 +2,11 @@
 //!
 //! A task saves its events together: first the changes of its records, and then a summary for each
 //! hostname, so that the history of a single hostname is complete. The summaries all have the same
-//! time.
+//! time and wording.
 
 use crate::history_entries::ONE_CHECK;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::words::{group, join_some};
+use crate::words::join_some;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
@@ -50,11 +50,11 @@ impl<'a> HistoryTask<'a> {
 
     /// What was done: `added a.example.org and b.example.org`.
     pub fn sentence(&self) -> String {
-        let by_wording = group(self.summaries.iter().filter_map(|event| split_at_name(event)));
-        let sentence = |((start, end), names): ((&str, &str), Vec<&str>)| {
-            format!("{start}{}{end}", join_some(&names.into_iter().unique().collect_vec()))
-        };
-        by_wording.into_iter().map(sentence).join("; ")
+        let parts = self.summaries.iter().filter_map(|event| split_at_name(event)).collect_vec();
+        let (start, end) = parts.first().map(|(wording, _)| *wording).unwrap_or_default();
+
+        let names = parts.iter().map(|(_, name)| *name).unique().collect_vec();
+        format!("{start}{}{end}", join_some(&names))
     }
 }
 
@@ -68,11 +68,16 @@ fn split_at_name(event: &HistoryEvent) -> Option<((&str, &str), &str)> {
 
 /// The tasks among these events, oldest first.
 pub(super) fn find_tasks(events: &[HistoryEvent]) -> Vec<HistoryTask<'_>> {
-    let task_time = |event: &HistoryEvent| event.details.is_task().then_some(event.at);
+    // A script can run several tasks within one second.
+    let is_same_task = |first: &HistoryEvent, second: &HistoryEvent| {
+        let [first, second] = [first, second]
+            .map(|event| split_at_name(event).map(|(wording, _)| (event.at, wording)));
+        first == second
+    };
 
     let mut tasks = Vec::new();
     let mut earlier: &[HistoryEvent] = &[];
-    for run in events.chunk_by(|first, second| task_time(first) == task_time(second)) {
+    for run in events.chunk_by(is_same_task) {
         if run[0].details.is_task() {
             tasks.push(HistoryTask::new(run, std::mem::take(&mut earlier)));
         } else {

@@ -149,6 +149,48 @@ fn a_change_during_a_failure_has_the_time_of_its_check() {
 }
 
 #[test]
+fn a_record_that_is_found_right_may_have_been_corrected_earlier() {
+    let outdated_for = NonZeroU64::new(1_560);
+    let events = [
+        alarm("a A", 0, "no token"),
+        HistoryEvent { outdated_for, ..recovery("a A", 0, 5_460) },
+        change("a A", 9_000, &[OLD], NEW),
+    ];
+    assert_eq!(
+        lines(&events)[0],
+        "0 a: updates failed for 91 minutes: no token; the record had an old address for up to 26 \
+         minutes"
+    );
+}
+
+#[test]
+fn both_alarms_of_another_job_are_one_problem() {
+    let first = alarm("a A", 0, "no token");
+    let second = HistoryEvent { at: 9_000, ..first.clone() };
+    assert_eq!(lines(&[first, second]), ["0 a: updates failed: no token"]);
+}
+
+#[test]
+fn tasks_within_one_second_keep_their_own_changes() {
+    let task = |summary: &str, of| {
+        let records = vec![record(of)];
+        let summary = summary.to_owned();
+        HistoryEvent::new(0, None, HistoryEventDetails::Task { summary, records, removed: vec![] })
+    };
+    let events = [
+        address(0, None, OLD),
+        change("far A", 0, &["198.51.100.9"], OLD),
+        task("added far", "far A"),
+        task("removed far", "far A"),
+        task("removed www", "www A"),
+    ];
+    assert_eq!(
+        lines(&events)[1..],
+        [format!("0 added far: 198.51.100.9 -> {OLD}"), "0 removed far and www".to_owned()]
+    );
+}
+
+#[test]
 fn neither_a_repaired_record_nor_a_second_job_starts_an_address() {
     let events = [
         address(0, None, OLD),
