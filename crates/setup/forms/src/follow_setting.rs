@@ -112,7 +112,7 @@ fn describe(reason: &StayReason) -> String {
         }
         StayReason::Blocked => "the setting has no effect on this address",
         StayReason::HeldBack => {
-            "it had that address before this machine, or its domain was added since"
+            "it had that address before a listed hostname got it, or its domain was added since"
         }
     };
     clause.to_owned()
