@@ -13,10 +13,10 @@ use crate::support::visitor::{Response, Visitor};
 use crate::support::web_ui::{PASSWORD, start_with_password};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, ScriptedFailure};
-use dynflare_testkit::harness::TestProcess;
+use dynflare_testkit::harness::{TestProcess, wait_until};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use html_form::{HtmlForm, link};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -89,6 +89,7 @@ impl Walk {
         home.append(&format!("[notify.ntfy]\ntopic = \"a\"\nbase_url = \"{}\"", receiver.base()));
 
         let (daemon, visitor) = start_with_password(&home).await;
+        wait_for_first_check(&visitor).await;
         Self { home, daemon, visitor, receiver, is_receiver_down }
     }
 
@@ -120,7 +121,7 @@ impl Walk {
                 let links = ["Back to the form", "Start again"];
                 let address = links.iter().find_map(|text| link(&page.body, text));
                 let address = address.unwrap_or_else(|| panic!("a dead end: {}", main(&page)));
-                self.visitor.clone().get(&format!("/{address}")).await
+                self.visitor.clone().get(&format!("/{}", address.trim_start_matches("./"))).await
             };
         }
         panic!("no form of the task: {}", main(&page));
@@ -154,6 +155,7 @@ impl Walk {
                 self.daemon.kill();
                 let (daemon, visitor) = start_with_password(&self.home).await;
                 self.daemon = daemon;
+                wait_for_first_check(&visitor).await;
                 self.visitor.address = visitor.address;
             }
         }
@@ -208,6 +210,16 @@ impl Walk {
         }
         panic!("{failure:?} in step {failing_step}: the task does not end: {}", main(&page));
     }
+}
+
+/// Until then, the status page has no notes and no button for a check.
+async fn wait_for_first_check(visitor: &Visitor) {
+    let has_checked = async || {
+        let body = visitor.clone().get("/status").await.body;
+        let status: Value = serde_json::from_str(&body).expect("the status needs no login");
+        status["counters"]["rounds"].as_u64() > Some(0)
+    };
+    wait_until("the first check has ended", has_checked).await;
 }
 
 fn main(page: &Response) -> &str {
@@ -319,7 +331,11 @@ async fn removing_an_unused_account() {
         steps: 1,
         is_done: |home| !has(home, "duckdns"),
     };
-    walk_through_after(|home| home.append("[providers.duckdns]\ntoken = \"s3cret\""), task).await;
+    let add_account = |home: &ConfiguredUser| {
+        home.edit(HOME, "cloudflare:example.org:A:home");
+        home.append("[providers.duckdns]\ntoken = \"s3cret\"");
+    };
+    walk_through_after(add_account, task).await;
 }
 
 #[dynflare_testkit::test]

@@ -439,7 +439,7 @@ fn a_missing_address_family_is_one_line_without_errors() {
     assert!(text.contains("The hostname is up to date"), "{text}");
     assert!(text.contains("IPv4 203.0.113.7 No IPv6 on this connection Last"), "{text}");
     assert!(!text.contains("AAAA"), "{text}");
-    assert!(!text.contains("service-1") && !text.contains("problem"), "{text}");
+    assert!(!text.contains("service-1") && text.contains("No problems reported"), "{text}");
 
     // The same answers are a problem if a record needs the address.
     status.records[1].state = RecordState::NotAgreed;
