@@ -83,7 +83,7 @@ impl CommandContext<'_> {
         let load = |secrets| config::load(self.environment, &self.invocation.arguments, secrets);
         let loaded = load(SecretsToRead::ReadRecords).or_else(|_| load(SecretsToRead::Sources));
 
-        self.with_loaded(loaded, SecretsToRead::Sources, &|settings, notices, output| {
+        self.with_loaded(loaded, SecretsToRead::Sources, &move |settings, notices, output| {
             let exit = self.block_confined(SandboxUse::Inspection, settings, output, &command);
             print_notices(&notices, output);
             exit

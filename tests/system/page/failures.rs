@@ -145,8 +145,9 @@ impl Walk {
                 }
             }
             Failure::EndedLogin | Failure::NewLogin => {
-                let (_, known_browser) = self.visitor.cookie.split_once("; ").expect("two cookies");
-                self.visitor.cookie = known_browser.to_owned();
+                let cookies = std::mem::take(&mut self.visitor.cookie);
+                let (_, known_browser) = cookies.split_once("; ").expect("two cookies");
+                known_browser.clone_into(&mut self.visitor.cookie);
                 if failure == Failure::NewLogin {
                     self.send("login", &format!("password={PASSWORD}")).await;
                 }

@@ -127,11 +127,11 @@ impl<'p> TaskHome<'p> {
 
     fn log_in(&mut self) -> Result<(), String> {
         let response = self.request("/login", Some(&format!("password={PASSWORD}")))?;
-        self.cookie = between(&response, "set-cookie: ", ';').ok_or("no session")?.to_owned();
+        between(&response, "set-cookie: ", ';').ok_or("no session")?.clone_into(&mut self.cookie);
 
         let page = self.request("/", None)?;
         let token = between(&page, "name=\"form_token\" value=\"", '"');
-        self.form_token = token.ok_or("the web UI has no form")?.to_owned();
+        token.ok_or("the web UI has no form")?.clone_into(&mut self.form_token);
         Ok(())
     }
 
