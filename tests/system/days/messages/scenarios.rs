@@ -135,7 +135,7 @@ fn the_return_of_the_old_address_does_not_claim_that_updates_work() {
 #[test]
 fn a_new_token_after_a_correction_in_the_dashboard_is_a_recovery() {
     run_judged_day(|home| {
-        home.live_through(&[DEAD_TOKEN, NewAddress(V4)], 20 * MINUTE);
+        home.live_through(&[DEAD_TOKEN, NewAddress(V4), NewAddress(V6)], 20 * MINUTE);
         home.live_through(&[Correction(Cloudflare)], 20 * MINUTE);
         home.take_messages();
 
