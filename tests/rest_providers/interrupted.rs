@@ -18,8 +18,8 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::event::{OutcomeSeverity, RecordOutcome};
 use dynflare_engine::round::{
-    AddressInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode,
-    UnsavedFailures, VoteScope,
+    AddressInput, AdmissionInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round,
+    RoundMode, UnsavedFailures, VoteScope,
 };
 use dynflare_engine::state::{StateHandle, StateStore};
 use dynflare_engine::state_file;
@@ -308,7 +308,6 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         up_to_date_rrset: None,
         is_compared_with_dns: false,
         has_automatic_types: false,
-        is_exposure_settled: false,
         policy: RecordPolicy {
             on_no_address: CleanupPolicy::Delete,
             grace: 0,
@@ -342,6 +341,7 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         is_forced: false,
         failures: UnsavedFailures::default(),
         regular_check: None,
+        admission: AdmissionInput::default(),
         listed_records: Arc::default(),
     }
 }

@@ -31,9 +31,9 @@ use crate::saved_state::{PushCertainty, SavedState};
 use alloc::string::String;
 use alloc::vec::Vec;
 
+pub mod admission;
 pub mod app_names;
 pub mod dns_rule;
-pub mod hand_made;
 pub mod new_name_proxy;
 mod options;
 mod other_owner;

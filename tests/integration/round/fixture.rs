@@ -19,8 +19,8 @@ use dynflare_engine::confirm::Confirmer;
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::{
-    AddressInput, DetectionSetup, DnsAccess, Interrupt, ManagedRecord, ReviewSetup, Round,
-    RoundMode, UnsavedFailures, Uplink, VoteScope,
+    AddressInput, AdmissionInput, DetectionSetup, DnsAccess, Interrupt, ManagedRecord, ReviewSetup,
+    Round, RoundMode, UnsavedFailures, Uplink, VoteScope,
 };
 use dynflare_engine::state::{StateHandle, StateStore};
 use dynflare_net::{Network, NetworkSettings, SocketBinding};
@@ -468,7 +468,6 @@ impl Play {
             policy: self.conditions,
             is_compared_with_dns: !self.not_compared.contains(key),
             has_automatic_types: false,
-            is_exposure_settled: false,
         };
         let allow = ["203.0.113.0/24", "198.51.100.0/24", "2001:db8::/32"];
         let allow = allow.map(|block| block.parse().expect("a prefix")).to_vec();
@@ -501,6 +500,7 @@ impl Play {
             is_forced: self.is_forced,
             failures: UnsavedFailures::default(),
             regular_check: None,
+            admission: AdmissionInput::default(),
             listed_records: Arc::default(),
         };
         let outcome = match self.late {

@@ -72,6 +72,9 @@ pub struct RecordEvent {
     pub provider: ProviderFacts,
     /// What the name servers return.
     pub dns: DnsKnowledge,
+    /// The plan that a [previewed](crate::round::AdmissionInput::previewed) record would have if it
+    /// were admitted.
+    pub with_consent: Option<Box<RecordEvent>>,
 }
 
 /// What has disturbed a write. Both can happen in one round, because it has two attempts.
@@ -134,6 +137,7 @@ impl RecordEvent {
             retry: RetryFacts::default(),
             provider: ProviderFacts::Readable(ReadableFacts::default()),
             dns: DnsKnowledge::Nothing,
+            with_consent: None,
         }
     }
 

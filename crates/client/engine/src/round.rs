@@ -48,7 +48,7 @@ use desired::evidence::UplinkSelector;
 use dynflare_core::uplink::UplinkHistory;
 pub use input::sightings::{DnsSighting, DnsSightings};
 pub use input::unsaved_failures::UnsavedFailures;
-pub use input::{DnsAccess, DnsView, RegularCheck, Round, RoundMode};
+pub use input::{AdmissionInput, DnsAccess, DnsView, RegularCheck, Round, RoundMode};
 pub use interrupt::Interrupt;
 pub use managed_record::{AddressInput, ManagedRecord};
 use record::RoundRecord;

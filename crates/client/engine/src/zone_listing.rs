@@ -1,8 +1,14 @@
 //! All hostnames of a zone at one account, with their addresses and aliases.
 
+use dynflare_core::fault::Fault;
+use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::Record;
 use dynflare_core::record::zone::ZoneView;
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tokio::sync::OnceCell;
 
 /// A zone that a provider has listed.
 pub struct ZoneListing {
@@ -19,5 +25,31 @@ impl ZoneListing {
     pub fn new(account: &str, zone: &DomainName, records: Vec<Record>) -> Self {
         let zone = ZoneView::complete(zone.clone(), records);
         Self { account: account.to_owned(), zone, zone_id: None }
+    }
+}
+
+type SharedListing = Arc<OnceCell<Result<Arc<ZoneView>, Fault>>>;
+
+/// The zones that a round or a task has listed, so that each takes one request. Clones share them.
+#[derive(Clone, Default)]
+pub struct ZoneListings(Arc<Mutex<BTreeMap<ZoneQuery, SharedListing>>>);
+
+impl ZoneListings {
+    /// The listing of a zone. `list` only runs if no other caller has listed the zone.
+    pub async fn get_or_list(
+        &self,
+        zone: ZoneQuery,
+        list: impl Future<Output = Result<Vec<Record>, Fault>>,
+    ) -> Result<Arc<ZoneView>, Fault> {
+        let name = zone.name.clone();
+        let listing = Arc::clone(self.0.lock().entry(zone).or_default());
+
+        let list = async move { Ok(Arc::new(ZoneView::complete(name, list.await?))) };
+        listing.get_or_init(|| list).await.clone()
+    }
+
+    /// Lets the next caller try again for the zones whose listing has failed.
+    pub fn forget_failures(&self) {
+        self.0.lock().retain(|_, listing| listing.get().is_some_and(Result::is_ok));
     }
 }

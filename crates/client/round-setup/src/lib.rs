@@ -20,8 +20,8 @@ use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::{
-    AddressInput, DetectionHistory, DetectionSetup, DnsAccess, DnsView, Interrupt, ManagedRecord,
-    ReviewSetup, Round, RoundMode, UnsavedFailures, Uplink, VoteScope,
+    AddressInput, AdmissionInput, DetectionHistory, DetectionSetup, DnsAccess, DnsView, Interrupt,
+    ManagedRecord, ReviewSetup, Round, RoundMode, UnsavedFailures, Uplink, VoteScope,
 };
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{self, LoadedState, StateFile};
@@ -151,7 +151,6 @@ pub fn managed_record(settings: &Settings, record: &RecordSettings) -> ManagedRe
         text: Some(record.text.as_str().into()),
         family_requirement: record.family_requirement,
         has_automatic_types: record.app.is_none() && record.is_name_only(),
-        is_exposure_settled: false,
         is_compared_with_dns: record.is_compared_with_dns,
     }
 }
@@ -307,6 +306,7 @@ impl RoundSetup {
             is_forced: false,
             failures: UnsavedFailures::default(),
             regular_check: None,
+            admission: AdmissionInput::default(),
         }
     }
 }

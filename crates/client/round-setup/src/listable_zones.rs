@@ -4,9 +4,10 @@ use dynflare_config::RecordSettings;
 use dynflare_core::fault::Fault;
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
-use dynflare_engine::zone_listing::ZoneListing;
+use dynflare_engine::zone_listing::{ZoneListing, ZoneListings};
 use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RecordFilter};
 use itertools::Itertools as _;
+use std::sync::Arc;
 
 /// The adapter, if it can list whole zones.
 pub fn listing_adapter(adapter: &Adapter) -> Option<&dyn RecordAdapter> {
@@ -74,17 +75,24 @@ impl ListableZone {
 
     /// Lists the zone.
     pub async fn list(&self) -> Result<ZoneListing, Fault> {
+        self.list_once(&ZoneListings::default()).await
+    }
+
+    /// The same, unless the zone is among these listings.
+    pub async fn list_once(&self, listings: &ZoneListings) -> Result<ZoneListing, Fault> {
         let provider = listing_adapter(&self.adapter).expect("invariant: it was checked before");
-        let zone = match &self.id {
-            Some(id) => ProviderZone { name: self.name.clone(), id: id.clone() },
-            None => provider.find_zone(Some(&self.name), &self.name).await?,
+        let list = async {
+            let zone = match &self.id {
+                Some(id) => ProviderZone { name: self.name.clone(), id: id.clone() },
+                None => provider.find_zone(Some(&self.name), &self.name).await?,
+            };
+            provider.list_records(&zone, RecordFilter::All).await
         };
 
-        let records = provider.list_records(&zone, RecordFilter::All).await?;
-        let mut listing = ZoneListing::new(&self.account, &zone.name, records);
-        if self.has_id_option {
-            listing.zone_id = Some(zone.id);
-        }
-        Ok(listing)
+        Ok(ZoneListing {
+            account: self.account.clone(),
+            zone: Arc::unwrap_or_clone(listings.get_or_list(self.query(), list).await?),
+            zone_id: self.id.clone().filter(|_| self.has_id_option),
+        })
     }
 }

@@ -43,6 +43,7 @@ mod outcome;
 mod tests;
 
 use crate::address::Family;
+use crate::decision::admission::HostAddress;
 use crate::desired::Ownership;
 use crate::desired::app_rules::ExistingNamePolicy;
 use crate::name::DomainName;
@@ -51,15 +52,16 @@ use crate::record::{Record, contains_content};
 use crate::saved_state::left_name::{LeftName, LeftReason};
 use alloc::borrow::ToOwned;
 use alloc::vec::Vec;
+pub(crate) use facts::AppNameFacts;
+pub use facts::CoveringWildcard;
 use facts::find_local_address;
-pub use facts::{AppAddress, AppNameFacts, CoveringWildcard};
 pub use outcome::{AppDecision, AppTreatment, NameConflict, WildcardProxy};
 
 /// Porkbun gives each new domain aliases of its parking page, which no user wants to keep.
 const PARKING_DOMAIN: &str = "porkbun.com";
 
 /// Chooses the row for a hostname, and returns what it means for the record of this family.
-pub fn decide_app_name(facts: &AppNameFacts, family: Family) -> AppDecision {
+pub(crate) fn decide_app_name(facts: &AppNameFacts, family: Family) -> AppDecision {
     let addresses = facts.address_records();
     if addresses.iter().any(|record| facts.is_managed(record)) {
         return decide_managed_name(facts, &addresses, family);
@@ -259,9 +261,9 @@ fn compare(facts: &AppNameFacts, addresses: &[Record], agreement: Agreement) -> 
         }
 
         match facts.address(family) {
-            AppAddress::Absent => {}
-            AppAddress::Unknown => unknown = Some(family),
-            AppAddress::Known(values) => {
+            HostAddress::Absent => {}
+            HostAddress::Pending | HostAddress::Unknown => unknown = Some(family),
+            HostAddress::Known(values) => {
                 let is_wanted =
                     |record: &Record| contains_content(family.into(), values, &record.content);
                 has_match = match agreement {

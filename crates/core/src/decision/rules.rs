@@ -42,8 +42,7 @@ pub enum RecordRole {
     Listed,
     /// The configuration does not list it, but it follows this machine's address.
     Unlisted,
-    /// It belongs to an app, which
-    /// [`decide_app_name`](crate::decision::app_names::decide_app_name) has admitted.
+    /// It belongs to an app, which [`admit`](crate::decision::admission::admit) has admitted.
     App(AppTreatment),
 }
 

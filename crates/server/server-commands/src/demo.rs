@@ -16,8 +16,8 @@ use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::safety::SafetyLimits;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::round::{
-    AddressInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode,
-    RoundOutcome, UnsavedFailures, VoteScope,
+    AddressInput, AdmissionInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round,
+    RoundMode, RoundOutcome, UnsavedFailures, VoteScope,
 };
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::problem::Problem;
@@ -182,7 +182,6 @@ impl DemoEnvironment {
                 policy: RecordPolicy::default(),
                 is_compared_with_dns: false,
                 has_automatic_types: false,
-                is_exposure_settled: false,
             }],
             accounts: Arc::new(BTreeMap::from([(
                 ACCOUNT.to_owned(),
@@ -206,6 +205,7 @@ impl DemoEnvironment {
             is_forced: false,
             failures: UnsavedFailures::default(),
             regular_check: None,
+            admission: AdmissionInput::default(),
             listed_records: Arc::default(),
         };
         Ok(round.run().await)

@@ -175,10 +175,18 @@ async fn examine(
 ) -> Result<(), AddError> {
     let edit = &mut addition.typed;
     let settings = edit.round_settings()?;
-    let events = edit.plan_in_advance(&settings).await?;
-    edit.check_owners(&events, &settings)?;
+    let verdicts = edit.plan_in_advance(&settings).await?;
+    edit.check_owners(&verdicts, &settings)?;
 
-    let sources = FactSources { edit, events: &events, options, settings: &settings, before };
+    let events = gather::possible_updates(&verdicts, options.audience, &settings);
+    let sources = FactSources {
+        edit,
+        verdicts: &verdicts,
+        events: &events,
+        options,
+        settings: &settings,
+        before,
+    };
     addition.facts = Box::pin(sources.gather(nat_check)).await?;
     edit.note_all(notes::incomplete_search(&addition.facts.further_zones, &settings.cleaner()));
 

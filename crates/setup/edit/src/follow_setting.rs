@@ -24,7 +24,7 @@ use dynflare_daemon::discovery::find_apps;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
-use dynflare_engine::zone_listing::ZoneListing;
+use dynflare_engine::zone_listing::{ZoneListing, ZoneListings};
 use dynflare_messages::explanation::fault_cause;
 use dynflare_report::follow_status;
 use dynflare_round_setup::open_adapters::OpenAdapters;
@@ -176,8 +176,9 @@ impl FollowPreview {
         settings: &Settings,
         adapters: &OpenAdapters,
     ) -> Vec<ZoneListing> {
+        let known = ZoneListings::default();
         let (used, further) = tokio::join!(
-            list_zones(events, settings, adapters, TIME_FOR_QUESTIONS),
+            list_zones(events, settings, adapters, &known, TIME_FOR_QUESTIONS),
             further_zones::search(events, settings, adapters, TIME_FOR_QUESTIONS),
         );
         let (mut listings, errors): (Vec<_>, Vec<_>) = used.into_iter().partition_result();

@@ -126,6 +126,7 @@ impl PreparedEdit {
             let settings = self.round_settings()?;
             cleaner = settings.cleaner();
             effect.events = self.take_plan(&settings).await?;
+            self.assume_consent(&mut effect.events);
             effect.lines = self.describe(&effect.events, RoundMode::Plan, &settings)?;
             effect.replaces_address =
                 effect.events.iter().any(|event| replaces_address(event, &state));
@@ -147,6 +148,18 @@ impl PreparedEdit {
         effect.gone_records = returning_names::leave_out_gone(&mut changes, &effect.events, &state);
         effect.previews = preview::describe(&changes, &effect.events, &deletions, &cleaner);
         Ok((effect, changes))
+    }
+
+    /// Shows the records that reveal an address as they will be written if the user agrees.
+    fn assume_consent(&self, events: &mut [RecordEvent]) {
+        for event in events {
+            let named = self.named.get(&event.account_rrset_key());
+            if named.is_some_and(|named| named.revealed.is_some())
+                && let Some(plan) = event.with_consent.take()
+            {
+                *event = *plan;
+            }
+        }
     }
 
     /// Passes the proxy of a deleted record to the entries that stay. Returns whether there are

@@ -5,7 +5,7 @@ use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_engine::event::RecordEvent;
-use dynflare_engine::zone_listing::ZoneListing;
+use dynflare_engine::zone_listing::{ZoneListing, ZoneListings};
 use dynflare_round_setup::listable_zones::ListableZone;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use futures_util::{StreamExt as _, stream};
@@ -26,11 +26,12 @@ pub(crate) struct ListingError {
     pub(crate) fault: Fault,
 }
 
-/// Lists each zone in which a round has read one of these records.
+/// Lists each zone in which a round has read one of these records, unless it is among `known`.
 pub(crate) async fn list_zones(
     events: &[RecordEvent],
     settings: &Settings,
     adapters: &OpenAdapters,
+    known: &ZoneListings,
     time_limit: Duration,
 ) -> Vec<Result<ZoneListing, ListingError>> {
     let deadline = Instant::now() + time_limit;
@@ -38,7 +39,8 @@ pub(crate) async fn list_zones(
     let mut requests = Vec::new();
     for (zone, record) in one_record_per_zone(events, settings) {
         requests.push(async move {
-            let result = timeout_at(deadline, list_zone(zone, record, settings, adapters)).await;
+            let list = list_zone(zone, record, settings, adapters, known);
+            let result = timeout_at(deadline, list).await;
             let result = result.unwrap_or_else(|_| Err(too_slow()));
             result.map_err(|fault| ListingError { zone: zone.clone(), fault }).transpose()
         });
@@ -74,10 +76,11 @@ async fn list_zone(
     record: &RecordSettings,
     settings: &Settings,
     adapters: &OpenAdapters,
+    known: &ZoneListings,
 ) -> Result<Option<ZoneListing>, Fault> {
     let place = lookup::places([record], settings, adapters).remove(0);
     match place.adapter.and_then(|adapter| ListableZone::new(zone, record, &adapter)) {
-        Some(used) => used.list().await.map(Some),
+        Some(used) => used.list_once(known).await.map(Some),
         None => Ok(None),
     }
 }

@@ -17,10 +17,11 @@ use crate::summary::TaskSummary;
 use dynflare_config::Settings;
 use dynflare_config::record::removes_option;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record::zone::RevealedAddress;
-use dynflare_core::record::{AccountRrSetKey, Record};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
+use dynflare_engine::zone_listing::ZoneListings;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
 use dynflare_round_setup as round_setup;
@@ -85,6 +86,8 @@ pub struct PreparedEdit {
     /// A round that has planned the current draft. The next [plan](Self::plan) uses it instead of
     /// asking the providers again.
     planned: Option<Vec<RecordEvent>>,
+    /// The whole zones that the task and its rounds have listed.
+    pub(super) zone_listings: ZoneListings,
     /// The lookups of an IPv6 address that later rounds do not wait for again.
     silent_ipv6: silent_ipv6::SilentIpv6,
 }
@@ -101,12 +104,8 @@ pub(super) struct NamedRecord {
     pub(super) turns_proxy_off: bool,
     /// Whether this task adds its entry to the configuration.
     pub(super) is_new_entry: bool,
-    /// Whether the user has named no types for that entry.
+    /// Whether the user has named no types for that entry, and `add` has not chosen any yet.
     pub(super) has_automatic_types: bool,
-    /// Whether `add` chooses its types for a person, instead of following the rules of a round.
-    pub(super) is_decided_for_person: bool,
-    /// The records that its hostname had when the new entry was written.
-    pub(super) existing: Vec<Record>,
     /// The hidden address that the new entry makes public. The user must agree to that.
     pub(super) revealed: Option<RevealedAddress>,
     /// The alias that the user has typed instead of its hostname.

@@ -11,7 +11,7 @@ use dynflare_config::following::FollowEffect;
 use dynflare_config::{ClaimedNames, Settings};
 use dynflare_core::saved_state::{PreviousNetworks, SavedState};
 use dynflare_engine::event::RecordEvent;
-use dynflare_engine::zone_listing::ZoneListing;
+use dynflare_engine::zone_listing::{ZoneListing, ZoneListings};
 use dynflare_report::history_event::HistoryEvent;
 pub(crate) use dynflare_report::hostname_search::MAX_OFFERED;
 pub use dynflare_report::hostname_search::notes::UnlistedNote;
@@ -56,8 +56,9 @@ pub async fn diagnose(
     }
     addresses.note_history(events, history);
 
+    let known = ZoneListings::default();
     let (results, further) = tokio::join!(
-        list_zones(events, settings, adapters, TIME_FOR_NOTES),
+        list_zones(events, settings, adapters, &known, TIME_FOR_NOTES),
         further_zones::search(events, settings, adapters, TIME_FOR_NOTES),
     );
     let listings = results.into_iter().flatten().chain(further.listings).collect_vec();

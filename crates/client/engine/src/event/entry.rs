@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 /// The entry from which a record comes.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "these facts are independent of each other")]
 pub struct EntryFacts {
     /// The record as the user wrote it, if known.
     pub text: Option<Arc<str>>,
@@ -20,6 +21,8 @@ pub struct EntryFacts {
     pub overridden: Option<String>,
     /// Whether it is the only IP version of a hand-made hostname, which is listed without a type.
     pub is_only_family: bool,
+    /// Whether it is left out, because its hostname keeps only the other IP version.
+    pub is_omitted: bool,
     /// How the user can do without this AAAA record.
     pub ipv6_remedy: Option<Ipv6Remedy>,
 }

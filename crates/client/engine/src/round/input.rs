@@ -9,6 +9,7 @@ use crate::round::address::detections::DetectionSetup;
 use crate::round::interrupt::Interrupt;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
 use crate::state::StateHandle;
+use crate::zone_listing::ZoneListings;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RefreshState;
 use dynflare_core::record::AccountRrSetKey;
@@ -72,6 +73,20 @@ pub struct Round {
     pub failures: UnsavedFailures,
     /// Only for a regular check of the daemon.
     pub regular_check: Option<RegularCheck>,
+    /// What the verdicts about new records need besides the records themselves.
+    pub admission: AdmissionInput,
+}
+
+/// The input of the [admission](dynflare_core::decision::admission) of new records.
+#[derive(Clone, Default)]
+pub struct AdmissionInput {
+    /// The whole zones that have been listed. The rounds of a task share them.
+    pub zone_listings: ZoneListings,
+    /// The records about which a task can ask the user. If one is not admitted, a plan also shows
+    /// what it would get [with their consent](crate::event::RecordEvent::with_consent).
+    pub previewed: BTreeSet<AccountRrSetKey>,
+    /// The records that have just got another source from the user.
+    pub chosen_sources: BTreeSet<AccountRrSetKey>,
 }
 
 /// What a round needs to look at DNS.

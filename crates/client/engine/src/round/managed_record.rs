@@ -41,8 +41,6 @@ pub struct ManagedRecord {
     /// Whether the user has listed the hostname without a type. A hand-made hostname then keeps
     /// its only IP version.
     pub has_automatic_types: bool,
-    /// Whether a task has already decided if the record may reveal a hidden address.
-    pub is_exposure_settled: bool,
     /// The uplinks whose addresses the record contains.
     pub uplink_selection: UplinkSelection,
     /// The uplink for requests to the provider. `None` uses the default route.

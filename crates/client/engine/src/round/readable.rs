@@ -6,27 +6,22 @@
 //!    zone, it is looked up again.
 //! 3. [`reconcile`] lists the records while their addresses are still being detected. Each record
 //!    whose addresses are known gets an [`attempt`], which asks [`decisions`] and sends [`writes`].
-//!    Before that, [`omitted_families`] takes out the IP version that a hand-made hostname lacks,
-//!    [`apps`] the hostnames of apps that already lead elsewhere, and [`revealed_addresses`] the
-//!    new records that would show a hidden address.
+//!    Before that, [`admission`] finds out whether its hostname may get the record at all.
 //! 4. The unchanged records are compared with DNS.
 
-mod apps;
+mod admission;
 mod attempt;
 mod decisions;
 mod existing_records;
 mod failed_writes;
 mod new_names;
 mod non_addresses;
-mod omitted_families;
-mod other_family;
 mod proxied_names;
 mod publication;
 mod read_back;
 mod reconcile;
 mod refused_writes;
 mod restrictions;
-mod revealed_addresses;
 mod saved_results;
 mod skipping;
 mod vpn_addresses;

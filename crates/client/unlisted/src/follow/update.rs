@@ -298,7 +298,6 @@ fn managed_record(zone: &ListableZone, replacement: &Replacement) -> ManagedReco
         policy: RecordPolicy::default(),
         is_compared_with_dns: false,
         has_automatic_types: false,
-        is_exposure_settled: false,
     }
 }
 

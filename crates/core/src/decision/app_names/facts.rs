@@ -2,6 +2,7 @@
 
 use crate::address::Family;
 use crate::address::is_local_address;
+use crate::decision::admission::HostAddress;
 use crate::desired::app_rules::{AppRules, ExistingNamePolicy};
 use crate::desired::{OwnerMark, Ownership};
 use crate::name::DomainName;
@@ -11,17 +12,6 @@ use crate::saved_state::SavedState;
 use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
-
-/// What is known about an app's address of one family.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AppAddress {
-    /// The values that its record should have.
-    Known(Vec<String>),
-    /// The app certainly has none.
-    Absent,
-    /// The detection is still running, or has failed.
-    Unknown,
-}
 
 /// The wildcard that answers for a hostname without records.
 #[derive(Clone, Debug)]
@@ -47,27 +37,27 @@ impl CoveringWildcard {
 
 /// Everything that [`decide_app_name`](crate::decision::app_names::decide_app_name) depends on.
 #[derive(Clone, Copy, Debug)]
-pub struct AppNameFacts<'a> {
+pub(crate) struct AppNameFacts<'a> {
     /// The account.
-    pub account: &'a str,
+    pub(crate) account: &'a str,
     /// The hostname.
-    pub name: &'a DomainName,
+    pub(crate) name: &'a DomainName,
     /// The settings of the app.
-    pub rules: &'a AppRules,
+    pub(crate) rules: &'a AppRules,
     /// The mark of this instance.
-    pub owner: &'a OwnerMark,
+    pub(crate) owner: &'a OwnerMark,
     /// Whether the user has set `proxied`, to any value.
-    pub has_proxy_option: bool,
+    pub(crate) has_proxy_option: bool,
     /// The app's IPv4 address.
-    pub ipv4: &'a AppAddress,
+    pub(crate) ipv4: &'a HostAddress,
     /// The app's IPv6 address.
-    pub ipv6: &'a AppAddress,
+    pub(crate) ipv6: &'a HostAddress,
     /// The existing records of the hostname.
-    pub records: &'a [Record],
+    pub(crate) records: &'a [Record],
     /// The wildcard above it.
-    pub wildcard: Option<&'a CoveringWildcard>,
+    pub(crate) wildcard: Option<&'a CoveringWildcard>,
     /// The state of earlier rounds.
-    pub state: &'a SavedState,
+    pub(crate) state: &'a SavedState,
 }
 
 impl AppNameFacts<'_> {
@@ -75,7 +65,7 @@ impl AppNameFacts<'_> {
         self.rules.policy == ExistingNamePolicy::TakeOver
     }
 
-    pub(super) fn address(&self, family: Family) -> &AppAddress {
+    pub(super) fn address(&self, family: Family) -> &HostAddress {
         match family {
             Family::V4 => self.ipv4,
             Family::V6 => self.ipv6,
@@ -83,13 +73,7 @@ impl AppNameFacts<'_> {
     }
 
     fn known_addresses(&self) -> Vec<&String> {
-        let mut known = Vec::new();
-        for address in [self.ipv4, self.ipv6] {
-            if let AppAddress::Known(values) = address {
-                known.extend(values);
-            }
-        }
-        known
+        self.ipv4.values().iter().chain(self.ipv6.values()).collect()
     }
 
     /// Whether the app's addresses are all public. `None` if none is known.

@@ -37,8 +37,8 @@ fn records(owner: &str, addresses: &[&str]) -> Vec<Record> {
 struct Case {
     records: Vec<Record>,
     wildcard: Option<CoveringWildcard>,
-    ipv4: AppAddress,
-    ipv6: AppAddress,
+    ipv4: HostAddress,
+    ipv6: HostAddress,
     rules: AppRules,
     state: SavedState,
 }
@@ -48,8 +48,8 @@ impl Case {
         Self {
             records: records(APP, addresses),
             wildcard: None,
-            ipv4: AppAddress::Known(vec![IPV4.to_owned()]),
-            ipv6: AppAddress::Known(vec![IPV6.to_owned()]),
+            ipv4: HostAddress::Known(vec![IPV4.to_owned()]),
+            ipv6: HostAddress::Known(vec![IPV6.to_owned()]),
             rules: AppRules::default(),
             state: SavedState::default(),
         }
@@ -113,7 +113,7 @@ fn one_row_applies_to_both_families() {
 
 #[test]
 fn an_unknown_address_only_delays_a_hostname_that_has_its_family() {
-    let without_ipv4 = |case| Case { ipv4: AppAddress::Unknown, ..case }.results()[1];
+    let without_ipv4 = |case| Case { ipv4: HostAddress::Unknown, ..case }.results()[1];
 
     assert_eq!(without_ipv4(Case::below_wildcard(&["198.51.100.4", IPV6], false)), "wait");
     assert_eq!(without_ipv4(Case::below_wildcard(&[IPV6], false)), "create");
@@ -122,7 +122,7 @@ fn an_unknown_address_only_delays_a_hostname_that_has_its_family() {
 
 #[test]
 fn a_family_that_the_app_lacks_is_only_a_conflict_on_its_own() {
-    let without_ipv6 = |case| Case { ipv6: AppAddress::Absent, ..case }.results()[0];
+    let without_ipv6 = |case| Case { ipv6: HostAddress::Absent, ..case }.results()[0];
 
     assert_eq!(without_ipv6(Case::with_records(&[IPV4, "2001:db8::4"])), "adopt");
     assert_eq!(without_ipv6(Case::with_records(&["2001:db8::4"])), "fail");

@@ -15,7 +15,7 @@ use dynflare_core::saved_state::{SavedRrSetState, SavedState};
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_endpoints::database::RequestedUpdate;
 use dynflare_engine::round::{
-    AddressInput, Interrupt, ManagedRecord, Round, RoundMode, UnsavedFailures,
+    AddressInput, AdmissionInput, Interrupt, ManagedRecord, Round, RoundMode, UnsavedFailures,
 };
 use dynflare_engine::state::StateHandle;
 use dynflare_provider::Adapter;
@@ -114,6 +114,7 @@ impl ZoneRound<'_> {
             is_forced: false,
             failures: UnsavedFailures::default(),
             regular_check: None,
+            admission: AdmissionInput::default(),
             listed_records: Arc::default(),
         }
     }
@@ -215,7 +216,6 @@ impl ZoneRound<'_> {
             up_to_date_rrset: None,
             is_compared_with_dns: false,
             has_automatic_types: false,
-            is_exposure_settled: false,
             // A client that reports "offline" is reliable, so the record is deleted without a grace
             // period.
             policy: RecordPolicy {

@@ -15,7 +15,9 @@ use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::safety::SafetyLimits;
 use dynflare_edit::lookup;
-use dynflare_engine::round::{AddressInput, ManagedRecord, Round, RoundMode, UnsavedFailures};
+use dynflare_engine::round::{
+    AddressInput, AdmissionInput, ManagedRecord, Round, RoundMode, UnsavedFailures,
+};
 use dynflare_engine::state::StateHandle;
 use dynflare_provider::{AccountPlan, Adapter, RecordRestriction, find_restriction};
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
@@ -211,6 +213,7 @@ impl<'a> ScratchRecord<'a> {
             dns: None,
             failures: UnsavedFailures::default(),
             regular_check: None,
+            admission: AdmissionInput::default(),
             ..self.setup.round(self.settings, records, self.state.clone(), mode)
         };
         Box::pin(round.run()).await.records.pop().expect("invariant: each record has an outcome")

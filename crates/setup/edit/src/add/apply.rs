@@ -46,6 +46,7 @@ fn change_typed_entries(
             named.note_options(&options);
             named.has_matching_wildcard = decided.has_matching_wildcard;
             named.revealed.clone_from(&decided.revealed);
+            named.has_automatic_types &= !decided.needs_written_types();
 
             // The task updates the decided types instead of the planned ones.
             edit.named.extend(decided.types.iter().map(|rtype| (entry.key(*rtype), named.clone())));

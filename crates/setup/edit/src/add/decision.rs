@@ -45,6 +45,8 @@ pub(super) struct DecidedEntry<'f> {
     pub(super) types: Vec<RecordType>,
     /// Why it only has one type, although it could have both.
     pub(super) limit: Option<TypeLimit>,
+    /// The type that each round keeps, if the entry leaves that choice to them.
+    kept_type: Option<RecordType>,
     pub(super) proxy: ProxyDecision,
     /// The hidden address that it makes public, although it is not offered the proxy. The user must
     /// then agree to a [concern](crate::concerns).
@@ -98,6 +100,7 @@ pub(super) fn decide<'f>(
         check_alias_target(hostname).map_err(AddRefusal::Alias)?;
 
         let mut entry = DecidedEntry::new(hostname);
+        entry.kept_type = hostname.kept_type().filter(|_| audience == AddAudience::Script);
         entry.limit_to(types::choose(hostname, facts, audience));
         decision.entries.push(entry);
     }
@@ -213,6 +216,7 @@ impl<'f> DecidedEntry<'f> {
             hostname,
             types: hostname.planned_types(),
             limit: None,
+            kept_type: None,
             proxy: ProxyDecision::AsTyped,
             revealed: None,
             has_matching_wildcard: false,
@@ -232,7 +236,7 @@ impl<'f> DecidedEntry<'f> {
         let records = || self.hostname.records.values();
         let gains_type = records().any(|record| !record.existing.is_empty())
             && records().any(|record| record.content == RecordContent::Nothing)
-            && self.hostname.hand_made_type.is_none();
+            && self.kept_type.is_none();
         gains_type || self.types != self.hostname.planned_types()
     }
 
@@ -243,7 +247,7 @@ impl<'f> DecidedEntry<'f> {
     fn publishes_public_ipv4(&self) -> bool {
         let ipv4 = self.hostname.records.get(&RecordType::A);
         self.types.contains(&RecordType::A)
-            && self.hostname.hand_made_type != Some(RecordType::Aaaa)
+            && self.kept_type != Some(RecordType::Aaaa)
             && ipv4.is_some_and(|record| record.has_public_address)
     }
 

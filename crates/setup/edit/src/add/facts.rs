@@ -10,7 +10,7 @@ use crate::own_addresses::OwnAddresses;
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::address::is_local_address;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::zone::{PlannedAddresses, has_proxy};
+use dynflare_core::record::zone::{PlannedAddresses, RevealedAddress, has_proxy};
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
 use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_report::nat::{NatReport, Reachability};
@@ -77,9 +77,7 @@ pub(super) struct NewHostname {
     /// Whether it gets the public address, and the account has no hostname in its zone yet.
     pub(super) is_first_in_zone: bool,
     pub(super) type_request: TypeRequest,
-    /// The type of its records, if a script adds it, and a round would not give it the other one.
-    pub(super) hand_made_type: Option<RecordType>,
-    /// Whether its entry is only a name so far, to which each round applies that rule.
+    /// Whether its entry is only a name so far, so that each round chooses its types.
     pub(super) is_name_only: bool,
     /// Whether it has Cloudflare's proxy without a question: by an option, or as before.
     pub(super) is_proxied: bool,
@@ -114,6 +112,22 @@ pub(super) struct NewRecordFacts {
     /// agree.
     pub(super) finds_no_address: bool,
     pub(super) first_update: PlannedAddresses,
+    pub(super) objection: Option<Objection>,
+}
+
+/// What the [admission](dynflare_core::decision::admission) says against a record.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Objection {
+    /// It is left out, because its hostname keeps the other IP version.
+    OmitsVersion,
+    /// It is left out, because it would reveal the IPv6 address of a LAN hostname.
+    HidesIpv6,
+    /// It is refused.
+    RevealsAddress(RevealedAddress),
+    /// It is written with a warning, because the address is public anyway.
+    LeavesWildcard(RevealedAddress),
+    /// It must wait for a listing or an address.
+    LacksFact,
 }
 
 /// What a record contains now.
@@ -190,6 +204,18 @@ impl NewHostname {
 
     pub(super) fn content(&self, rtype: RecordType) -> RecordContent {
         self.records.get(&rtype).map_or(RecordContent::Unknown, |record| record.content)
+    }
+
+    /// Whether one of its records has this objection.
+    pub(super) fn has_objection(&self, objection: &Objection) -> bool {
+        self.records.values().any(|record| record.objection.as_ref() == Some(objection))
+    }
+
+    /// The only type that a round would give it, if the other one is left out.
+    pub(super) fn kept_type(&self) -> Option<RecordType> {
+        let mut records = self.records.iter();
+        let omitted = records.find(|(_, one)| one.objection == Some(Objection::OmitsVersion))?;
+        Some(omitted.0.family()?.other().into())
     }
 
     /// Whether it has no address records of its own yet.

@@ -2,10 +2,10 @@
 //! [decision](crate::add::decision) may still change its types and its proxy.
 
 use crate::EditError;
+use crate::add::NewEntry;
 use crate::add::candidates::{EntryCandidate, address_types};
 use crate::add::moves::EntryMoves;
 use crate::add::trial::{AccountTrial, TrialKind};
-use crate::add::{AddAudience, NewEntry};
 use crate::entries::list_names;
 use crate::entry_parts::{EntryHead, EntryOptions};
 use crate::file_edit::FileEdit;
@@ -126,9 +126,6 @@ impl AccountTrial<'_> {
         let mut named = NamedRecord {
             is_new_entry: true,
             has_automatic_types: entry.types.is_none(),
-            is_decided_for_person: self.options.audience == AddAudience::Person
-                && entry.moved.is_empty(),
-            existing: found.iter().flat_map(|set| set.records.clone()).collect(),
             typed_alias: entry.typed_alias.clone(),
             is_account_guessed: self.kind == TrialKind::Guessed,
             ..NamedRecord::default()

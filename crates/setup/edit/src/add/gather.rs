@@ -4,8 +4,8 @@
 use crate::add::account_search::with_parents;
 use crate::add::candidates::{address_types, has_only_ipv4};
 use crate::add::facts::{
-    AddFacts, ConfiguredHostnames, NewHostname, NewRecordFacts, RecordContent, TaskFacts,
-    TypeRequest, ZoneFacts,
+    AddFacts, ConfiguredHostnames, NewHostname, NewRecordFacts, Objection, RecordContent,
+    TaskFacts, TypeRequest, ZoneFacts,
 };
 use crate::add::{AddAudience, AddOptions, www};
 use crate::entries::{ConfigEntries, ConfigEntry};
@@ -18,18 +18,17 @@ use crate::planned_zones::{self, ListingError};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::{EditError, lookup, unlisted_names};
 use dynflare_command::detection::has_public_ipv6_interface;
-use dynflare_config::{Origin, RecordSelector, Settings};
+use dynflare_config::{Origin, RecordSelector, RecordSettings, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::address::parse_addresses;
-use dynflare_core::decision::ExistingAddress;
-use dynflare_core::decision::hand_made::{FamilyFacts, is_family_omitted};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, Record, RecordType, contains_content};
+use dynflare_core::plan::PlanRefusal;
+use dynflare_core::record::{AccountRrSetKey, contains_content};
 use dynflare_core::saved_state::SavedState;
-use dynflare_engine::event::{ExistingValues, RecordEvent};
+use dynflare_core::saved_state::left_name::LeftReason;
+use dynflare_engine::event::{ExistingValues, RecordEvent, RecordOutcome};
 use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_messages::explanation::fault_cause;
-use dynflare_provider::registry::AdapterKind;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -41,7 +40,9 @@ type DnsAnswers = BTreeMap<AccountRrSetKey, ExistingValues>;
 pub(super) struct FactSources<'s> {
     /// The draft, with an entry for each typed hostname.
     pub(super) edit: &'s PreparedEdit,
-    /// The planned updates of these entries.
+    /// The plan of a round for these entries.
+    pub(super) verdicts: &'s [RecordEvent],
+    /// The [`possible_updates`] of that plan.
     pub(super) events: &'s [RecordEvent],
     pub(super) options: &'s AddOptions,
     pub(super) settings: &'s Settings,
@@ -53,7 +54,7 @@ impl FactSources<'_> {
     pub(super) async fn gather(&self, nat_check: Option<NatCheck>) -> Result<AddFacts, EditError> {
         let used_domains = UsedDomains::of(self.before);
         let state = self.edit.saved_state()?;
-        let hostnames = self.new_hostnames(&used_domains, &state).await;
+        let hostnames = self.new_hostnames(&used_domains).await;
         let ((mut listings, errors), mut further) =
             tokio::join!(self.list_zones(&hostnames), self.search_further_zones());
         listings.append(&mut further.listings);
@@ -104,14 +105,11 @@ impl FactSources<'_> {
         Ok(facts)
     }
 
-    async fn new_hostnames(
-        &self,
-        used_domains: &UsedDomains,
-        state: &SavedState,
-    ) -> Vec<NewHostname> {
+    async fn new_hostnames(&self, used_domains: &UsedDomains) -> Vec<NewHostname> {
         let entries = self.new_entries();
         let in_dns = self.ask_name_servers(&entries).await;
         let events = events_by_key(self.events);
+        let verdicts = events_by_key(self.verdicts);
 
         let mut hostnames = Vec::new();
         for (entry, named) in entries {
@@ -124,6 +122,12 @@ impl FactSources<'_> {
                 event.is_proxied() == Some(true) || event.planned_addresses().proxy == Some(true)
             });
 
+            let mut records = BTreeMap::new();
+            for event in planned.clone() {
+                let verdict = verdicts[&event.account_rrset_key()];
+                records.insert(event.key.rtype, record_facts(event, verdict, &in_dns));
+            }
+
             hostnames.push(NewHostname {
                 account: account.clone(),
                 name: entry.record.name().clone(),
@@ -133,22 +137,10 @@ impl FactSources<'_> {
                 is_first_in_zone: !is_zone_used
                     && planned.clone().any(|event| has_public_address(event)),
                 type_request: self.type_request(&entry, named),
-                hand_made_type: self.hand_made_type(&entry, named, state),
                 is_name_only: entry.record.is_name_only(),
                 is_proxied: entry.record.attributes.proxied.unwrap_or(has_proxy),
-                records: planned
-                    .map(|event| (event.key.rtype, record_facts(event, &in_dns)))
-                    .collect(),
+                records,
             });
-        }
-
-        // As in a round, a hostname that has been public reveals nothing new. A person is asked.
-        if self.options.audience == AddAudience::Script {
-            for hostname in &mut hostnames {
-                if state.was_direct(&hostname.key(RecordType::A)) {
-                    hostname.records.values_mut().for_each(|one| one.first_update.is_new = false);
-                }
-            }
         }
 
         // An entry that starts paused has no planned records.
@@ -185,38 +177,6 @@ impl FactSources<'_> {
         } else {
             TypeRequest::Automatic
         }
-    }
-
-    /// The only type that a round would give the hostname of a script, if it were only a name.
-    fn hand_made_type(
-        &self,
-        entry: &ConfigEntry<'_>,
-        named: &NamedRecord,
-        state: &SavedState,
-    ) -> Option<RecordType> {
-        if named.is_decided_for_person || !named.has_automatic_types {
-            return None;
-        }
-
-        let kept = entry.key(named.existing.first()?.key.rtype);
-        let missing = entry.selected.iter().find(|record| *record.key() != kept.key)?;
-        let known = match self.edit.draft.provider_of(&kept.account)?.adapter {
-            AdapterKind::RrSet => state.known_rrset_values(&kept),
-            _ => state.known_values(&kept),
-        };
-
-        let mut existing = Vec::new();
-        for Record { key, content, attributes, .. } in &named.existing {
-            existing.push(ExistingAddress { key, content, comment: attributes.comment.as_deref() });
-        }
-
-        let facts = FamilyFacts {
-            template: &missing.template,
-            was_published: state.was_published(&missing.account_rrset_key()),
-            existing: &existing,
-            created: &known.created,
-        };
-        is_family_omitted(&facts).then_some(kept.key.rtype)
     }
 
     /// Only a person's choice between two planned types depends on these answers.
@@ -263,7 +223,9 @@ impl FactSources<'_> {
         events.retain(|event| keys.contains(&event.account_rrset_key()));
 
         let adapters = &self.edit.draft.adapters;
-        let results = planned_zones::list_zones(&events, self.settings, adapters, time_limit);
+        let known = &self.edit.zone_listings;
+        let results =
+            planned_zones::list_zones(&events, self.settings, adapters, known, time_limit);
         results.await.into_iter().partition_result()
     }
 
@@ -323,7 +285,43 @@ fn configured_hostnames(settings: &Settings, state: &SavedState) -> ConfiguredHo
     configured
 }
 
-fn record_facts(event: &RecordEvent, in_dns: &DnsAnswers) -> NewRecordFacts {
+/// The updates between which `add` can choose, including those that need the user's consent. The
+/// name that a script adds stays only a name, so it cannot get an IP version that rounds leave out.
+pub(super) fn possible_updates(
+    plan: &[RecordEvent],
+    audience: AddAudience,
+    settings: &Settings,
+) -> Vec<RecordEvent> {
+    let names = settings.records.iter().filter(|record| record.is_name_only());
+    let names: BTreeSet<_> = names.map(RecordSettings::account_rrset_key).collect();
+
+    let mut updates = Vec::new();
+    for event in plan {
+        let stays_omitted = audience == AddAudience::Script
+            && objection(event) == Some(Objection::OmitsVersion)
+            && names.contains(&event.account_rrset_key());
+        let preview = event.with_consent.as_deref().filter(|_| !stays_omitted);
+        updates.push(preview.unwrap_or(event).clone());
+    }
+    updates
+}
+
+/// What the round's admission has said against a record.
+fn objection(event: &RecordEvent) -> Option<Objection> {
+    match &event.outcome {
+        RecordOutcome::Refused(PlanRefusal::RevealsAddress(revealed)) => {
+            Some(Objection::RevealsAddress(revealed.clone()))
+        }
+        RecordOutcome::LeftAlone(left) if left.reason == LeftReason::HiddenAddress => {
+            Some(Objection::HidesIpv6)
+        }
+        _ if event.entry.is_omitted => Some(Objection::OmitsVersion),
+        RecordOutcome::Failed(..) if event.with_consent.is_some() => Some(Objection::LacksFact),
+        _ => event.provider.revealed_address().cloned().map(Objection::LeavesWildcard),
+    }
+}
+
+fn record_facts(event: &RecordEvent, verdict: &RecordEvent, in_dns: &DnsAnswers) -> NewRecordFacts {
     let listed = event.existing.as_ref();
     let known = if event.provider.is_write_only() {
         in_dns.get(&event.account_rrset_key())
@@ -336,7 +334,9 @@ fn record_facts(event: &RecordEvent, in_dns: &DnsAnswers) -> NewRecordFacts {
         existing: listed.map(|set| parse_addresses(&set.values)).unwrap_or_default(),
         desired: parse_addresses(event.desired_values()),
         has_public_address: has_public_address(event),
-        finds_no_address: event.outcome.is_not_agreed(),
+        finds_no_address: event.desired_values().is_empty()
+            && event.detections.iter().any(|report| !report.is_absent()),
+        objection: objection(verdict),
         first_update: event.planned_addresses(),
     }
 }

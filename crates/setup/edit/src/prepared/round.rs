@@ -5,7 +5,7 @@ use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_config::Settings;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
-use dynflare_engine::round::{Interrupt, ManagedRecord, RoundMode};
+use dynflare_engine::round::{AdmissionInput, Interrupt, ManagedRecord, RoundMode};
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
@@ -63,10 +63,10 @@ impl PreparedEdit {
         );
         let records =
             setup.records.iter().filter(|record| self.is_updated(&record.account_rrset_key()));
-        let records =
-            records.map(|record| self.with_own_decisions(record.clone(), state)).collect();
+        let records = records.map(|record| self.with_typed_types(record.clone())).collect();
         let mut round = setup.round(settings, records, state.clone().for_task(), mode);
         round.skip_waiting_times();
+        round.admission = self.admission_input(&state.lock());
 
         // The update checks DNS anyway. Before it, only a write-only provider needs that.
         let is_write_only = |record: &ManagedRecord| self.draft.is_write_only(&record.account);
@@ -92,18 +92,29 @@ impl PreparedEdit {
         events
     }
 
-    /// `add` decides about the proxy of its new entries itself, and for a person also about their
-    /// types. With a new `source`, the user has asked for another address. All other records get
-    /// the defaults of any round, also those that move.
-    fn with_own_decisions(&self, mut record: ManagedRecord, state: &StateHandle) -> ManagedRecord {
-        let key = record.account_rrset_key();
-        let Some(named) = self.named.get(&key) else { return record };
-
-        let has_new_source = !named.keeps_values && state.lock().was_published(&key);
-        let is_added = named.is_new_entry && !self.moved.contains_key(&key.key.name);
-        record.is_exposure_settled = is_added || has_new_source;
-        record.has_automatic_types &= !named.is_decided_for_person;
+    /// The first entry of a hostname may need both types only because it names its zone. The user
+    /// has not written them, so they override no rule.
+    fn with_typed_types(&self, mut record: ManagedRecord) -> ManagedRecord {
+        let named = self.named.get(&record.account_rrset_key());
+        record.has_automatic_types |= named.is_some_and(|named| named.has_automatic_types);
         record
+    }
+
+    /// `add` can ask about its new entries. With a new `source`, the user has asked for another
+    /// address.
+    fn admission_input(&self, state: &SavedState) -> AdmissionInput {
+        self.zone_listings.forget_failures();
+        let mut input =
+            AdmissionInput { zone_listings: self.zone_listings.clone(), ..Default::default() };
+
+        for (key, named) in &self.named {
+            if named.is_new_entry && !self.moved.contains_key(&key.key.name) {
+                input.previewed.insert(key.clone());
+            } else if !named.keeps_values && state.was_published(key) {
+                input.chosen_sources.insert(key.clone());
+            }
+        }
+        input
     }
 
     /// Lets the provider judge new credentials and added names again. Its waiting times stay.

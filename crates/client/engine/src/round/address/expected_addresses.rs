@@ -89,6 +89,5 @@ fn with_public_address(key: &RrSetKey) -> Option<ManagedRecord> {
         policy: RecordPolicy::default(),
         is_compared_with_dns: false,
         has_automatic_types: false,
-        is_exposure_settled: false,
     })
 }

@@ -15,6 +15,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 /// The known addresses for a record, and their origin.
+#[derive(Clone)]
 pub(crate) struct KnownAddresses {
     /// The addresses of each family, once for each uplink that contributes values.
     pub(crate) addresses: Vec<AgreedAddresses>,

@@ -7,7 +7,6 @@ use dynflare_core::desired::RecordTemplate;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::ObservedRecords;
-use dynflare_core::record::zone::has_proxy;
 use dynflare_core::record::{Record, RrSet, RrSetKey};
 use std::collections::{BTreeMap, HashMap};
 
@@ -83,12 +82,6 @@ impl ExistingRecords {
         }
         addresses.retain(|address| address.key.rtype.is_address());
         addresses
-    }
-
-    /// Whether the proxy answers for a name.
-    pub(super) fn is_proxied(&self, name: &DomainName) -> bool {
-        let Self::Records(Ok(records)) = self else { return false };
-        records.get(name).is_some_and(has_proxy)
     }
 
     /// Whether the provider did not accept the identifier of the zone.

@@ -9,15 +9,16 @@ use crate::event::{OtherAddresses, RecordEvent};
 use crate::round::desired::target::RecordTarget;
 use crate::round::desired::waiting_records::WaitingRecords;
 use crate::round::managed_record::ManagedRecord;
-use crate::round::readable::apps::{AdmittedRecords, ZoneApps};
+use crate::round::readable::admission::{
+    AdmittedRecords, RecordHistories, ZoneAdmission, omissions,
+};
 use crate::round::readable::attempt::{PendingRecord, UpdateAttempt};
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::restrictions::{find_facts, is_in_doubt};
-use crate::round::readable::revealed_addresses::{JudgedRecords, NewRecords};
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone, RestrictionFacts};
 use crate::round::readable::{
-    non_addresses, omitted_families, proxied_names, read_back, saved_results, vpn_addresses,
+    non_addresses, proxied_names, read_back, saved_results, vpn_addresses,
 };
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::batch::UpdateBatch;
@@ -34,6 +35,7 @@ use tokio::sync::SemaphorePermit;
 pub(super) struct ListedZone<'a> {
     pub(super) zone: ReadableZone<'a>,
     pub(super) listing: ExistingRecords,
+    histories: RecordHistories<'a>,
     /// Limits the number of zones that an account updates at once.
     _permit: Option<SemaphorePermit<'a>>,
 }
@@ -60,8 +62,10 @@ impl<'a> ListedZone<'a> {
 
         let listing = list(&zone, records).await;
         read_back::note_listed(&listing, records);
-        omitted_families::note_listed(&listing, records);
-        Self { zone, listing, _permit: permit }
+
+        let histories = RecordHistories::capture(&zone, records);
+        omissions::note_listed(&zone, &listing, &histories, records);
+        Self { zone, listing, histories, _permit: permit }
     }
 
     /// Updates the records.
@@ -80,49 +84,31 @@ impl<'a> ListedZone<'a> {
         let listed_values =
             |record: &ManagedRecord| Some(self.listing.values(&record.template)?.values);
 
-        let apps = ZoneApps::read(&self.zone, &self.listing, records).await;
-        let mut new_records = NewRecords::new(&self.zone, &self.listing, records);
+        let Self { zone, listing, histories, .. } = self;
+        let mut admission = ZoneAdmission::start(zone, listing, histories, records).await;
         let mut events = RecordEvents::new();
-        let mut postponed = Vec::new();
         let mut waiting = WaitingRecords::new(records);
-        while let Some(mut ready) = waiting.next_listed(listed_values).await {
-            self.add_unwritten(omitted_families::set_aside(&mut ready), &mut events);
-
-            let (admitted, undecided) = apps.admit(ready);
-            postponed.extend(undecided);
-            events.extend(self.update_ready(new_records.hold(admitted).await).await);
+        while let Some(ready) = waiting.next_listed(listed_values).await {
+            events.extend(self.update_ready(admission.admit(ready).await).await);
         }
+        events.extend(self.update_ready(admission.admit_with_both_families().await).await);
+        events.extend(self.update_ready(admission.admit_after(&events).await).await);
 
-        // The decisions about these apps have needed both families.
-        let (admitted, unwritten_apps) = apps.admit_postponed(postponed).await;
-        events.extend(self.update_ready(new_records.hold(admitted).await).await);
-
-        self.update_new_records(new_records, &mut events).await;
-        self.add_unwritten(unwritten_apps.into_events(&events), &mut events);
-
-        proxied_names::note_proxied_names(&self.zone, &self.listing, &mut events);
-        events
-    }
-
-    /// Updates the new records of a zone with a proxy, unless they would reveal an address.
-    async fn update_new_records(&self, new: NewRecords<'a, '_>, events: &mut RecordEvents<'a>) {
-        let JudgedRecords { admitted, unwritten, warnings } = new.judge(events).await;
-
-        events.extend(self.update_ready(admitted).await);
-        warnings.add_to(events);
-        self.add_unwritten(unwritten, events);
-    }
-
-    /// Adds the events of records that have got no attempt.
-    fn add_unwritten(&self, mut unwritten: RecordEvents<'a>, events: &mut RecordEvents<'a>) {
+        let (mut unwritten, previewed) = admission.finish(&events);
         self.add_listed_facts(&mut unwritten);
+        for (record, preview) in self.update_ready(previewed).await {
+            unwritten.entry(record).and_modify(|event| event.with_consent = Some(preview.into()));
+        }
         events.extend(unwritten);
+
+        proxied_names::note_proxied_names(zone, listing, &mut events);
+        events
     }
 
     /// Updates records whose detections have ended.
     async fn update_ready(&self, admitted: AdmittedRecords<'a>) -> RecordEvents<'a> {
         let Self { zone, listing, .. } = self;
-        let AdmittedRecords { mut ready, apps, deletions } = admitted;
+        let AdmittedRecords { mut ready, deletions, terms } = admitted;
         vpn_addresses::hold_back(zone, listing, &mut ready).await;
 
         let mut batch = UpdateBatch::new(ready, |basis| {
@@ -132,13 +118,11 @@ impl<'a> ListedZone<'a> {
 
         let mut targets = batch.targets();
         for target in &mut targets {
-            target.treatment = apps.get(&target.record).map(|app| app.treatment);
+            target.treatment = terms.treatment(target.record);
         }
 
         let mut events = batch.finish(self.reconcile(targets).await);
-        for (record, app) in apps {
-            events.entry(record).and_modify(|event| app.add_to(event));
-        }
+        terms.add_to(&mut events);
         self.add_listed_facts(&mut events);
         events
     }
@@ -148,6 +132,7 @@ impl<'a> ListedZone<'a> {
         let Self { zone, listing, .. } = self;
         for (record, event) in events {
             event.zone = Some(zone.identity.name.clone());
+            event.entry.is_omitted = record.is_omitted();
             event.existing = listing.values(&record.template);
             non_addresses::add_non_addresses(zone, listing, event);
             event.other_addresses = self.other_addresses(*record, event);
@@ -260,7 +245,7 @@ fn keys_to_read(zone: &ReadableZone, records: &[RoundRecord]) -> Vec<RrSetKey> {
         let may_be_proxied =
             zone.has_attribute(AttributeKind::Proxied) && record.key().rtype.is_address();
         let may_belong_to_others = record.template.takeover() == TakeoverPolicy::Forbidden
-            || omitted_families::may_be_omitted(*record);
+            || omissions::may_be_omitted(*record);
         if may_be_proxied || may_belong_to_others {
             for family in Family::BOTH {
                 keys.insert(RrSetKey { name: record.name().clone(), rtype: family.into() });

@@ -6,6 +6,7 @@ use crate::round::readable::existing_records::ExistingRecords;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::plan::ObservedRecords;
+use dynflare_core::record::zone::ZoneView;
 use dynflare_core::record::{Record, RecordType, RrSetKey};
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::{
@@ -13,6 +14,7 @@ use dynflare_provider::{
     SharedResponses,
 };
 use itertools::Itertools;
+use std::sync::Arc;
 
 /// The adapter of a provider that can be read.
 #[derive(Clone, Copy)]
@@ -100,14 +102,15 @@ impl<'a> ReadableZone<'a> {
 
     /// Reads all records of the zone. `None` if the provider has no proxy, because only that can
     /// make the decision about one hostname depend on any other.
-    pub(super) async fn read_if_proxying(&self) -> Option<Result<Vec<Record>, Fault>> {
+    pub(super) async fn read_if_proxying(&self) -> Option<Result<Arc<ZoneView>, Fault>> {
         let ReadableAdapter::Records(adapter) = self.adapter else { return None };
         if !self.has_attribute(AttributeKind::Proxied) {
             return None;
         }
 
         let list = async { adapter.list_records(&self.identity, RecordFilter::All).await };
-        Some(isolate(list).await.flatten())
+        let listings = &self.context.round.admission.zone_listings;
+        Some(listings.get_or_list(self.query(), async { isolate(list).await.flatten() }).await)
     }
 
     /// The records with these names and types in a listing of this zone, in this order. A read that

@@ -1,12 +1,12 @@
 //! Finds the typed hostnames that would make the address public without Cloudflare's proxy.
 //!
-//! [`ZoneView::exposures`] finds the certain cases, as it does for each update. A person is also
+//! The verdicts of the planned round show the certain cases. A person is also
 //! asked in doubtful ones, for example if the proxied sites still have an older address, which is
 //! usual after the previous client has stopped.
 
 use crate::add::AddAudience;
 use crate::add::decision::DecidedEntry;
-use crate::add::facts::{AddFacts, NewHostname, NewRecordFacts, RecordContent};
+use crate::add::facts::{AddFacts, NewHostname, NewRecordFacts, Objection, RecordContent};
 use crate::add::questions::ProxyReason;
 use dynflare_core::address::is_local_address;
 use dynflare_core::name::DomainName;
@@ -14,9 +14,6 @@ use dynflare_core::record::Record;
 use dynflare_core::record::zone::{Exposure, PlannedAddresses, RevealedAddress};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
-
-#[cfg(doc)]
-use dynflare_core::record::zone::ZoneView;
 
 /// The exposure of the hostnames in each listed zone, by its account and its name.
 type ZoneExposures<'f, 'p> =
@@ -35,26 +32,45 @@ pub(super) fn find_revealing<'f>(
 
     let mut revealing = BTreeMap::new();
     for entry in entries {
-        let name = &entry.hostname.name;
-        let Some(listing) = facts.zone_of(entry.hostname).map(|zone| &zone.listing) else {
-            continue;
-        };
-        let mut all = by_zone.values().filter_map(|exposures| exposures.get(name));
-
-        let exposure = match by_zone[&(listing.account.as_str(), listing.zone.name())].get(name) {
-            Some(Exposure::Absent) if !all.clone().contains(&Exposure::Public) => {
-                all.find(|exposure| **exposure != Exposure::Absent)
+        let by_round = entry.records().find_map(|record| match record.objection.as_ref()? {
+            Objection::RevealsAddress(revealed) => Some(revealed),
+            Objection::LeavesWildcard(revealed) if audience == AddAudience::Person => {
+                Some(revealed)
             }
-            own => own,
-        };
-        let revealed = match exposure {
-            Some(Exposure::Hidden(revealed)) => revealed,
-            Some(Exposure::BehindWildcard(revealed)) if audience == AddAudience::Person => revealed,
-            _ => continue,
-        };
-        revealing.insert(name, revealed.clone());
+            _ => None,
+        });
+
+        if let Some(revealed) = by_round.or_else(|| hidden_elsewhere(entry, facts, &by_zone)) {
+            revealing.insert(&entry.hostname.name, revealed.clone());
+        }
     }
     revealing
+}
+
+/// What the other zones hide, if that of the hostname does not have its connection at all.
+fn hidden_elsewhere<'z>(
+    entry: &DecidedEntry<'_>,
+    facts: &AddFacts,
+    by_zone: &'z ZoneExposures<'_, '_>,
+) -> Option<&'z RevealedAddress> {
+    let name = &entry.hostname.name;
+    let own = &facts.zone_of(entry.hostname)?.listing;
+    let mut in_own_zone =
+        by_zone.iter().filter(|(zone, _)| **zone == (&*own.account, own.zone.name()));
+    if in_own_zone.any(|(_, exposures)| exposures.get(name) != Some(&Exposure::Absent)) {
+        return None;
+    }
+    let all = by_zone.values().filter_map(|exposures| exposures.get(name));
+
+    let mut hidden = None;
+    for exposure in all {
+        match exposure {
+            Exposure::Hidden(revealed) => hidden = hidden.or(Some(revealed)),
+            Exposure::Public | Exposure::BehindWildcard(_) => return None,
+            Exposure::Absent => {}
+        }
+    }
+    hidden
 }
 
 /// The hostnames whose direct record may be the first with its address, while the user hides other

@@ -8,7 +8,7 @@ use crate::add::AddAudience;
 use crate::add::decision::{
     AddDecision, AddNote, DecidedEntry, ProxyDecision, TypeLimit, exposure, types,
 };
-use crate::add::facts::{AddFacts, NewHostname, TypeRequest};
+use crate::add::facts::{AddFacts, NewHostname, Objection, TypeRequest};
 use crate::add::questions::{AddAnswers, ProxyQuestion, ProxyReason};
 use crate::add::refusal::AddRefusal;
 use dynflare_core::address::is_local_address;
@@ -40,10 +40,12 @@ pub(super) fn limit_local_hostnames<'f>(
     for entry in entries.iter_mut().filter(|one| facts.zone_of(one.hostname).is_some()) {
         let hostname = entry.hostname;
         let ipv4 = hostname.records.get(&RecordType::A);
-        if ipv4.is_some_and(|record| record.desired.iter().copied().any(is_local_address))
-            && hostname.type_request == TypeRequest::Automatic
-            && entry.may_reveal_address()
-            && (is_connection_hidden || revealing.contains_key(&hostname.name))
+        let is_doubtful = (is_connection_hidden || revealing.contains_key(&hostname.name))
+            && ipv4.is_some_and(|record| record.desired.iter().copied().any(is_local_address))
+            && entry.may_reveal_address();
+
+        if hostname.type_request == TypeRequest::Automatic
+            && (hostname.has_objection(&Objection::HidesIpv6) || is_doubtful)
         {
             entry.limit_to(Some(TypeLimit::HiddenIpv6));
         }
@@ -166,25 +168,15 @@ fn is_asked_for_consent(hostname: &NewHostname, facts: &AddFacts, audience: AddA
 /// Fails if it is unknown whether a new direct record reveals an address.
 fn require_facts(entry: &DecidedEntry<'_>, facts: &AddFacts) -> Result<(), AddRefusal> {
     let hostname = entry.hostname;
-    if !entry.may_reveal_address() {
+    if !entry.records().any(|record| record.objection == Some(Objection::LacksFact)) {
         return Ok(());
     }
 
-    if let Some((zone, cause)) =
-        hostname.zone.as_ref().and_then(|zone| facts.unread_zones.get_key_value(zone))
-    {
-        let name = hostname.name.clone();
-        return Err(AddRefusal::UnreadZone { name, zone: zone.clone(), cause: cause.clone() });
+    let name = hostname.name.clone();
+    match hostname.zone.as_ref().and_then(|zone| facts.unread_zones.get_key_value(zone)) {
+        Some((zone, cause)) => {
+            Err(AddRefusal::UnreadZone { name, zone: zone.clone(), cause: cause.clone() })
+        }
+        None => Err(AddRefusal::UnknownIpv4(name)),
     }
-
-    // The proxy may only have the IPv4 address of this connection.
-    let lacks_ipv4 = entry.types.contains(&RecordType::A)
-        && hostname.records.get(&RecordType::A).is_some_and(|record| record.finds_no_address);
-    let may_be_hidden = facts.zone_of(hostname).is_some_and(|zone| {
-        !zone.proxied.is_empty() && entry.records().all(|one| one.desired.is_disjoint(&zone.direct))
-    });
-    if lacks_ipv4 && may_be_hidden {
-        return Err(AddRefusal::UnknownIpv4(hostname.name.clone()));
-    }
-    Ok(())
 }

@@ -3,3 +3,4 @@
 mod home;
 mod random_homes;
 mod tables;
+mod verdicts;

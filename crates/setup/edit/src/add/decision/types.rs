@@ -47,12 +47,12 @@ pub(super) fn choose(
     facts: &AddFacts,
     audience: AddAudience,
 ) -> Option<TypeLimit> {
-    if let Some(rtype) = hostname.hand_made_type {
+    let is_person = audience == AddAudience::Person;
+    if !is_person && let Some(rtype) = hostname.kept_type() {
         // An entry that is only a name stays so, and does not limit the hostnames added later.
         return (!hostname.is_name_only).then_some(TypeLimit::AsBefore(rtype));
     }
 
-    let is_person = audience == AddAudience::Person;
     match hostname.type_request {
         TypeRequest::Given | TypeRequest::Implied => None,
         TypeRequest::WithIpv6 => {

@@ -1,6 +1,7 @@
 //! A home with zones at Cloudflare. It gives the facts for typed hostnames, and updates its records
 //! as a decision says. [`home_zones`] explains the notation.
 
+use crate::add::decision::tests::verdicts::note_verdicts;
 use crate::add::decision::{AddDecision, ProxyDecision};
 use crate::add::facts::{
     AddFacts, NewHostname, NewRecordFacts, RecordContent, TypeRequest, ZoneFacts,
@@ -63,7 +64,7 @@ impl Home {
         unlisted.retain(|other| hostnames.iter().all(|typed| typed.name != other.name));
 
         let zones = listings.into_iter().map(ZoneFacts::from).collect();
-        AddFacts {
+        let mut facts = AddFacts {
             hostnames,
             zones,
             unlisted,
@@ -71,17 +72,15 @@ impl Home {
             nat: self.is_behind_cgnat.then(carrier_grade_nat),
             is_address_shared: self.is_behind_cgnat,
             ..AddFacts::default()
-        }
+        };
+        note_verdicts(&mut facts);
+        facts
     }
 
     /// The same for a script that is asked nothing. Its entries need their zones and types.
     pub(super) fn unattended_facts(&self, typed: &str) -> AddFacts {
         let mut facts = self.facts(typed);
         facts.task.is_unattended = true;
-        for hostname in &mut facts.hostnames {
-            let existing = hostname.records.iter().filter(|(_, one)| !one.existing.is_empty());
-            hostname.hand_made_type = existing.map(|(rtype, _)| *rtype).exactly_one().ok();
-        }
         facts
     }
 
@@ -133,7 +132,6 @@ impl Home {
             zone: zone_of(&name).map(parse_name),
             is_first_in_zone: true,
             type_request: TypeRequest::Automatic,
-            hand_made_type: None,
             is_name_only: false,
             records: ADDRESS_TYPES.map(|rtype| (rtype, self.record_facts(&name, rtype))).into(),
             label: name,
@@ -176,6 +174,7 @@ impl Home {
             has_public_address: !is_for_lan,
             finds_no_address: false,
             first_update,
+            objection: None,
         }
     }
 

@@ -6,6 +6,7 @@
 
 use crate::add::AddAudience;
 use crate::add::decision::tests::home::Home;
+use crate::add::decision::tests::verdicts::note_verdicts;
 use crate::add::decision::{AddNote, decide};
 use crate::add::facts::{AddFacts, TypeRequest};
 use crate::add::questions::{AddQuestions, OfferDefault};
@@ -216,6 +217,7 @@ fn a_script_must_try_again_if_the_zone_or_the_ipv4_address_is_unknown() {
     let mut without_zone = Home::new("").unattended_facts("vpn");
     let zone = without_zone.zones.remove(0).listing.zone;
     without_zone.unread_zones.insert(zone.name().clone(), String::new());
+    note_verdicts(&mut without_zone);
     let refusal = decide(&without_zone, AddAudience::Script, None).err();
     assert!(matches!(refusal, Some(AddRefusal::UnreadZone { .. })), "{refusal:?}");
 
@@ -228,6 +230,7 @@ fn a_script_must_try_again_if_the_zone_or_the_ipv4_address_is_unknown() {
         ipv4.finds_no_address = true;
         ipv4.desired.clear();
         ipv4.first_update.addresses.clear();
+        note_verdicts(&mut facts);
 
         let refusal = decide(&facts, AddAudience::Script, None).err();
         assert_eq!(matches!(refusal, Some(AddRefusal::UnknownIpv4(_))), expected, "{zone}");
@@ -251,6 +254,7 @@ fn a_hostname_that_shows_our_ipv4_address_gains_ipv6_without_a_question() {
     for (zone, expected) in [("@=4+,6+ vpn=4", false), ("@=4+,6+ vpn=VPS", true)] {
         let mut facts = Home::new(zone).facts("vpn");
         facts.hostnames[0].records.remove(&RecordType::A);
+        note_verdicts(&mut facts);
 
         let decision = decide(&facts, AddAudience::Person, None).expect("accepted");
         let needs_consent = decision.entries[0].revealed.is_some();
@@ -300,6 +304,7 @@ fn ipv6_is_not_advised_without_an_interface_if_the_other_hostnames_have_none() {
 fn a_public_ipv6_address_does_not_count_for_a_hostname_with_only_ipv4() {
     let mut facts = Home::new("@=4+ nas=6").facts("vpn");
     facts.hostnames[0].records.remove(&RecordType::Aaaa);
+    note_verdicts(&mut facts);
 
     let questions = decide(&facts, AddAudience::Person, None).expect("accepted").questions;
     assert_eq!(questions.proxies.len(), 1);

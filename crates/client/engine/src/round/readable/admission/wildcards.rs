@@ -4,8 +4,8 @@
 //! shows whether the target is local or proxied. The target can be another alias of a proxied
 //! hostname, so a provider with a proxy is asked for the whole zone, which also takes one request.
 
-use crate::round::readable::apps::planned_records::PlannedRecords;
-use crate::round::readable::apps::updated_names::is_updated;
+use crate::round::readable::admission::planned_records::PlannedRecords;
+use crate::round::readable::admission::updated_names::is_updated;
 use crate::round::readable::restrictions;
 use crate::round::readable::zone::ReadableZone;
 use dynflare_core::address::Family;
@@ -115,7 +115,7 @@ async fn read_targets(
 ) -> (ZoneView, FaultsByName) {
     let zone_name = zone.identity.name.clone();
     match zone.read_if_proxying().await {
-        Some(Ok(records)) => (ZoneView::complete(zone_name, records), FaultsByName::new()),
+        Some(Ok(whole_zone)) => (ZoneView::clone(&whole_zone), FaultsByName::new()),
         Some(Err(fault)) => {
             let faults = targets.iter().map(|name| (name.clone(), fault.clone()));
             (ZoneView::unread(zone_name), faults.collect())

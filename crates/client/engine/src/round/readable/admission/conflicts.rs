@@ -5,11 +5,11 @@
 //! records at other accounts.
 
 use crate::event::{RecordEvent, RecordOutcome};
-use crate::round::readable::apps::addresses::NameAddresses;
-use crate::round::readable::apps::admission::rules;
+use crate::round::readable::admission::addresses::NameAddresses;
+use crate::round::readable::admission::apps::rules;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::Family;
-use dynflare_core::decision::app_names::{AppAddress, NameConflict};
+use dynflare_core::decision::app_names::NameConflict;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{ObservedValue, PlanRefusal};
 use dynflare_core::record::zone::has_proxy;
@@ -78,16 +78,13 @@ fn adoption_step(
     conflict: &NameConflict,
     addresses: &NameAddresses,
 ) -> String {
-    let known = |family| match addresses.of_family(family) {
-        AppAddress::Known(values) => values.as_slice(),
-        AppAddress::Absent | AppAddress::Unknown => &[],
-    };
+    let known = |family| addresses.of_family(family).values();
 
     // The hostname keeps its families if the app has them.
     let families = conflict.records.iter().filter_map(|record| record.key.rtype.family());
     let mut values = families.sorted().dedup().flat_map(known).join(" and ");
     if values.is_empty() {
-        values = known(addresses.family).join(" and ");
+        values = addresses.own.values().join(" and ");
     }
 
     let proxy = if has_proxy(&conflict.records) { ", with the proxy on" } else { "" };

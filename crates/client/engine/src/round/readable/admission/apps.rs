@@ -1,32 +1,33 @@
-//! Stores the decision about an app's record in the saved state and in its event.
+//! Stores the verdict about an app's record in the saved state and in its event, and finds the
+//! records that an app no longer needs.
 
 use crate::event::{AppFinding, ProviderFacts, RecordEvent};
+use crate::round::readable::admission::addresses::NameAddresses;
+use crate::round::readable::admission::existing_names::listed_records;
+use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::saved_results;
+use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
-use dynflare_core::decision::app_names::{AppAddress, AppDecision, AppTreatment, WildcardProxy};
+use dynflare_core::decision::admission::HostAddress;
+use dynflare_core::decision::app_names::{AppDecision, AppTreatment, WildcardProxy};
 use dynflare_core::desired::app_rules::AppRules;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::KnownValues;
-use dynflare_core::record::zone::RevealedAddress;
+use dynflare_core::record::zone::{RevealedAddress, find_alias};
 
 /// A record of an app that may be written.
-pub(crate) struct AdmittedApp {
-    pub(crate) treatment: AppTreatment,
+pub(super) struct AdmittedApp {
+    pub(super) treatment: AppTreatment,
     finding: Option<AppFinding>,
     /// The wildcard whose proxy the new record leaves.
     lost_proxy: Option<DomainName>,
 }
 
 impl AdmittedApp {
-    /// Saves the start or the end of an adoption. `None` if the decision allows no write, or if the
-    /// record has no address.
-    pub(super) fn admit(
-        record: RoundRecord,
-        decision: &AppDecision,
-        address: &AppAddress,
-    ) -> Option<Self> {
-        let AppAddress::Known(values) = address else { return None };
-        let mut app = Self { treatment: decision.treatment()?, finding: None, lost_proxy: None };
+    /// Saves the start or the end of an adoption. `values` are those that the record should have.
+    pub(super) fn new(record: RoundRecord, decision: &AppDecision, values: &[String]) -> Self {
+        let treatment = decision.treatment().expect("invariant: the decision allows a write");
+        let mut app = Self { treatment, finding: None, lost_proxy: None };
         if app.treatment != AppTreatment::AddressOnly {
             record.context.note(|state| state.forget_adoption(&record.account_rrset_key()));
         }
@@ -42,11 +43,11 @@ impl AdmittedApp {
             }
             _ => {}
         }
-        Some(app)
+        app
     }
 
     /// Adds what the user should know about the decision to the record's event.
-    pub(crate) fn add_to(self, event: &mut RecordEvent) {
+    pub(super) fn add_to(self, event: &mut RecordEvent) {
         // A record that is created again gets the proxy that it had.
         let has_proxy = event.is_proxied() == Some(true);
         if let ProviderFacts::Readable(facts) = &mut event.provider {
@@ -92,4 +93,33 @@ pub(super) fn release_ended_adoption(record: RoundRecord) {
     if has_ended {
         release_record(record);
     }
+}
+
+/// Whether a record belongs to an app, and is not being deleted.
+pub(super) fn is_running_app(record: RoundRecord) -> bool {
+    record.template.is_for_app() && record.is_detected()
+}
+
+/// Whether an app has ended whose hostname is an alias, so that there is no record to delete.
+pub(super) fn is_alias_of_ended_app(
+    zone: &ReadableZone,
+    listing: &ExistingRecords,
+    record: RoundRecord,
+) -> bool {
+    let has_ended = record.template.is_for_app() && !is_running_app(record);
+    has_ended && listed_records(zone, listing, record).is_ok_and(|own| find_alias(&own).is_some())
+}
+
+/// Whether an app has got a source that only has the other family, such as the interface of a VPN.
+/// The record that Dynflare has created would keep the public address forever.
+pub(super) fn has_lost_family_with_source(record: RoundRecord, addresses: &NameAddresses) -> bool {
+    let has_only_other = addresses.own == HostAddress::Absent && addresses.other.is_known();
+    if !has_only_other || !is_running_app(record) || !rules(record).can_delete {
+        return false;
+    }
+
+    let key = record.account_rrset_key();
+    let source = record.named_source().map(|source| &source.id);
+    !record.created_values(&key).is_empty()
+        && record.state().details(&key).is_some_and(|details| details.source.as_ref() != source)
 }

@@ -1,0 +1,132 @@
+//! Finds what the provider has for a hostname: its records, or else its wildcard.
+//!
+//! Only apps without addresses cause further requests, and all of them share these. So once the
+//! apps have their records, a check needs nothing but the usual listing.
+
+use crate::round::readable::admission::apps::{is_running_app, rules};
+use crate::round::readable::admission::omissions::may_be_omitted;
+use crate::round::readable::admission::wildcards::{self, WildcardsByName};
+use crate::round::readable::existing_records::ExistingRecords;
+use crate::round::readable::zone::ReadableZone;
+use crate::round::record::RoundRecord;
+use dynflare_core::decision::admission::WildcardFact;
+use dynflare_core::desired::TakeoverPolicy;
+use dynflare_core::fault::Fault;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::answering_keys;
+use dynflare_core::record::{Record, RecordType, RrSetKey};
+use dynflare_provider::RrSetAdapter;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What answers for the hostnames of a zone before the round.
+#[derive(Default)]
+pub(super) struct ExistingNames<'a> {
+    of_apps: OwnRecords<'a>,
+    wildcards: WildcardsByName<'a>,
+}
+
+/// For each record of an app, the alias and the addresses of its hostname. A and AAAA have one entry
+/// each, because some providers are asked for each type separately, and only one request may fail.
+type OwnRecords<'a> = BTreeMap<RoundRecord<'a>, Result<Vec<Record>, Fault>>;
+
+impl<'a> ExistingNames<'a> {
+    /// Reads the aliases and wildcards of the apps that have no addresses in the listing.
+    pub(super) async fn read(
+        zone: &ReadableZone<'a>,
+        listing: &ExistingRecords,
+        records: &[RoundRecord<'a>],
+    ) -> Self {
+        let apps: Vec<_> = records.iter().copied().filter(|one| is_running_app(*one)).collect();
+
+        // All apps have the same policy.
+        let Some(policy) = apps.first().map(|app| rules(*app).policy) else {
+            return Self::default();
+        };
+
+        let of_apps = read_own_records(zone, listing, &apps).await;
+        let wildcards = wildcards::read(zone, names_without_records(&of_apps), policy).await;
+        Self { of_apps, wildcards }
+    }
+
+    /// The alias or the addresses of a record's hostname.
+    pub(super) fn records(
+        &self,
+        zone: &ReadableZone,
+        listing: &ExistingRecords,
+        record: RoundRecord<'a>,
+    ) -> Result<Vec<Record>, Fault> {
+        let of_app = self.of_apps.get(&record).cloned();
+        of_app.unwrap_or_else(|| listed_records(zone, listing, record))
+    }
+
+    pub(super) fn wildcard(&self, name: &DomainName) -> WildcardFact<'_> {
+        match self.wildcards.get(name) {
+            Some(Ok(wildcard)) => WildcardFact::Found(wildcard),
+            Some(Err(_)) => WildcardFact::Unread,
+            None => WildcardFact::Absent,
+        }
+    }
+
+    pub(super) fn wildcard_fault(&self, name: &DomainName) -> Option<Fault> {
+        self.wildcards.get(name)?.as_ref().err().cloned()
+    }
+}
+
+/// Takes the records from the listing. A provider such as Pi-hole has a separate list of aliases,
+/// which is only read if a hostname has no addresses.
+async fn read_own_records<'a>(
+    zone: &ReadableZone<'a>,
+    listing: &ExistingRecords,
+    apps: &[RoundRecord<'a>],
+) -> OwnRecords<'a> {
+    let mut own_records: OwnRecords =
+        apps.iter().map(|app| (*app, listed_records(zone, listing, *app))).collect();
+
+    let unlisted_names = names_without_records(&own_records);
+    let has_alias_list = zone.rrset_adapter().is_some_and(RrSetAdapter::lists_aliases_separately);
+    if unlisted_names.is_empty() || !has_alias_list {
+        return own_records;
+    }
+
+    let aliases = zone.read(unlisted_names.into_iter().map(alias_key).collect()).await;
+    for (app, records) in &mut own_records {
+        if records.as_ref().is_ok_and(Vec::is_empty) {
+            *records = zone.records_in(&aliases, &[alias_key(app.name())]);
+        }
+    }
+    own_records
+}
+
+/// The alias and the addresses that the listing shows for the hostname of a record.
+pub(super) fn listed_records(
+    zone: &ReadableZone,
+    listing: &ExistingRecords,
+    record: RoundRecord,
+) -> Result<Vec<Record>, Fault> {
+    if let Err(fault) = listing.observed(record.key()) {
+        let alias = zone.blocking_alias(record.key(), &fault);
+        return alias.map(|alias| vec![alias]).ok_or(fault);
+    }
+
+    let of_own_family =
+        zone.records_in(listing, &[alias_key(record.name()), record.key().clone()])?;
+    let of_both_families = zone.records_in(listing, &answering_keys(record.name()));
+
+    // A failure of the other family must not keep an existing record from its update.
+    let needs_other_family =
+        record.template.takeover() == TakeoverPolicy::Forbidden || may_be_omitted(record);
+    if needs_other_family && of_own_family.is_empty() {
+        of_both_families
+    } else {
+        Ok(of_both_families.unwrap_or(of_own_family))
+    }
+}
+
+fn alias_key(name: &DomainName) -> RrSetKey {
+    RrSetKey { name: name.clone(), rtype: RecordType::Cname }
+}
+
+fn names_without_records<'a>(own_records: &OwnRecords<'a>) -> BTreeSet<&'a DomainName> {
+    let empty = own_records.iter().filter(|(_, records)| records.as_ref().is_ok_and(Vec::is_empty));
+    empty.map(|(app, _)| app.name()).collect()
+}

@@ -1,0 +1,171 @@
+//! Carries out the verdicts: a record either goes on to its update, or gets its event here.
+
+use crate::event::{ProviderFacts, RecordEvent, RecordOutcome};
+use crate::round::desired::waiting_records::ReadyRecords;
+use crate::round::readable::admission::apps::{self, AdmittedApp};
+use crate::round::readable::admission::omissions::note_omission;
+use crate::round::readable::admission::{Candidate, ZoneAdmission, conflicts};
+use crate::round::record::{RecordEvents, RoundRecord};
+use dynflare_core::decision::admission::{
+    Admission, AdmissionRefusal, AdmissionTerms, HostAddress, MissingFact,
+};
+use dynflare_core::decision::app_names::AppTreatment;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::plan::PlanRefusal;
+use dynflare_core::record::zone::RevealedAddress;
+use dynflare_core::saved_state::left_name::{LeftName, LeftReason};
+use std::collections::BTreeMap;
+
+/// The records that may be updated now. Only the admission can create this list.
+#[derive(Default)]
+pub(crate) struct AdmittedRecords<'a> {
+    pub(crate) ready: ReadyRecords<'a>,
+    /// The records whose created values are deleted.
+    pub(crate) deletions: ReadyRecords<'a>,
+    pub(crate) terms: AdmittedTerms<'a>,
+}
+
+/// What the verdicts have said besides admitting the records.
+#[derive(Default)]
+pub(crate) struct AdmittedTerms<'a> {
+    apps: BTreeMap<RoundRecord<'a>, AdmittedApp>,
+    /// The records that are written although they leave the proxy.
+    warnings: BTreeMap<RoundRecord<'a>, RevealedAddress>,
+}
+
+impl<'a> AdmittedTerms<'a> {
+    /// How the changes of a record are planned, if it belongs to an app.
+    pub(crate) fn treatment(&self, record: RoundRecord<'a>) -> Option<AppTreatment> {
+        self.apps.get(&record).map(|app| app.treatment)
+    }
+
+    /// Adds what the user should know about the verdicts to the records' events.
+    pub(crate) fn add_to(self, events: &mut RecordEvents<'a>) {
+        for (record, app) in self.apps {
+            events.entry(record).and_modify(|event| app.add_to(event));
+        }
+
+        for (record, revealed) in self.warnings {
+            if let Some(event) = events.get_mut(&record)
+                && let ProviderFacts::Readable(facts) = &mut event.provider
+            {
+                facts.revealed_address = Some(revealed);
+            }
+        }
+    }
+}
+
+impl<'a> AdmittedRecords<'a> {
+    fn add(&mut self, candidate: Candidate<'a>, terms: AdmissionTerms) {
+        let Candidate { record, known, addresses, .. } = candidate;
+        if let Some(decision) = terms.app {
+            let app = AdmittedApp::new(record, &decision, addresses.own.values());
+            self.terms.apps.insert(record, app);
+        }
+        if let Some(revealed) = terms.revealed {
+            self.terms.warnings.insert(record, revealed);
+        }
+        self.ready.push((record, known));
+    }
+}
+
+impl<'a> ZoneAdmission<'a, '_> {
+    /// Only a record with an address can fail here. The update of any other record reports that its
+    /// address is missing.
+    pub(super) fn apply_verdict(
+        &mut self,
+        candidate: Candidate<'a>,
+        verdict: Admission,
+        admitted: &mut AdmittedRecords<'a>,
+    ) {
+        let Candidate { record, ref addresses, .. } = candidate;
+        if let Admission::Refuse(AdmissionRefusal::Conflict(_)) = verdict {
+            apps::release_ended_adoption(record);
+        }
+
+        match verdict {
+            Admission::Write(terms) => admitted.add(candidate, terms),
+            Admission::Leave(left) if is_worth_reporting(&left, &candidate) => {
+                self.leave(candidate, left);
+            }
+
+            _ if apps::has_lost_family_with_source(record, addresses) => {
+                admitted.deletions.push((record, candidate.known));
+            }
+            Admission::Leave(_) => admitted.ready.push((record, candidate.known)),
+            _ if !addresses.own.is_known() => admitted.ready.push((record, candidate.known)),
+
+            Admission::Refuse(refusal) => {
+                let event = self.refusal_event(&candidate, refusal);
+                self.unwritten.add_failed(record, event, candidate.known);
+            }
+            // A router that sends its address to `dynflare serve` must not depend on this listing.
+            Admission::Needs(MissingFact::WholeZone) if record.is_requested() => {
+                admitted.add(candidate, AdmissionTerms::default());
+            }
+            Admission::Needs(fact) => {
+                let event = record.failed_event(self.fault_behind(fact, record));
+                self.unwritten.add_failed(record, event, candidate.known);
+            }
+        }
+    }
+
+    fn leave(&mut self, candidate: Candidate<'a>, left: LeftName) {
+        let record = candidate.record;
+        if left.reason == LeftReason::HiddenAddress {
+            note_omission(record, record.has_automatic_types);
+            self.proxy.note_hidden_addresses(&candidate);
+        } else if record.template.is_for_app() {
+            // If the record had managed values, the user has replaced them.
+            apps::release_record(record);
+        }
+        self.unwritten.add_left(record, left, candidate.known);
+    }
+
+    fn refusal_event(&self, candidate: &Candidate, refusal: AdmissionRefusal) -> RecordEvent {
+        let record = candidate.record;
+        match refusal {
+            AdmissionRefusal::Conflict(conflict) => {
+                conflicts::conflict_event(record, &conflict, &candidate.addresses)
+            }
+            AdmissionRefusal::RevealsAddress(revealed) => {
+                self.proxy.note_hidden_addresses(candidate);
+                record.event(RecordOutcome::Refused(PlanRefusal::RevealsAddress(revealed)))
+            }
+        }
+    }
+
+    /// Why a fact is missing. A later round asks again.
+    fn fault_behind(&self, fact: MissingFact, record: RoundRecord<'a>) -> Fault {
+        let fault = match fact {
+            MissingFact::Address(family) => Some(conflicts::undecided_fault(family)),
+            MissingFact::Ipv4OfProxiedSites => Some(unknown_ipv4_fault()),
+            MissingFact::Records => self.names.records(self.zone, self.listing, record).err(),
+            MissingFact::Wildcard => self.names.wildcard_fault(record.name()),
+            MissingFact::WholeZone => self.proxy.listing_fault(),
+            MissingFact::Update(_) | MissingFact::OtherUpdates => None,
+        };
+        fault.expect("invariant: only a failure keeps a fact missing")
+    }
+}
+
+/// An omitted IP version is only mentioned once the machine has had it. The reason then outlasts an
+/// outage, so that the user only reads it once.
+fn is_worth_reporting(left: &LeftName, candidate: &Candidate) -> bool {
+    let Candidate { record, addresses, .. } = candidate;
+    if !left.is_single_family() {
+        true
+    } else if record.template.is_for_app() {
+        addresses.own != HostAddress::Absent
+    } else {
+        addresses.own.is_known() || record.left_name().is_some()
+    }
+}
+
+fn unknown_ipv4_fault() -> Fault {
+    let cause = "the IPv4 address is unknown, so Dynflare cannot tell whether this record would \
+                 reveal what Cloudflare's proxy hides";
+    Fault::new(FaultClass::Unavailable, cause).with_hint(
+        "wait until IPv4 works, or give the hostname the option `proxied=true` or `proxied=false`",
+    )
+}
