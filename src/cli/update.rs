@@ -146,7 +146,7 @@ async fn load<'a>(
 }
 
 fn prepare_round(run: &SingleRun, arguments: Args) -> Round {
-    let records = run.setup.records.clone();
+    let records = run.setup.records.to_vec();
     let mut round = run.setup.round(&run.settings, records, run.state.clone(), run.command.mode());
     if arguments.force {
         round.skip_waiting_times();

@@ -12,12 +12,14 @@ mod home;
 #[cfg(unix)]
 mod left_behind;
 #[cfg(unix)]
+mod listed_aliases;
 mod name_only;
 mod new_name_proxy;
 mod options;
 mod original_program;
 #[cfg(unix)]
 mod other_owner;
+mod other_zones;
 mod outdated_hints;
 mod ownership;
 #[cfg(unix)]
@@ -34,4 +36,5 @@ mod sessions;
 mod two_jobs;
 #[cfg(unix)]
 mod unlisted;
+mod wildcard_versions;
 mod zones;

@@ -18,6 +18,7 @@ mod lost_ipv6;
 mod month;
 mod name_servers;
 mod network;
+mod new_vpn;
 mod other_addresses;
 mod pings;
 mod provider;

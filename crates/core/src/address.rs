@@ -11,7 +11,7 @@ mod local;
 mod placeholder;
 mod special;
 pub use local::{has_only_local_addresses, is_local_address};
-pub use placeholder::{is_placeholder, is_public_address};
+pub use placeholder::{is_placeholder, is_public_address, is_unused_placeholder};
 pub(crate) use special::is_proxy_address;
 pub use special::{SpecialPurposeBlock, check_publishable, proxy_blocks};
 

@@ -34,6 +34,7 @@ use alloc::vec::Vec;
 pub mod admission;
 pub mod app_names;
 pub mod dns_rule;
+pub mod listed_alias;
 pub mod new_name_proxy;
 mod options;
 mod other_owner;

@@ -304,6 +304,11 @@ impl RecordTemplate {
         self.attributes.proxied == Some(true) || self.proxies_new_name
     }
 
+    /// Whether it has the addresses of other devices in this machine's IPv6 network.
+    pub fn has_host_id(&self) -> bool {
+        self.needs().iter().any(|need| matches!(need, (Family::V6, AddressPart::Network(_))))
+    }
+
     /// The families whose address the content needs, IPv4 first.
     pub fn families(&self) -> Vec<Family> {
         let needed = |family: &Family| {

@@ -33,6 +33,7 @@ pub mod dns_state;
 mod exposure;
 mod following;
 mod groups;
+mod hidden_addresses;
 mod large_zones;
 pub mod left_name;
 mod listed_addresses;
@@ -53,8 +54,10 @@ mod unlisted;
 mod wide_votes;
 
 pub use details::{RecordDetails, RecordWarning};
+pub use exposure::SavedProxy;
 pub use following::{AddressStay, FollowState, FoundZones, WaitingHostnames, ZoneProgress};
 use groups::{LocalDetails, PastOutcomes, RecordMap, SharedDetails};
+pub use hidden_addresses::HiddenAddressKey;
 use large_zones::LargeZone;
 pub use listed_addresses::NAME_SERVER_LAG;
 pub use open_problems::OpenProblem;

@@ -17,6 +17,7 @@ use alloc::vec::Vec;
 use core::net::IpAddr;
 
 pub mod detour;
+pub mod new_vpn;
 
 /// The uplinks of a record, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -113,10 +113,10 @@ async fn an_allowed_vpn_is_published_without_a_warning() {
 
 #[dynflare_testkit::test(start_paused)]
 async fn a_user_of_a_tunnel_keeps_publishing_it_with_a_warning() {
-    let account = Account::default();
+    let account = made_by_hand(EXIT);
     let warning = "the IPv4 address probably belongs to your VPN on the interface `wg0`";
     let first = only(RecordType::A, through_vpn(&account, SavedState::default())).await;
-    assert_eq!((outcomes(&first), warnings(&first)), (vec!["changed"], vec![warning.to_owned()]));
+    assert_eq!((outcomes(&first), warnings(&first)), (vec!["unchanged"], vec![warning.to_owned()]));
     let upgraded =
         only(RecordType::A, through_vpn(&account, from_earlier_version(first.saved_state))).await;
     assert_eq!(
@@ -299,19 +299,19 @@ async fn a_vpn_at_the_first_run_does_not_replace_an_address_or_add_the_other_fam
 }
 
 #[dynflare_testkit::test(start_paused)]
-async fn a_hostname_stays_held_although_a_new_one_has_got_the_address_of_the_vpn() {
+async fn a_new_hostname_does_not_get_the_address_of_a_new_vpn() {
     const NEW: &str = "new.example.org";
     let keys = [HOME, NEW].map(|name| [key(name, RecordType::A), key(name, RecordType::Aaaa)]);
     let account = made_by_hand(OWN[1]);
 
     let mut state = SavedState::default();
-    for of_new in ["changed", "unchanged", "unchanged"] {
+    for _ in 0..3 {
         let finished = through_vpn(&account, state).records(&keys.concat()).await;
-        assert_eq!(outcomes(&finished), ["not-agreed", "not-agreed", of_new, of_new]);
+        assert_eq!(outcomes(&finished), ["not-agreed"; 4]);
         state = finished.saved_state;
     }
     assert_eq!(account.contents(HOME), [OWN[1]]);
-    assert_eq!(account.contents(NEW), [EXIT, EXIT_V6]);
+    assert!(account.contents(NEW).is_empty());
 }
 
 #[dynflare_testkit::test(start_paused)]
@@ -327,14 +327,27 @@ async fn a_first_run_that_cannot_read_the_record_does_not_make_the_vpn_usual() {
 }
 
 #[dynflare_testkit::test(start_paused)]
-async fn a_vpn_at_the_first_run_replaces_placeholders_and_addresses_of_its_own_network() {
+async fn a_vpn_at_the_first_run_only_replaces_an_address_of_its_own_network() {
     for (address, rtype, expected) in [
-        ("1.1.1.1", RecordType::A, EXIT),
-        ("192.168.1.1", RecordType::A, EXIT),
+        ("1.1.1.1", RecordType::A, "1.1.1.1"),
+        ("192.168.1.1", RecordType::A, "192.168.1.1"),
         ("2001:db8:9::1", RecordType::Aaaa, EXIT_V6),
     ] {
         let account = made_by_hand(address);
         only(rtype, through_vpn(&account, SavedState::default())).await;
+        assert_eq!(account.contents(HOME), [expected], "{address}");
+    }
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_record_with_the_address_of_the_vpn_only_counts_if_no_other_would_lose_its_own() {
+    let keys = [HOME, "other.example.org"].map(|name| key(name, RecordType::A));
+    for (address, expected) in [("1.1.1.1", EXIT), (OWN[1], OWN[1])] {
+        let account = made_by_hand(address);
+        account.record("other.example.org", EXIT);
+
+        let first = through_vpn(&account, SavedState::default()).records(&keys).await;
+        through_vpn(&account, first.saved_state).records(&keys).await;
         assert_eq!(account.contents(HOME), [expected], "{address}");
     }
 }
@@ -350,6 +363,7 @@ async fn a_transparent_proxy_at_the_first_run_is_published() {
 #[dynflare_testkit::test(start_paused)]
 async fn the_usual_tunnel_replaces_the_address_of_a_further_hostname() {
     let account = made_by_hand(OWN[1]);
+    account.record("other.example.org", EXIT);
     let other = [key("other.example.org", RecordType::A)];
     let first = through_vpn(&account, SavedState::default()).records(&other).await;
 

@@ -139,3 +139,50 @@ async fn a_daemon_ignores_a_failed_vote_for_the_other_version() {
     let errors = daemon.stop().await;
     assert!(!errors.contains("AAAA"), "{errors}");
 }
+
+#[dynflare_testkit::test]
+async fn a_deleted_hostname_returns_with_its_own_version_only() {
+    let home = FileHome::with_zones("vpn=4").await;
+    home.run(&[VPN], &[]).await.exits(0);
+
+    home.replace_records("");
+    home.run(&[VPN], &[]).await.exits(0);
+    home.run(&[VPN], &[]).await.exits(0).says("");
+    assert_eq!(home.zones(), "vpn=4");
+
+    // A record that the user creates ends the omission.
+    home.replace_records("vpn=4,OLD6");
+    home.run(&[VPN], &[]).await.exits(0);
+    assert_eq!(home.zones(), "vpn=4,6");
+}
+
+#[dynflare_testkit::test]
+async fn deleting_the_version_that_the_machine_lacks_frees_the_hostname() {
+    let home = FileHome::with_zones("vpn=OLD6").await;
+    home.connect("4");
+    home.run(&[VPN], &[]).await.exits(3);
+
+    home.replace_records("");
+    home.run(&[VPN], &[]).await.exits(0);
+    assert_eq!(home.zones(), "vpn=4");
+}
+
+#[dynflare_testkit::test]
+async fn a_placeholder_only_gives_way_if_the_machine_lacks_its_version() {
+    for (existing, addresses, expected) in [
+        ("100::", &[IPV4][..], &[IPV4, "100::"][..]),
+        ("100::", &[IPV4, IPV6], &[IPV6]),
+        ("192.0.2.1", &[IPV6], &["192.0.2.1", IPV6]),
+        // This address leads to a device in the LAN.
+        ("fd00::5", &[IPV4], &["fd00::5"]),
+    ] {
+        let home = FileHome::new([record("vpn", existing)]).await;
+        home.set_addresses(addresses);
+
+        for _ in 0..2 {
+            let ran = home.run(&[VPN], &[]).await;
+            assert_eq!(ran.code == 0, existing != "fd00::5", "{ran:?}");
+            assert_eq!(home.addresses("vpn"), expected, "{existing}");
+        }
+    }
+}

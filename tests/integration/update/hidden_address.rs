@@ -60,7 +60,7 @@ async fn the_proxy_can_hide_the_address_in_several_ways() {
 async fn a_new_hostname_needs_no_option_if_the_zone_does_not_hide_its_address() {
     for existing in [
         vec![],
-        vec![record("*", IPV4)],
+        vec![record("*", IPV4), record("*", IPV6)],
         vec![record("www", ELSEWHERE).proxied()],
         vec![hidden_site(), record("ssh", IPV4)],
     ] {
@@ -81,7 +81,7 @@ async fn leaving_a_proxied_wildcard_only_causes_a_warning_if_the_address_is_publ
 
     let warning = "unlike *.example.org, this hostname does not use Cloudflare's proxy";
     assert_eq!(ran.text().matches(warning).count(), 1, "{ran:?}");
-    assert_eq!(home.addresses("vpn"), [IPV4, IPV6]);
+    assert_eq!(home.addresses("vpn"), [IPV4]);
 }
 
 #[dynflare_testkit::test]

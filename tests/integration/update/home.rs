@@ -4,6 +4,7 @@ use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::harness::TestOutput;
+use dynflare_testkit::home_zones::{self, ZONES, zone_of};
 use std::path::PathBuf;
 
 pub(super) const IPV4: &str = "203.0.113.7";
@@ -29,6 +30,46 @@ impl FileHome {
         let home = Self { lab, settings: String::new() };
         home.set_addresses(&[IPV4, IPV6]);
         home
+    }
+
+    /// A home with both IP versions, and with two zones in the notation of [`home_zones`].
+    pub(super) async fn with_zones(records: &str) -> Self {
+        let home = Self::new([]).await;
+        home.lab.cloudflare.add_zone(FakeZone::new(ZONES[1]));
+        home.replace_records(records);
+        home.connect("4,6");
+        home
+    }
+
+    /// Edits both zones as in the dashboard. Only the hostnames that differ are replaced.
+    pub(super) fn replace_records(&self, records: &str) {
+        let [old, new] = [&self.zones(), records]
+            .map(|text| text.split(' ').map(str::to_owned).collect::<Vec<_>>());
+        let cloudflare = &self.lab.cloudflare;
+
+        for gone in
+            old.iter().filter(|one| !new.contains(one)).flat_map(|one| home_zones::parse(one))
+        {
+            let existing = cloudflare.records(zone_of(&gone.name).expect("a zone"));
+            for record in existing.iter().filter(|record| record.name == gone.name) {
+                cloudflare.remove_record(&record.id);
+            }
+        }
+        for added in
+            new.iter().filter(|one| !old.contains(one)).flat_map(|one| home_zones::parse(one))
+        {
+            cloudflare.add_record(zone_of(&added.name).expect("a zone"), added);
+        }
+    }
+
+    /// The records of both zones in that notation.
+    pub(super) fn zones(&self) -> String {
+        home_zones::describe(&ZONES.map(|zone| self.lab.cloudflare.records(zone)).concat())
+    }
+
+    /// Sets the addresses in that notation, such as `44,66`.
+    pub(super) fn connect(&self, addresses: &str) {
+        self.set_addresses(&addresses.split(',').map(home_zones::value).collect::<Vec<_>>());
     }
 
     pub(super) fn set_addresses(&self, addresses: &[&str]) {

@@ -33,6 +33,12 @@ fn delete_record(world: &DaemonNetwork) {
     }
 }
 
+/// Replaces that record with one that was made by hand.
+fn set_record(world: &DaemonNetwork, address: &str) {
+    delete_record(world);
+    world.fake.add_record("example.com", FakeRecord::new("A", "home.example.com", address));
+}
+
 #[dynflare_testkit::test(multi_thread)]
 async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
     let Some(world) = with_vpn() else { return };
@@ -66,7 +72,7 @@ async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
 #[dynflare_testkit::test(multi_thread)]
 async fn a_vpn_that_was_always_there_is_published_with_a_warning_that_stays() {
     let Some(world) = with_vpn() else { return };
-    delete_record(&world);
+    set_record(&world, EXIT);
     let config = world.usual_config();
     world.lab.ip(LabHost::HOME, START);
     for (command, exit) in
@@ -90,8 +96,7 @@ async fn a_vpn_that_was_always_there_is_published_with_a_warning_that_stays() {
 /// A home whose record was made by hand, and whose VPN is on before Dynflare first runs.
 fn with_vpn_before_first_run() -> Option<DaemonNetwork> {
     let world = with_vpn()?;
-    delete_record(&world);
-    world.fake.add_record("example.com", FakeRecord::new("A", "home.example.com", OWN));
+    set_record(&world, OWN);
     world.lab.ip(LabHost::HOME, START);
     Some(world)
 }
@@ -206,7 +211,7 @@ async fn five_minutes_of_a_hold_are_no_reason_to_ping_a_failure() {
 #[dynflare_testkit::test(multi_thread)]
 async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
     let Some(world) = DaemonNetwork::new() else { return };
-    delete_record(&world);
+    set_record(&world, OWN);
     // No program reads from the tunnel, so only the source address of the connections is in it.
     world.lab.ip(
         LabHost::HOME,

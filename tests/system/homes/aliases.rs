@@ -1,5 +1,5 @@
-//! A name that is an alias (CNAME) of a configured one is an error, and its hint says why the name
-//! is not needed.
+//! A listed alias (CNAME) of another listed hostname is up to date. It is an error if the provider
+//! cannot list it, and its hint then says why the name is not needed.
 
 use super::home::Operation::{Cron, Daemon};
 use super::home::SimulatedHome;
@@ -22,20 +22,44 @@ fn assert_advises_removal(output: &TestOutput, code: i32, target: &str) {
 }
 
 #[dynflare_testkit::test(multi_thread)]
-async fn all_commands_say_that_the_alias_already_follows() {
-    for kind in [Direct, NameServer, NoIp] {
+async fn all_commands_accept_an_alias_that_the_provider_lists() {
+    for kind in [Direct, NameServer] {
         let Some(mut home) = SimulatedHome::new(OnlyIpv4, kind, Daemon) else { return };
         home.provider.add_alias(&home.lab, ALIAS, NAME);
-        if kind != NoIp {
-            assert_advises_removal(&home.run(&["add", ALIAS, "--yes"]), 1, NAME);
-        }
-
         home.set_record(&format!("{NAME}\", \"{ALIAS}"));
-        assert_advises_removal(&home.run(&["update"]), 1, NAME);
-        assert_advises_removal(&home.run(&["doctor"]), 1, NAME);
+        home.add_name();
 
-        home.start_daemon();
-        assert_advises_removal(&home.run(&["status"]), 0, NAME);
+        for command in [&["update"][..], &["plan"], &["status", "--check"]] {
+            let output = home.run(command);
+            assert_eq!(output.code, 0, "{kind:?}: {output:?}");
+        }
+        let status = home.run(&["status"]).text();
+        assert!(status.contains(&format!("alias of {NAME}")), "{kind:?}: {status}");
+        assert_ne!(home.run(&["doctor"]).code, 1, "{kind:?}");
+        assert_eq!(home.provider.alarms(), 0);
+    }
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn all_commands_say_that_another_alias_already_follows() {
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, NoIp, Daemon) else { return };
+    home.provider.add_alias(&home.lab, ALIAS, NAME);
+
+    home.set_record(&format!("{NAME}\", \"{ALIAS}"));
+    assert_advises_removal(&home.run(&["update"]), 1, NAME);
+    assert_advises_removal(&home.run(&["doctor"]), 1, NAME);
+
+    home.start_daemon();
+    assert_advises_removal(&home.run(&["status"]), 0, NAME);
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn a_script_that_adds_an_alias_of_an_unlisted_hostname_is_told_that_it_follows() {
+    for kind in [Direct, NameServer] {
+        let Some(home) = SimulatedHome::new(OnlyIpv4, kind, Cron) else { return };
+        home.provider.add_alias(&home.lab, ALIAS, NAME);
+        home.set_records(&["other.example.org"]);
+        assert_advises_removal(&home.run(&["add", ALIAS, "--yes"]), 1, NAME);
     }
 }
 

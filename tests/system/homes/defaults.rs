@@ -9,10 +9,12 @@
 //! Every other wish must be carried out, and `plan` must show each refusal in advance.
 //!
 //! `DYNFLARE_TEST_SEEDS=0..50` selects other homes, and `DYNFLARE_TEST_PROGRAM` is the path of
-//! another build to test. [`upgrade`] continues such homes after an earlier version.
+//! another build to test. [`upgrade`] continues such homes after an earlier version, and
+//! [`lives`] lets the user change their mind.
 
 mod alarms;
 mod installation;
+mod lives;
 mod network;
 mod paths;
 mod random_home;

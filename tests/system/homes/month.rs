@@ -92,7 +92,7 @@ async fn month_with_cron(seed: u64) {
             let LoadedState { file, saved_state, .. } = StateFile::open(folder.path());
             let state = StateHandle::new(saved_state, file).for_single_run();
             let round =
-                setup.round(&settings, setup.records.clone(), state.clone(), RoundMode::Apply);
+                setup.round(&settings, setup.records.to_vec(), state.clone(), RoundMode::Apply);
             let records = home.clone().check(round, None).await.records;
             let run = dynflare_daemon::evaluate_single_run(
                 &settings,

@@ -82,8 +82,10 @@ pub struct DetourFinding {
     pub published: PublishedMatch,
     /// Whether the way to the Internet was the same during the whole detection.
     pub is_stable: bool,
-    /// Whether earlier rounds have taken this detour, and Dynflare has published an address.
-    pub is_usual: bool,
+    /// Whether no saved route shows if the user wants this VPN. In a round, the
+    /// [existing records](dynflare_core::uplink::new_vpn) then replace `decision`. This stays set
+    /// unless they make the VPN the usual route.
+    pub is_new_vpn: bool,
 }
 
 /// What has happened to a temporary IPv6 address.

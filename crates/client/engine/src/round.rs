@@ -17,6 +17,7 @@
 #![expect(clippy::mutable_key_type, reason = "a `RoundRecord` is only compared by its index")]
 
 mod address;
+mod configured;
 mod context;
 mod desired;
 mod dns;
@@ -25,6 +26,7 @@ mod input;
 mod interrupt;
 mod isolation;
 mod managed_record;
+mod new_vpn;
 mod readable;
 mod record;
 mod results;
@@ -88,6 +90,7 @@ impl Round {
         let tasks = groups::spawn_groups(&context);
         spawn_all(detection_tasks);
 
+        new_vpn::judge(&context).await;
         let detections = context.detections.wait_for_all().await;
         let open_breakers = if context.round.mode.writes() {
             note_detections(&context, &detections)

@@ -18,7 +18,10 @@ pub fn left_reason(left: &LeftName, cleaner: &Cleaner) -> String {
     let updates = if left.is_target_updated { "updates" } else { "does not update" };
 
     match (left.reason, &left.wildcard) {
-        (LeftReason::OmittedFamily, _) => {
+        (LeftReason::OmittedFamily, Some(wildcard)) => {
+            format!("{wildcard} has no such record, so Dynflare does not add it")
+        }
+        (LeftReason::OmittedFamily, None) => {
             "the hostname already existed without this record, so Dynflare does not add it"
                 .to_owned()
         }
@@ -75,19 +78,27 @@ fn single_family_text(event: &RecordEvent, left: &LeftName) -> Option<String> {
                     Cloudflare's proxy hides; to publish IPv6 anyway, set `proxied=false`";
         return Some(text.to_owned());
     }
-    if event.entry.app.is_some() {
+    if event.entry.app.is_some() && left.wildcard.is_none() {
         return None;
     }
 
-    let step = format!("write the hostname as `{}:auto:A+AAAA:HOSTNAME`", event.account);
+    let entry = format!("`{}:auto:A+AAAA:HOSTNAME`", event.account);
+    let step = match event.entry.app {
+        Some(_) => format!("add {entry} to `records`"),
+        None => format!("write the hostname as {entry}"),
+    };
+    let only = left
+        .wildcard
+        .as_ref()
+        .map_or_else(|| "there was only".to_owned(), |wildcard| format!("{wildcard} only has"));
     Some(match event.key.rtype.family()? {
         Family::V6 => format!(
-            "no AAAA record is added, because there was only an A record; to publish IPv6 too, for \
-             example behind CGNAT, {step}"
+            "no AAAA record is added, because {only} an A record; to publish IPv6 too, for example \
+             behind CGNAT, {step}"
         ),
         Family::V4 => format!(
-            "no A record is added, because there was only an AAAA record; to publish IPv4 too, \
-             {step}, unless you are behind CGNAT, where an A record leads nowhere"
+            "no A record is added, because {only} an AAAA record; to publish IPv4 too, {step}, \
+             unless you are behind CGNAT, where an A record leads nowhere"
         ),
     })
 }

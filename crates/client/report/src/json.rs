@@ -70,6 +70,13 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
     if event.provider.is_adopted() {
         object["adopted"] = json!(true);
     }
+
+    let add_explanation = |object: &mut Value| {
+        if let Some(explanation) = cause::explain(event, cleaner) {
+            object["cause"] = json!(explanation.cause);
+            object["hint"] = json!(explanation.hint);
+        }
+    };
     match &event.outcome {
         RecordOutcome::LeftAlone(left) => object["left_alone"] = json!(left_reason(left, cleaner)),
         RecordOutcome::Unchanged(values) => object["values"] = json!(values),
@@ -80,14 +87,14 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
         }
         RecordOutcome::Absent(family) | RecordOutcome::NotAgreed(family) => {
             object["family"] = json!(family.as_str());
+            if event.detections.iter().any(|report| report.is_held()) {
+                add_explanation(&mut object);
+            }
         }
         RecordOutcome::LeftOver(family, values, _) => {
             object["family"] = json!(family.as_str());
             object["values"] = json!(values);
-            if let Some(explanation) = cause::explain(event, cleaner) {
-                object["cause"] = json!(explanation.cause);
-                object["hint"] = json!(explanation.hint);
-            }
+            add_explanation(&mut object);
         }
         RecordOutcome::Grace(family, seconds) => {
             object["family"] = json!(family.as_str());

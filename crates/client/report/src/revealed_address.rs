@@ -22,6 +22,13 @@ pub fn explain_revealed(revealed: &RevealedAddress, place: OptionPlace) -> Expla
 }
 
 pub(crate) fn refusal_cause(revealed: &RevealedAddress) -> String {
+    if revealed.is_remembered {
+        return format!(
+            "you have hidden your IP address behind Cloudflare's proxy before, as for {}, and a \
+             record without the proxy would make it public",
+            revealed.proxied_name
+        );
+    }
     format!(
         "{} uses Cloudflare's proxy, and a record without the proxy would make your IP address \
          public",

@@ -184,7 +184,9 @@ fn template_with_supported_ttl(settings: &Settings, record: &RecordSettings) -> 
 #[derive(Clone)]
 pub struct RoundSetup {
     /// The records, in the order of the settings.
-    pub records: Vec<ManagedRecord>,
+    pub records: Arc<[ManagedRecord]>,
+    /// The same, followed by those that the names on the command line leave out.
+    configured: Arc<[ManagedRecord]>,
     listed_records: Arc<BTreeSet<AccountRrSetKey>>,
     accounts: Arc<BTreeMap<String, Adapter>>,
     credential_sources: Arc<BTreeMap<String, CredentialSource>>,
@@ -205,7 +207,7 @@ impl RoundSetup {
 
     /// The same with adapters that may be open already.
     pub fn with_adapters(network: Network, settings: &Settings, adapters: &OpenAdapters) -> Self {
-        let records = managed_records(settings);
+        let records: Arc<[_]> = managed_records(settings).into();
 
         let mut accounts = BTreeMap::new();
         for record in records.iter().unique_by(|record| record.adapter_key()) {
@@ -219,6 +221,7 @@ impl RoundSetup {
         let listed_records =
             Arc::new(records.iter().map(ManagedRecord::account_rrset_key).collect());
         Self {
+            configured: with_unselected(settings, &records),
             records,
             listed_records,
             accounts: Arc::new(accounts),
@@ -306,9 +309,27 @@ impl RoundSetup {
             is_forced: false,
             failures: UnsavedFailures::default(),
             regular_check: None,
-            admission: AdmissionInput::default(),
+            admission: AdmissionInput {
+                configured: Arc::clone(&self.configured),
+                ..AdmissionInput::default()
+            },
         }
     }
+}
+
+/// The sources of unselected records are not loaded, so only those with the public address count.
+fn with_unselected(settings: &Settings, records: &Arc<[ManagedRecord]>) -> Arc<[ManagedRecord]> {
+    if settings.unselected.is_empty() {
+        return Arc::clone(records);
+    }
+
+    let mut all = records.to_vec();
+    for record in &settings.unselected {
+        if !record.is_paused && !record.option_keys().contains("source") {
+            all.push(managed_record(settings, record));
+        }
+    }
+    all.into()
 }
 
 /// Where the records of an account appear in DNS.

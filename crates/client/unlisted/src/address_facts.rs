@@ -210,7 +210,7 @@ pub(crate) fn omitted_address(event: &RecordEvent) -> Option<IpAddr> {
     let is_accepted = report
         .detour
         .as_ref()
-        .is_none_or(|finding| finding.is_usual || finding.decision == DetourDecision::Allow);
+        .is_none_or(|finding| !finding.is_new_vpn && finding.decision != DetourDecision::Hold);
     report.address().filter(|_| is_accepted)
 }
 

@@ -28,3 +28,10 @@ pub fn is_public_address(address: IpAddr, allowed: &[Prefix]) -> bool {
 pub fn is_placeholder(address: IpAddr, allowed: &[Prefix]) -> bool {
     !is_public_address(address, allowed) || USUAL_PLACEHOLDERS.contains(&address)
 }
+
+/// The same without the addresses of a LAN, which lead to a device.
+pub fn is_unused_placeholder(address: IpAddr, allowed: &[Prefix]) -> bool {
+    let is_device =
+        is_local_address(address) && !address.is_loopback() && !address.is_unspecified();
+    is_placeholder(address, allowed) && !is_device
+}

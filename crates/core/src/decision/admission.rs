@@ -13,13 +13,15 @@ mod apps;
 mod facts;
 mod hidden_address;
 mod ip_versions;
+mod visibility;
 
 use crate::address::Family;
 use crate::decision::app_names::{AppDecision, AppTreatment, NameConflict};
 use crate::record::zone::RevealedAddress;
 use crate::saved_state::left_name::LeftName;
 pub use facts::{HostAddress, HostnameFacts, HostnameRole, RecordHistory, WildcardFact};
-pub use hidden_address::{ProxyFacts, ZoneExposures};
+pub use hidden_address::{ProxyFacts, ZoneEvidence};
+pub use visibility::{ListedRecordFacts, ListedVisibility};
 
 /// The verdict about one record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,6 +67,8 @@ pub enum MissingFact {
     Update(Option<AppTreatment>),
     /// [`ProxyFacts::zone`].
     WholeZone,
+    /// [`ProxyFacts::all_zones`].
+    OtherZones,
     /// The updates of the zone's other records, see [`ProxyFacts::has_all_updates`].
     OtherUpdates,
     /// The IPv4 address, because the proxied sites may only have A records. IPv6 alone then does
@@ -75,13 +79,15 @@ pub enum MissingFact {
 /// Decides whether a hostname gets the record of [`HostnameFacts::template`]. The first rule that
 /// objects gives the verdict:
 ///
-/// 1. A hand-made hostname [keeps its IP version](ip_versions).
-/// 2. The hostname of an app is left alone or refused if it
+/// 1. The hostname of an app is left alone or refused if it
 ///    [already leads elsewhere](crate::decision::app_names).
+/// 2. A hand-made hostname, or a site below a wildcard, [keeps its IP version](ip_versions).
 /// 3. A record that would [reveal a hidden address](hidden_address) is refused. If that is the AAAA
 ///    record of a LAN hostname, it is left out instead.
 ///
-/// Only the configuration can override a rule: with a written type, or with `proxied`.
+/// Only the configuration can override a rule: with a written type, or with `proxied`. The address
+/// of a VPN does not get this far, because [one verdict](crate::uplink::new_vpn) holds it back for
+/// the whole round.
 pub fn admit(facts: &HostnameFacts, proxy: &ProxyFacts) -> Admission {
     match apply_rules(facts, proxy) {
         Ok(terms) => Admission::Write(terms),
@@ -91,8 +97,8 @@ pub fn admit(facts: &HostnameFacts, proxy: &ProxyFacts) -> Admission {
 
 /// The error of each rule is the verdict with which it objects.
 fn apply_rules(facts: &HostnameFacts, proxy: &ProxyFacts) -> Result<AdmissionTerms, Admission> {
-    ip_versions::check(facts)?;
     let app = apps::check(facts)?;
+    ip_versions::check(facts)?;
 
     if !facts.address.is_known() {
         return Err(Admission::Needs(MissingFact::Address(facts.family())));

@@ -6,7 +6,31 @@ use crate::saved_state::SavedState;
 use alloc::collections::BTreeSet;
 use core::net::IpAddr;
 
+/// What the saved state knows about the proxy of a configured record.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct SavedProxy {
+    /// Whether it was proxied. `None` unless Dynflare has published a public address there.
+    pub is_proxied: Option<bool>,
+    /// Whether `proxied=new` turns the proxy on if the hostname has no records.
+    pub starts_proxied: bool,
+    /// Whether Dynflare has published the hostname or left it alone, with either IP version.
+    pub is_hostname_known: bool,
+}
+
 impl SavedState {
+    /// What is known about the proxy of a record. `starts_proxied` is passed on.
+    pub fn saved_proxy(&self, key: &AccountRrSetKey, starts_proxied: bool) -> SavedProxy {
+        let is_known = |key| self.was_published(&key) || self.left_name(&key).is_some();
+        SavedProxy {
+            is_proxied: self.had_public_address(key).then(|| !self.was_direct(key)),
+            starts_proxied,
+            is_hostname_known: Family::BOTH
+                .map(|family| key.with_type(family.into()))
+                .into_iter()
+                .any(is_known),
+        }
+    }
+
     /// Whether the hostname of this record has shown a public address without the proxy, with
     /// either IP version. Its records then reveal nothing new, for example if they return after an
     /// outage.

@@ -12,6 +12,7 @@ use crate::saved_state::SavedRrSetState;
 use crate::saved_state::apps::Adoption;
 use crate::saved_state::details::{RecordDetails, UnmanagedValues};
 use crate::saved_state::dns::DnsStates;
+use crate::saved_state::hidden_addresses::{HiddenAddress, HiddenAddressKey};
 use crate::saved_state::listed_addresses::ListedAddresses;
 use crate::saved_state::other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use crate::saved_state::outdated::OutdatedWarning;
@@ -63,12 +64,22 @@ pub(super) struct SharedDetails {
     /// The records that a task has forgotten, although their provider keeps them. Only reports
     /// read this.
     pub(super) dropped: RecordMap<SavedRrSetState>,
+    /// These outlast the records that they were learned from.
+    pub(super) hidden_addresses: BTreeMap<HiddenAddressKey, HiddenAddress>,
 }
 
 impl SharedDetails {
     pub(super) fn merge(&mut self, before: &Self, after: &Self) {
-        let Self { details, wordings, unmanaged, public_addresses, takeovers, kept, dropped } =
-            self;
+        let Self {
+            details,
+            wordings,
+            unmanaged,
+            public_addresses,
+            takeovers,
+            kept,
+            dropped,
+            hidden_addresses,
+        } = self;
 
         apply_changes(details, &before.details, &after.details);
         apply_changes(wordings, &before.wordings, &after.wordings);
@@ -77,12 +88,21 @@ impl SharedDetails {
         apply_changes(takeovers, &before.takeovers, &after.takeovers);
         apply_changes(kept, &before.kept, &after.kept);
         apply_changes(dropped, &before.dropped, &after.dropped);
+        apply_changes(hidden_addresses, &before.hidden_addresses, &after.hidden_addresses);
     }
 
     /// Forgets deleted records. Kept and dropped ones still exist at their provider.
     pub(super) fn retain(&mut self, is_needed: impl Fn(&AccountRrSetKey) -> bool) {
-        let Self { details, wordings, unmanaged, public_addresses, takeovers, kept: _, dropped: _ } =
-            self;
+        let Self {
+            details,
+            wordings,
+            unmanaged,
+            public_addresses,
+            takeovers,
+            kept: _,
+            dropped: _,
+            hidden_addresses: _,
+        } = self;
 
         details.retain(|key, _| is_needed(key));
         wordings.retain(|key, _| is_needed(key));
@@ -93,8 +113,16 @@ impl SharedDetails {
 
     /// Copies one record. The values of others stay, because only a listing can correct them.
     pub(super) fn copy_record(&mut self, key: &AccountRrSetKey, source: &Self) {
-        let Self { details, wordings, public_addresses, takeovers, kept, dropped, unmanaged: _ } =
-            self;
+        let Self {
+            details,
+            wordings,
+            public_addresses,
+            takeovers,
+            kept,
+            dropped,
+            unmanaged: _,
+            hidden_addresses: _,
+        } = self;
 
         copy_entry(details, &source.details, key);
         copy_entry(wordings, &source.wordings, key);

@@ -16,6 +16,7 @@ use crate::saved_state::dns::DnsStates;
 use crate::saved_state::dns_finding::DnsFinding;
 use crate::saved_state::dns_state::DnsState;
 use crate::saved_state::groups::{LocalDetails, PastOutcomes, SharedDetails};
+use crate::saved_state::hidden_addresses::{HiddenAddress, HiddenAddressKey};
 use crate::saved_state::large_zones::LargeZone;
 use crate::saved_state::left_name::LeftName;
 use crate::saved_state::listed_addresses::ListedAddresses;
@@ -118,6 +119,8 @@ struct StoredState<'a> {
     listed_addresses: Rows<'a, ListedAddresses>,
     #[serde(with = "borrowed_rows", default, skip_serializing_if = "BTreeMap::is_empty")]
     public_addresses: Rows<'a, SavedPublicAddresses>,
+    #[serde(with = "borrowed_rows", default, skip_serializing_if = "BTreeMap::is_empty")]
+    hidden_addresses: Rows<'a, HiddenAddress, HiddenAddressKey>,
 }
 
 impl Serialize for SavedState {
@@ -152,6 +155,7 @@ impl Serialize for SavedState {
             takeovers: Cow::Borrowed(&self.shared.takeovers),
             listed_addresses: Cow::Borrowed(&self.local.listed_addresses),
             public_addresses: Cow::Borrowed(&self.shared.public_addresses),
+            hidden_addresses: Cow::Borrowed(&self.shared.hidden_addresses),
         };
         stored.serialize(serializer)
     }
@@ -188,6 +192,7 @@ impl<'de> Deserialize<'de> for SavedState {
                 takeovers: stored.takeovers.into_owned(),
                 kept: stored.kept.into_owned(),
                 dropped: stored.dropped.into_owned(),
+                hidden_addresses: stored.hidden_addresses.into_owned(),
             },
             local: LocalDetails {
                 dns: DnsStates {

@@ -150,9 +150,20 @@ impl RouteHistory {
         }
     }
 
-    /// Whether the addresses of a path are usually detected through this detour.
-    pub fn is_usual(&self, path: &DetectionPath, detour: &Detour) -> bool {
-        self.usual_route(path).is_some_and(|usual| usual.is_through(detour))
+    /// Whether the existing records must [decide about a VPN](crate::uplink::new_vpn) instead. That is
+    /// so unless the saved route of the path does. `has_published` is whether Dynflare has published
+    /// any address, because the route of a round that could not reach its provider proves nothing.
+    pub fn is_new_vpn(
+        &self,
+        path: &DetectionPath,
+        (detour, published): (&Detour, PublishedMatch),
+        has_published: bool,
+    ) -> bool {
+        let is_usual = self.usual_route(path).is_some_and(|usual| usual.is_through(detour));
+        let is_refused = self.0.contains_key(&PathKey::of(path))
+            && self.decide(path, detour, published) == DetourDecision::Hold;
+
+        matches!(detour, Detour::Vpn(_)) && !is_refused && !(is_usual && has_published)
     }
 
     /// The saved way of a path, or else that of its other family.
@@ -160,15 +171,6 @@ impl RouteHistory {
         let key = PathKey::of(path);
         let other_family = PathKey { family: key.family.other(), ..key.clone() };
         self.0.get(&key).or(self.0.get(&other_family))
-    }
-
-    /// Notes that a hostname has kept its address instead of getting that of a VPN. The VPN is then
-    /// not the usual way, even if this round has just saved it as that.
-    pub fn note_held_hostname(&mut self, path: &DetectionPath) {
-        let usual = self.0.entry(PathKey::of(path)).or_default();
-        if usual.detour.is_some() {
-            *usual = UsualRoute::default();
-        }
     }
 
     /// Whether a VPN that the user has not allowed may be the reason that an address family is

@@ -178,7 +178,7 @@ async fn examine(
     let verdicts = edit.plan_in_advance(&settings).await?;
     edit.check_owners(&verdicts, &settings)?;
 
-    let events = gather::possible_updates(&verdicts, options.audience, &settings);
+    let events = gather::possible_updates(&verdicts);
     let sources = FactSources {
         edit,
         verdicts: &verdicts,

@@ -162,7 +162,7 @@ async fn plan(
 
     let setup = RoundSetup::with_adapters(network, settings, adapters);
     let state = StateHandle::new(state.clone(), None);
-    let mut round = setup.round(settings, setup.records.clone(), state, RoundMode::Plan);
+    let mut round = setup.round(settings, setup.records.to_vec(), state, RoundMode::Plan);
     // The forecast does not depend on what the name servers return.
     round.dns = None;
     Box::pin(round.run()).await.records

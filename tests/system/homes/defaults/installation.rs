@@ -9,7 +9,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, 
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::{TestCommand, TestOutput, TestProcess, wait_for, wait_until};
 use dynflare_testkit::home_zones::{self, ZONES, zone_of};
-use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use dynflare_testkit::http_server::{Handler, TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabHost, NetworkLab};
 use dynflare_testkit::signal::Signal;
 use serde::{Deserialize, Serialize};
@@ -17,6 +17,8 @@ use serde_json::Value;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 
@@ -48,6 +50,8 @@ pub(super) struct Installation<'l> {
     pub(super) job: Job,
     pub(super) line: HomeLine<'l>,
     pub(super) cloudflare: FakeCloudflare,
+    /// Cloudflare answers with a 502 when this counts down to zero.
+    requests_until_failure: Arc<AtomicUsize>,
     pub(super) docker: Option<FakeDocker>,
     /// The bodies that the webhook has received.
     pub(super) notifications: watch::Receiver<Vec<Value>>,
@@ -74,7 +78,9 @@ impl<'l> Installation<'l> {
             sender.send_modify(|bodies| bodies.push(body));
             async { reply(200, "OK") }
         });
-        let servers = [(API, cloudflare.handler()), (WEBHOOK, webhook)].map(|(address, answer)| {
+        let requests_until_failure = Arc::new(AtomicUsize::new(0));
+        let api = failing_once(cloudflare.handler(), Arc::clone(&requests_until_failure));
+        let servers = [(API, api), (WEBHOOK, webhook)].map(|(address, answer)| {
             TestHttpServer::http_on(lab.listen(LabHost::HOME, address), answer)
         });
 
@@ -83,6 +89,7 @@ impl<'l> Installation<'l> {
             job: Job::default(),
             line: HomeLine::new(lab),
             cloudflare,
+            requests_until_failure,
             docker: None,
             notifications,
             transcript: Vec::new(),
@@ -94,6 +101,11 @@ impl<'l> Installation<'l> {
 
     pub(super) fn records(&self) -> Vec<FakeRecord> {
         ZONES.iter().flat_map(|zone| self.cloudflare.records(zone)).collect()
+    }
+
+    /// Lets one of the next requests to Cloudflare fail, counting from 1. With 0, none fails.
+    pub(super) fn fail_request(&self, number: usize) {
+        self.requests_until_failure.store(number, Ordering::Relaxed);
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
@@ -212,6 +224,14 @@ impl<'l> Installation<'l> {
         self.wait_for_checks(checks + 1).await;
     }
 
+    /// Makes a check that reads the files and all records.
+    pub(super) async fn check_everything(&mut self) -> CheckOutput {
+        if self.daemon.is_some() {
+            self.reload().await;
+        }
+        self.check().await
+    }
+
     /// Starts the daemon, and waits until it listens.
     pub(super) async fn start_daemon(&mut self, variables: &[(&str, PathBuf)]) -> Visitor {
         let mut daemon = self.command(&["run", "--listen", LISTEN]).envs(variables).spawn();
@@ -254,6 +274,16 @@ impl<'l> Installation<'l> {
         self.stop_daemon().await;
         self.transcript.join("\n")
     }
+}
+
+fn failing_once(api: Handler, countdown: Arc<AtomicUsize>) -> Handler {
+    Arc::new(move |request| {
+        let count = |left: usize| left.checked_sub(1);
+        match countdown.fetch_update(Ordering::Relaxed, Ordering::Relaxed, count) {
+            Ok(1) => Box::pin(async { reply(502, "Bad gateway") }),
+            _ => api(request),
+        }
+    })
 }
 
 fn visitor() -> Visitor {

@@ -5,7 +5,7 @@ use super::network::Connection;
 use super::paths::SetupPath;
 use dynflare_core::random::Random;
 use dynflare_testkit::cloudflare::FakeRecord;
-use dynflare_testkit::home_zones::{self, ZONES, full_name};
+use dynflare_testkit::home_zones::{self, full_name, zone_of};
 use itertools::Itertools as _;
 
 /// The mark of a record that Dynflare has created.
@@ -48,7 +48,14 @@ impl Wish {
     /// As in the list `records`.
     pub(super) fn entry(&self) -> String {
         let record = match self.types {
-            Some(types) => format!("cloudflare:{}:{}:{}", ZONES[0], types.join("+"), self.label),
+            Some(types) => {
+                let zone = zone_of(&self.name()).expect("a zone");
+                format!(
+                    "cloudflare:{zone}:{}:{}",
+                    types.join("+"),
+                    self.label.trim_end_matches(".net")
+                )
+            }
             None => self.name(),
         };
         match self.proxy {
@@ -282,7 +289,7 @@ impl RandomHome {
     }
 }
 
-fn pick<T: Copy>(random: &mut Random, choices: &[T]) -> T {
+pub(super) fn pick<T: Copy>(random: &mut Random, choices: &[T]) -> T {
     let index = random.below(choices.len() as u64);
     choices[usize::try_from(index).expect("it is below the length")]
 }

@@ -30,7 +30,7 @@ pub(super) enum Promise {
     IpVersions,
     /// A hand-made hostname keeps its proxy setting.
     Proxy,
-    /// A VPN's address replaces no other public address.
+    /// No record gets a VPN's address.
     VpnAddress,
     /// The records of another owner stay as they are.
     OtherOwner,

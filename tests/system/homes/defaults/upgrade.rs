@@ -224,8 +224,13 @@ impl SavedInstallation {
     }
 
     /// The daemon's retries and its discovery start further checks, whose time depends on the
-    /// machine's speed. The requests of such a home are only compared from cron.
+    /// machine's speed. The requests of such a home are only compared from cron. An alias that has
+    /// failed needs a further request, to see whether it ends at a listed hostname.
     fn has_regular_requests(&self, old: &Sequel) -> bool {
+        let mut aliases = self.records.iter().filter(|record| record.rtype == "CNAME");
+        if aliases.any(|alias| old.problems.contains(&format!("error: {}", alias.name))) {
+            return false;
+        }
         !old.is_daemon || (old.problems.is_empty() && !self.files.contains_key(SITES))
     }
 

@@ -56,7 +56,7 @@ async fn a_piped_answer_is_consent_and_is_saved_for_the_first_update() {
     let (shown, code) = owner.pipe_answers(&line, &["y", "", ""]).await;
     assert!(code == 0 && owner.config().contains("proxied=false"), "{shown}");
     owner.run("update").await.exits(0);
-    assert_eq!(owner.zone(), "*=4+ vpn=4,6");
+    assert_eq!(owner.zone(), "*=4+ vpn=4");
 }
 
 #[dynflare_testkit::test]
@@ -112,7 +112,7 @@ async fn a_person_must_choose_for_another_domain_and_for_a_hostname_that_moves_h
     let Some(owner) = at_terminal("@=4+ old=VPS shop.net=VPS").await else { return };
     owner.talk("add example.org", &[], 0).await;
 
-    owner.talk("add new.example.net", &[(OPEN_QUESTION, "n")], 0).await;
+    owner.talk("add new.example.net", &[("make the address public? [y/N]: ", "")], 0).await;
     owner.talk("add old.example.org", &[(OPEN_QUESTION, "n"), ("Continue? [y/N]: ", "y")], 0).await;
     assert_eq!(owner.zone(), "@=4+ new.net=4+ old=4+ shop.net=VPS");
 }
@@ -130,7 +130,7 @@ async fn without_the_listing_a_script_must_try_again_and_a_person_must_choose() 
     let _api = owner.break_listing().await;
 
     let refusal = owner.run("add vpn.example.org --yes").await;
-    assert_says(&refusal, "the hostnames of example.org cannot be listed");
+    assert_says(&refusal, "cannot list the other hostnames of example.org");
     assert!(refusal.code != 0 && owner.zone() == "@=4+", "{refusal:?}");
 
     owner.talk("add shop.example.org", &[(OPEN_QUESTION, "n")], 0).await;
@@ -147,7 +147,7 @@ async fn the_web_ui_saves_nothing_until_the_user_has_chosen() {
         let (_daemon, mut visitor, first) = owner.open_web_ui().await;
 
         let question = visitor.submit(&first, "/add", "guided=true&names=new.example.org").await;
-        assert_eq!(proxy_choices(&question), ["use_proxy.new.example.org"]);
+        assert_eq!(proxy_choices(&question), ["use_proxy.new.example.org"], "{}", question.body);
         let again = visitor.submit(&question, "/confirm", &default_answers(&question)).await;
         again.shows(&["a question about the proxy is still open"]);
         assert_eq!(owner.zone(), "@=OLD4+");

@@ -13,7 +13,7 @@ const FOR_PEOPLE: &str = r"
                                | home   |           | home=44,66
 @=4+ www=4+                    | @ new  | Y/n proxy | @=44+ new=44+,66+ www=44+
 @=4+,6+ mail=4                 | @ vpn  | Y/n       | @=44+,66+ mail=44 vpn=44,66
-*=4+ mail=4                    | mail a | Y/n proxy | *=44+ a=44+,66+ mail=44
+*=4+ mail=4                    | mail a | Y/n proxy | *=44+ a=44+ mail=44
 *=>@+ @=4+                     | nas    | y/n proxy | *=>@+ @=44+ nas=44+,66+
 *=>@ @=4                       | nas    | y/n       | *=>@ @=44 nas=44,66
 home=6                         | home   |           | home=66

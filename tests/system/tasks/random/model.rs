@@ -11,7 +11,7 @@ use serde_json::Value;
 /// The list at the start. No task removes these names, so that each account always has one.
 pub(super) const INITIAL_RECORDS: &str = r#"records = [
   # comment 0
-  "cloudflare:example.org:A:anchor?ttl=300",
+  "cloudflare:example.org:A:anchor?ttl=300&proxied=false",
   "rfc2136:example.org:A:anchor?ttl=300",
   "cloudflare:example.net:A:hidden",
   "noip:auto:A:router.example.com",
@@ -124,7 +124,8 @@ impl Slot {
         machine.expect(options.len() <= 1, || format!("{self:?} is listed twice"));
 
         let is_paused = options.first()?.ends_with("&paused=true");
-        let ttl = options[0].trim_start_matches("ttl=").trim_end_matches("&paused=true").parse();
+        let ttl = options[0].replace("&proxied=false", "").replace("&paused=true", "");
+        let ttl = ttl.trim_start_matches("ttl=").parse();
         machine.expect(ttl.is_ok(), || format!("{self:?} has other options"));
         Some(Entry { ttl: ttl.ok()?, is_paused })
     }

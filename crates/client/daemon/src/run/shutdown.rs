@@ -53,7 +53,7 @@ impl Daemon {
     /// Starts the round that deletes managed records.
     pub(super) fn withdraw(&mut self) {
         self.state.refresh();
-        let records = self.setup.records.clone();
+        let records = self.setup.records.to_vec();
         let state = self.guarded_state();
         let round =
             self.setup.round(&self.settings, records, state, RoundMode::Apply).for_shutdown();

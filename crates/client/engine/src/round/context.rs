@@ -1,6 +1,7 @@
 //! The data that all tasks of a running round share.
 
 use crate::round::address::detections::RunningDetections;
+use crate::round::configured::{AllZones, ConfiguredIndex};
 use crate::round::input::Round;
 use crate::round::managed_record::ManagedRecord;
 use dynflare_core::name::DomainName;
@@ -8,12 +9,13 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::dns_finding::DnsAnswers;
 use dynflare_core::uplink::UplinkHistory;
+use dynflare_core::uplink::new_vpn::ExistingAddresses;
 use dynflare_provider::Adapter;
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use tokio::sync::Semaphore;
+use tokio::sync::{OnceCell, Semaphore, watch};
 use tokio::time::Instant;
 
 /// How many zones of an account are updated at the same time. If the requests are used up, the
@@ -40,6 +42,11 @@ pub(super) struct RoundContext {
     /// Whether a record is left out, for those that this round has read. A plan saves nothing, so
     /// the state does not show this.
     pub(super) omissions: Mutex<BTreeMap<AccountRrSetKey, bool>>,
+    configured: OnceLock<ConfiguredIndex>,
+    /// They are read once, if the verdict about a new record needs them.
+    pub(super) all_zones: OnceCell<AllZones>,
+    /// What the records contained before the round, by their index, as far as that is known yet.
+    pub(super) existing_addresses: watch::Sender<BTreeMap<usize, ExistingAddresses>>,
     /// Limits how many zones of an account are updated at the same time.
     pub(super) zone_permits: BTreeMap<String, Semaphore>,
     /// How many searches for the correct zone of a record had no result.
@@ -76,6 +83,9 @@ impl RoundContext {
             first_records,
             indices: OnceLock::new(),
             omissions: Mutex::default(),
+            configured: OnceLock::new(),
+            all_zones: OnceCell::new(),
+            existing_addresses: watch::Sender::default(),
             failed_zone_searches: tokio::sync::Mutex::default(),
         }
     }
@@ -90,6 +100,20 @@ impl RoundContext {
         if self.round.mode.writes() {
             change(&mut self.state());
         }
+    }
+
+    /// The configured records. The first call takes what the state knows about them, so it must
+    /// precede the writes.
+    pub(super) fn configured(&self) -> &ConfiguredIndex {
+        let records = &self.round.admission.configured;
+        self.configured.get_or_init(|| ConfiguredIndex::new(records, &self.state()))
+    }
+
+    /// Whether a record is left out. What this round has read counts, or else what an earlier one
+    /// has saved.
+    pub(super) fn has_omitted(&self, key: &AccountRrSetKey) -> bool {
+        let read = self.omissions.lock().get(key).copied();
+        read.unwrap_or_else(|| self.state().details(key).is_some_and(|details| details.omitted))
     }
 
     /// The index of a record, if this round has it.

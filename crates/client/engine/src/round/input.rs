@@ -80,13 +80,13 @@ pub struct Round {
 /// The input of the [admission](dynflare_core::decision::admission) of new records.
 #[derive(Clone, Default)]
 pub struct AdmissionInput {
+    /// All configured records, also those that this round leaves out.
+    pub configured: Arc<[ManagedRecord]>,
     /// The whole zones that have been listed. The rounds of a task share them.
     pub zone_listings: ZoneListings,
     /// The records about which a task can ask the user. If one is not admitted, a plan also shows
     /// what it would get [with their consent](crate::event::RecordEvent::with_consent).
     pub previewed: BTreeSet<AccountRrSetKey>,
-    /// The records that have just got another source from the user.
-    pub chosen_sources: BTreeSet<AccountRrSetKey>,
 }
 
 /// What a round needs to look at DNS.

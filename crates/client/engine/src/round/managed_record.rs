@@ -76,6 +76,15 @@ impl ManagedRecord {
         if let AddressInput::Source(source) = &self.addresses { Some(source) } else { None }
     }
 
+    /// Its source and its uplinks. Records with the same origin get the same address.
+    pub(super) fn origin(&self) -> String {
+        let source = self.named_source().map_or("", |source| &source.id);
+        match self.uplink_selection.names() {
+            [] => source.to_owned(),
+            _ => format!("{source} over {}", self.uplink_selection.key()),
+        }
+    }
+
     /// The paths on which the pool detects the record's addresses.
     pub fn pool_paths(&self) -> impl Iterator<Item = DetectionPath> + use<> {
         self.detection_keys()

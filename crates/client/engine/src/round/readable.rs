@@ -24,7 +24,7 @@ mod refused_writes;
 mod restrictions;
 mod saved_results;
 mod skipping;
-mod vpn_addresses;
+mod vpn_evidence;
 mod writes;
 pub(super) mod zone;
 pub(super) mod zone_lookup;
@@ -66,8 +66,10 @@ pub(super) async fn update<'a>(
 
     let mut events;
     if can_skip_listing {
+        vpn_evidence::note_unread(records);
         events = update_if_changed(adapter, records).await;
     } else {
+        vpn_evidence::note_unread(&held_after_failure);
         events = read_and_update(adapter, &others).await;
         events.extend(update_if_changed(adapter, &held_after_failure).await);
     }
@@ -107,6 +109,11 @@ async fn read_and_update<'a>(
     adapter: ReadableAdapter<'a>,
     records: &[RoundRecord<'a>],
 ) -> RecordEvents<'a> {
+    if adapter.has_proxy() {
+        // This takes what the state knows before any write changes it.
+        records[0].context.configured();
+    }
+
     if let (Some(name), Some(id)) = (&records[0].zone, &records[0].zone_id) {
         let configured = ProviderZone { name: name.clone(), id: id.clone() };
         return ListedZone::read(adapter, configured, records).await.update(records).await;
@@ -133,6 +140,7 @@ async fn locate_and_update<'a>(
         match found {
             Ok(zone) => zones.entry(zone).or_default().extend(records),
             Err(fault) => {
+                vpn_evidence::note_failed(&fault, &records);
                 events.extend(events_of(&records, |record| record.failed_event(fault.clone())));
             }
         }

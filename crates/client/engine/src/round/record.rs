@@ -100,19 +100,13 @@ impl<'a> RoundRecord<'a> {
 
     /// Whether it is left out, because its hostname keeps only the other IP version.
     pub(super) fn is_omitted(self) -> bool {
-        self.has_automatic_types && self.has_omitted(&self.account_rrset_key())
+        self.has_automatic_types && self.context.has_omitted(&self.account_rrset_key())
     }
 
     /// Whether its hostname keeps only this IP version.
     pub(super) fn is_only_family(self) -> bool {
         self.has_automatic_types
-            && self.other_family_key().is_some_and(|key| self.has_omitted(&key))
-    }
-
-    /// What this round has read counts, or else what an earlier one has saved.
-    fn has_omitted(self, key: &AccountRrSetKey) -> bool {
-        let read = self.context.omissions.lock().get(key).copied();
-        read.unwrap_or_else(|| self.state().details(key).is_some_and(|details| details.omitted))
+            && self.other_family_key().is_some_and(|key| self.context.has_omitted(&key))
     }
 
     /// The values that Dynflare has created in a record set of its account.
@@ -125,10 +119,10 @@ impl<'a> RoundRecord<'a> {
 
     /// Why this record was left alone when it was last read.
     pub(super) fn left_name(self) -> Option<LeftName> {
-        if !self.template.is_for_app() && !self.is_omitted() {
-            return None;
-        }
-        self.state().left_name(&self.account_rrset_key()).cloned()
+        let left = self.state().left_name(&self.account_rrset_key())?.clone();
+        let has_ended =
+            left.is_single_family() && !self.template.is_for_app() && !self.is_omitted();
+        (!has_ended).then_some(left)
     }
 
     pub(super) fn event(self, outcome: RecordOutcome) -> RecordEvent {

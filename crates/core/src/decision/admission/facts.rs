@@ -1,6 +1,6 @@
 //! What the verdict about a hostname's record depends on, apart from the rest of its zone.
 
-use crate::address::Family;
+use crate::address::{Family, Prefix};
 use crate::decision::app_names::CoveringWildcard;
 use crate::desired::RecordTemplate;
 use crate::name::DomainName;
@@ -21,14 +21,19 @@ pub struct HostnameFacts<'a> {
     pub template: &'a RecordTemplate,
     /// Who asks for the hostname.
     pub role: HostnameRole<'a>,
-    /// Whether the hostname could get both types, and the user has written neither.
+    /// Whether the user has listed the hostname without a type.
     pub has_automatic_types: bool,
+    /// Whether the configuration also has the hostname's record of the other family.
+    pub has_other_type: bool,
+    /// Its source and its uplinks. Records with the same origin get the same address. It is empty
+    /// for the machine's usual public address.
+    pub origin: &'a str,
     /// Whether it names a source, which may have a private address of only one family.
     pub has_named_source: bool,
     /// Whether the provider has a proxy.
     pub can_be_proxied: bool,
-    /// Whether the user has just given the record another source, and so has asked for its address.
-    pub has_chosen_source: bool,
+    /// The special blocks that the user has declared to be public.
+    pub allowed: &'a [Prefix],
     /// What the saved state knew when the records were listed.
     pub history: &'a RecordHistory,
     /// The address that the record should have.
@@ -84,9 +89,11 @@ pub enum WildcardFact<'a> {
 pub struct RecordHistory {
     /// Whether Dynflare has ever published it.
     pub was_published: bool,
+    /// The same for the hostname's record of the other family.
+    pub other_was_published: bool,
     /// See [`SavedState::was_direct`].
     pub was_direct: bool,
-    /// The values that Dynflare has created in the hostname's record of the other family.
+    /// The values that Dynflare has created in the record of the other family.
     pub other_created: Vec<String>,
     /// Why an earlier round has left it out.
     pub omission: Option<LeftName>,

@@ -10,6 +10,7 @@ use crate::plan::is_managed_value;
 use crate::record::{AccountRrSetKey, Record, RrSetKey, contains_content};
 use crate::saved_state::SavedState;
 use alloc::borrow::ToOwned;
+use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -24,6 +25,9 @@ pub struct CoveringWildcard {
     pub is_proxied: bool,
     /// Whether Dynflare updates the wildcard, or the target of its alias, at this account.
     pub is_updated: bool,
+    /// The families that the configuration gives the wildcard, each with the
+    /// [origin](crate::decision::admission::HostnameFacts::origin) of its address.
+    pub updated_families: BTreeMap<Family, String>,
     /// Whether the provider cannot have other records below it.
     pub excludes_hosts: bool,
 }

@@ -62,6 +62,7 @@ impl Case {
             target: Vec::new(),
             is_proxied: false,
             is_updated,
+            updated_families: BTreeMap::new(),
             excludes_hosts: false,
         };
         Self { wildcard: Some(wildcard), ..Self::with_records(&[]) }

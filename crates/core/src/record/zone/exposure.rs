@@ -58,6 +58,8 @@ pub struct RevealedAddress {
     pub proxied_name: DomainName,
     /// Whether the record's hostname also has a LAN address, which Cloudflare cannot proxy.
     pub has_local_address: bool,
+    /// Whether only the saved state knows that the proxied hostname has hidden the address.
+    pub is_remembered: bool,
 }
 
 impl PlannedAddresses {
@@ -230,6 +232,7 @@ impl<'z> ZoneAddresses<'z> {
         let revealed = |proxied_name: &DomainName| RevealedAddress {
             proxied_name: proxied_name.clone(),
             has_local_address,
+            is_remembered: false,
         };
 
         // The update may only know one IP version, but a proxied hostname can show the other one.

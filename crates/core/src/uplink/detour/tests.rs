@@ -71,17 +71,19 @@ fn a_vpn_that_was_only_on_at_the_first_check_is_held_when_it_returns() {
 }
 
 #[test]
-fn a_held_hostname_makes_the_direct_way_usual_whichever_is_noted_first() {
-    let mut held_last = RouteHistory::default();
-    check(&mut held_last, Nothing, 0);
-    assert!(held_last.is_usual(&V4, &vpn("wg0")));
-    held_last.note_held_hostname(&V4);
+fn the_records_decide_about_a_vpn_unless_a_saved_route_does() {
+    let is_new = |history: &RouteHistory, path, published, has_published| {
+        history.is_new_vpn(path, (&vpn("wg0"), published), has_published)
+    };
+    assert!(is_new(&RouteHistory::default(), &V4, Nothing, false));
+    assert!(!is_new(&direct(), &V4, Nothing, true));
+    assert!(is_new(&direct(), &V4, Same, true), "another hostname may have been held back");
+    assert!(is_new(&direct(), &V6, OtherFamily, true), "the VPN may only carry one IP version");
 
-    let mut held_first = RouteHistory::default();
-    held_first.note_held_hostname(&V4);
-    held_first.note_detour(&V4, (&vpn("wg0"), Nothing), Warn, 0);
-
-    assert_eq!([held_last, held_first], [direct(), direct()]);
+    let mut through_vpn = RouteHistory::default();
+    check(&mut through_vpn, Nothing, 0);
+    assert!(!is_new(&through_vpn, &V4, Different, true));
+    assert!(is_new(&through_vpn, &V4, Nothing, false), "that round has published nothing");
 }
 
 #[test]

@@ -100,7 +100,7 @@ pub(super) fn decide<'f>(
         check_alias_target(hostname).map_err(AddRefusal::Alias)?;
 
         let mut entry = DecidedEntry::new(hostname);
-        entry.kept_type = hostname.kept_type().filter(|_| audience == AddAudience::Script);
+        entry.kept_type = types::type_kept_by_rounds(hostname, facts, audience);
         entry.limit_to(types::choose(hostname, facts, audience));
         decision.entries.push(entry);
     }
@@ -253,7 +253,9 @@ impl<'f> DecidedEntry<'f> {
 
     /// The planned records of the types that it keeps.
     fn records(&self) -> impl Iterator<Item = &NewRecordFacts> {
-        self.types.iter().filter_map(|rtype| self.hostname.records.get(rtype))
+        let types =
+            self.types.iter().filter(|rtype| self.kept_type.is_none_or(|kept| kept == **rtype));
+        types.filter_map(|rtype| self.hostname.records.get(rtype))
     }
 
     fn may_reveal_address(&self) -> bool {

@@ -8,7 +8,7 @@ use crate::add::www::RemainingWww;
 use crate::further_zones::FurtherZones;
 use crate::own_addresses::OwnAddresses;
 use crate::unlisted_names::UnlistedName;
-use dynflare_core::address::is_local_address;
+use dynflare_core::address::{Prefix, is_local_address};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::{PlannedAddresses, RevealedAddress, has_proxy};
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
@@ -19,6 +19,7 @@ use std::net::IpAddr;
 
 /// The facts. They are empty if the task adds no hostname with an address.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "these facts are independent of each other")]
 pub(super) struct AddFacts {
     pub(super) hostnames: Vec<NewHostname>,
     pub(super) zones: Vec<ZoneFacts>,
@@ -44,7 +45,10 @@ pub(super) struct AddFacts {
     /// Whether the user has left out IPv6 for all hostnames that are already configured.
     pub(super) others_have_only_ipv4: bool,
     pub(super) configured: ConfiguredHostnames,
-    pub(super) task: TaskFacts,
+    /// Whether the plan is applied without any question.
+    pub(super) is_unattended: bool,
+    /// The special blocks that the user has declared to be public.
+    pub(super) allowed: Vec<Prefix>,
 }
 
 /// What the configuration and the saved state say about the hostnames that are already configured.
@@ -54,15 +58,6 @@ pub(super) struct ConfiguredHostnames {
     pub(super) has_proxy: bool,
     /// The addresses that the others have published.
     pub(super) direct: BTreeSet<IpAddr>,
-}
-
-/// How the task continues after the decision.
-#[derive(Default)]
-pub(super) struct TaskFacts {
-    /// Whether its plan is applied without any question.
-    pub(super) is_unattended: bool,
-    /// Whether it only saves the entries, and leaves their first update to a check.
-    pub(super) is_left_to_checks: bool,
 }
 
 /// A hostname that gets a new entry with an A record, an AAAA record or both.
@@ -120,14 +115,14 @@ pub(super) struct NewRecordFacts {
 pub(super) enum Objection {
     /// It is left out, because its hostname keeps the other IP version.
     OmitsVersion,
+    /// It is left out, because its wildcard only has the other IP version.
+    WildcardLacksVersion,
     /// It is left out, because it would reveal the IPv6 address of a LAN hostname.
     HidesIpv6,
     /// It is refused.
     RevealsAddress(RevealedAddress),
     /// It is written with a warning, because the address is public anyway.
     LeavesWildcard(RevealedAddress),
-    /// It must wait for a listing or an address.
-    LacksFact,
 }
 
 /// What a record contains now.
@@ -214,7 +209,7 @@ impl NewHostname {
     /// The only type that a round would give it, if the other one is left out.
     pub(super) fn kept_type(&self) -> Option<RecordType> {
         let mut records = self.records.iter();
-        let omitted = records.find(|(_, one)| one.objection == Some(Objection::OmitsVersion))?;
+        let omitted = records.find(|(_, record)| record.is_omitted())?;
         Some(omitted.0.family()?.other().into())
     }
 
@@ -225,6 +220,11 @@ impl NewHostname {
 }
 
 impl NewRecordFacts {
+    /// Whether a round leaves it out unless its type is written.
+    pub(super) fn is_omitted(&self) -> bool {
+        matches!(self.objection, Some(Objection::OmitsVersion | Objection::WildcardLacksVersion))
+    }
+
     /// Whether it is going to have an address outside of the LAN.
     pub(super) fn gets_public_address(&self) -> bool {
         self.desired.iter().any(|address| !is_local_address(*address))

@@ -5,7 +5,7 @@ use crate::add::account_search::with_parents;
 use crate::add::candidates::{address_types, has_only_ipv4};
 use crate::add::facts::{
     AddFacts, ConfiguredHostnames, NewHostname, NewRecordFacts, Objection, RecordContent,
-    TaskFacts, TypeRequest, ZoneFacts,
+    TypeRequest, ZoneFacts,
 };
 use crate::add::{AddAudience, AddOptions, www};
 use crate::entries::{ConfigEntries, ConfigEntry};
@@ -18,7 +18,7 @@ use crate::planned_zones::{self, ListingError};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::{EditError, lookup, unlisted_names};
 use dynflare_command::detection::has_public_ipv6_interface;
-use dynflare_config::{Origin, RecordSelector, RecordSettings, Settings};
+use dynflare_config::{Origin, RecordSelector, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::address::parse_addresses;
 use dynflare_core::name::DomainName;
@@ -89,10 +89,8 @@ impl FactSources<'_> {
             nat,
             others_have_only_ipv4: has_only_ipv4(self.before),
             configured: configured_hostnames(self.before, &state),
-            task: TaskFacts {
-                is_unattended: self.options.is_unattended,
-                is_left_to_checks: self.edit.is_left_to_checks,
-            },
+            is_unattended: self.options.is_unattended,
+            allowed: self.settings.general.allow.value.clone(),
         };
 
         // Behind CGNAT, a proxied hostname needs IPv6, even if no other hostname has it.
@@ -198,25 +196,22 @@ impl FactSources<'_> {
     /// Lists the zones on which the offer, the proxy or the types of these hostnames depend.
     async fn list_zones(&self, hostnames: &[NewHostname]) -> (Vec<ZoneListing>, Vec<ListingError>) {
         let is_person = self.options.audience == AddAudience::Person;
-        let mut time_limit = self.time_limit();
+        let time_limit = self.time_limit();
 
         let mut keys = BTreeSet::new();
         for hostname in hostnames {
             let records = || hostname.records.values();
-            let may_reveal_address = records().any(|one| one.first_update.may_reveal_address());
             let may_need_proxy =
                 !hostname.is_proxied && records().any(NewRecordFacts::gets_direct_address);
             let may_lose_ipv4 = hostname.type_request.allows_only_ipv6()
                 && hostname.is_proxied
                 && hostname.is_new();
+            let is_refused =
+                records().any(|one| matches!(one.objection, Some(Objection::RevealsAddress(_))));
 
-            let may_be_asked = is_person && (may_need_proxy || may_lose_ipv4);
-            if hostname.is_first_in_zone || may_reveal_address || may_be_asked {
+            let may_be_asked = is_refused || (is_person && (may_need_proxy || may_lose_ipv4));
+            if hostname.is_first_in_zone || may_be_asked {
                 keys.extend(hostname.planned_types().into_iter().map(|rtype| hostname.key(rtype)));
-            }
-            // Without this listing, the command of a script fails.
-            if may_reveal_address {
-                time_limit = planned_zones::TIME_FOR_QUESTIONS;
             }
         }
         let mut events = self.events.to_vec();
@@ -285,25 +280,9 @@ fn configured_hostnames(settings: &Settings, state: &SavedState) -> ConfiguredHo
     configured
 }
 
-/// The updates between which `add` can choose, including those that need the user's consent. The
-/// name that a script adds stays only a name, so it cannot get an IP version that rounds leave out.
-pub(super) fn possible_updates(
-    plan: &[RecordEvent],
-    audience: AddAudience,
-    settings: &Settings,
-) -> Vec<RecordEvent> {
-    let names = settings.records.iter().filter(|record| record.is_name_only());
-    let names: BTreeSet<_> = names.map(RecordSettings::account_rrset_key).collect();
-
-    let mut updates = Vec::new();
-    for event in plan {
-        let stays_omitted = audience == AddAudience::Script
-            && objection(event) == Some(Objection::OmitsVersion)
-            && names.contains(&event.account_rrset_key());
-        let preview = event.with_consent.as_deref().filter(|_| !stays_omitted);
-        updates.push(preview.unwrap_or(event).clone());
-    }
-    updates
+/// The updates between which `add` can choose, including those that need the user's consent.
+pub(super) fn possible_updates(plan: &[RecordEvent]) -> Vec<RecordEvent> {
+    plan.iter().map(|event| event.with_consent.as_deref().unwrap_or(event).clone()).collect()
 }
 
 /// What the round's admission has said against a record.
@@ -315,8 +294,10 @@ fn objection(event: &RecordEvent) -> Option<Objection> {
         RecordOutcome::LeftAlone(left) if left.reason == LeftReason::HiddenAddress => {
             Some(Objection::HidesIpv6)
         }
+        RecordOutcome::LeftAlone(left) if left.wildcard.is_some() => {
+            Some(Objection::WildcardLacksVersion)
+        }
         _ if event.entry.is_omitted => Some(Objection::OmitsVersion),
-        RecordOutcome::Failed(..) if event.with_consent.is_some() => Some(Objection::LacksFact),
         _ => event.provider.revealed_address().cloned().map(Objection::LeavesWildcard),
     }
 }

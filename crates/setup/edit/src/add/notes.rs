@@ -58,6 +58,7 @@ fn one_type(limit: TypeLimit, hostnames: &[&NewHostname], can_add_other: bool) -
 
     let reason = match limit {
         TypeLimit::AsBefore(_) => "as before",
+        TypeLimit::LikeWildcard(_) => "as for the wildcard",
         TypeLimit::LikeOtherNames => "as for your other hostnames",
         TypeLimit::BrokenIpv6 => "because IPv6 does not work here",
         TypeLimit::BehindCgnat => "because visitors cannot reach you over IPv4 behind CGNAT",

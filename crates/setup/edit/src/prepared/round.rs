@@ -1,11 +1,12 @@
 //! The round that plans or updates the records of a change.
 
 use crate::EditError;
-use crate::prepared::{PreparedEdit, TaskKind};
+use crate::prepared::{NamedRecord, PreparedEdit, TaskKind};
 use dynflare_config::Settings;
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
-use dynflare_engine::round::{AdmissionInput, Interrupt, ManagedRecord, RoundMode};
+use dynflare_engine::round::{Interrupt, ManagedRecord, RoundMode};
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
@@ -66,7 +67,9 @@ impl PreparedEdit {
         let records = records.map(|record| self.with_typed_types(record.clone())).collect();
         let mut round = setup.round(settings, records, state.clone().for_task(), mode);
         round.skip_waiting_times();
-        round.admission = self.admission_input(&state.lock());
+        self.zone_listings.forget_failures();
+        round.admission.zone_listings = self.zone_listings.clone();
+        round.admission.previewed = self.added_records();
 
         // The update checks DNS anyway. Before it, only a write-only provider needs that.
         let is_write_only = |record: &ManagedRecord| self.draft.is_write_only(&record.account);
@@ -100,21 +103,12 @@ impl PreparedEdit {
         record
     }
 
-    /// `add` can ask about its new entries. With a new `source`, the user has asked for another
-    /// address.
-    fn admission_input(&self, state: &SavedState) -> AdmissionInput {
-        self.zone_listings.forget_failures();
-        let mut input =
-            AdmissionInput { zone_listings: self.zone_listings.clone(), ..Default::default() };
-
-        for (key, named) in &self.named {
-            if named.is_new_entry && !self.moved.contains_key(&key.key.name) {
-                input.previewed.insert(key.clone());
-            } else if !named.keeps_values && state.was_published(key) {
-                input.chosen_sources.insert(key.clone());
-            }
-        }
-        input
+    /// The records about which `add` can ask.
+    fn added_records(&self) -> BTreeSet<AccountRrSetKey> {
+        let is_added = |(key, named): &(&AccountRrSetKey, &NamedRecord)| {
+            named.is_new_entry && !self.moved.contains_key(&key.key.name)
+        };
+        self.named.iter().filter(is_added).map(|(key, _)| key.clone()).collect()
     }
 
     /// Lets the provider judge new credentials and added names again. Its waiting times stay.

@@ -31,7 +31,7 @@ impl StepReferee<'_> {
     /// The types that must have the current address after this step.
     fn required_types(&self, wish: &Wish) -> Vec<&'static str> {
         let name = wish.name();
-        if self.connection.fails_ipv4_lookup || !self.is_plain(wish) || self.may_hold(wish) {
+        if self.connection.fails_ipv4_lookup || !self.is_plain(wish) || self.must_hold() {
             return Vec::new();
         }
 
@@ -60,10 +60,9 @@ impl StepReferee<'_> {
         !records.iter().any(|record| record.rtype == "CNAME" || is_marked_other(record))
     }
 
-    /// With a VPN, only the first check must publish new hostnames and replace placeholders.
-    fn may_hold(&self, wish: &Wish) -> bool {
-        let is_held = self.connection.has_vpn && !self.home.allows_vpn;
-        (is_held && !self.is_first()) || self.would_move_to_vpn(&wish.name(), wish)
+    /// Whether no record may get the current address.
+    pub(super) fn must_hold(&self) -> bool {
+        self.connection.has_vpn && !self.home.allows_vpn
     }
 
     /// Discovery has its own rules for existing hostnames. It publishes a hostname that has no

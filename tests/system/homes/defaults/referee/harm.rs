@@ -53,7 +53,7 @@ impl StepReferee<'_> {
             rules.push((Promise::Proxy, has_switched, "has gained or lost the proxy"));
         }
 
-        if self.would_move_to_vpn(name, &wish) {
+        if self.must_hold() {
             let is_new =
                 |one: &&FakeRecord| is_of_vpn(one) && !before.has_value(name, &one.content);
             let has_moved = after.of(name).iter().any(is_new);
@@ -174,9 +174,7 @@ impl StepReferee<'_> {
             types.contains(&&*record.rtype)
                 && !(is_placeholder || is_of_vpn(record) || has_other_owner(record))
         };
-        self.connection.has_vpn
-            && !self.home.allows_vpn
-            && self.before.of(name).iter().any(is_replaced)
+        self.must_hold() && self.before.of(name).iter().any(is_replaced)
     }
 
     /// Whether a listed type only has records with the mark `dynflare:other`.

@@ -11,6 +11,8 @@ use crate::round::managed_record::ManagedRecord;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumRules};
 pub use dynflare_core::uplink::DetectionPath;
+use dynflare_core::uplink::detour::DetourDecision;
+use dynflare_core::uplink::new_vpn::VpnVerdict;
 use dynflare_net::{BoxFuture, Network, SocketBinding};
 use dynflare_source::{AddressFilters, Detection, DetectionContext, Source};
 use futures_util::stream::{FuturesUnordered, StreamExt};
@@ -93,7 +95,7 @@ impl DetectionSetup {
                 }
             }));
         }
-        (RunningDetections { running }, tasks)
+        (RunningDetections { running, decided: watch::Sender::default() }, tasks)
     }
 
     /// The settings for one detection. `None` if its uplink does not exist.
@@ -280,7 +282,7 @@ impl DetectionSetup {
     ) -> Vec<DetectionReport> {
         let (running, tasks) = self.prepare(records.into_iter(), history, &Interrupt::default());
         let _running: JoinSet<()> = tasks.into_iter().collect();
-        running.wait_for_all().await.into_iter().map(Arc::unwrap_or_clone).collect()
+        running.wait_for_votes().await.into_iter().map(Arc::unwrap_or_clone).collect()
     }
 }
 
@@ -316,6 +318,8 @@ pub(crate) type DetectionTasks = Vec<BoxFuture<'static, ()>>;
 /// The running detections.
 pub(crate) struct RunningDetections {
     running: BTreeMap<DetectionKey, watch::Receiver<Option<Arc<DetectionReport>>>>,
+    /// The results that have gone through a new VPN, once the round has decided about it.
+    decided: watch::Sender<BTreeMap<DetectionKey, Arc<DetectionReport>>>,
 }
 
 /// The progress of a detection.
@@ -338,10 +342,52 @@ impl RunningDetections {
         }
     }
 
-    /// The result of a detection. `None` if it has panicked or was interrupted, which closes its
-    /// channel.
+    /// The result of a detection, with the verdict about its VPN.
     async fn wait_for(&self, key: &DetectionKey) -> Option<Arc<DetectionReport>> {
+        let report = self.wait_for_vote(key).await?;
+        if !is_through_new_vpn(&report) {
+            return Some(report);
+        }
+
+        let mut decided = self.decided.subscribe();
+        decided.wait_for(|decided| decided.contains_key(key)).await.ok()?.get(key).cloned()
+    }
+
+    /// The same without that verdict. `None` if the detection has panicked or was interrupted, which
+    /// closes its channel.
+    async fn wait_for_vote(&self, key: &DetectionKey) -> Option<Arc<DetectionReport>> {
         self.running.get(key)?.clone().wait_for(Option::is_some).await.ok()?.clone()
+    }
+
+    async fn wait_for_votes(&self) -> Vec<Arc<DetectionReport>> {
+        let mut reports = Vec::new();
+        for key in self.running.keys() {
+            reports.extend(self.wait_for_vote(key).await);
+        }
+        reports
+    }
+
+    /// Waits for all detections, and returns the results that need a verdict about their VPN.
+    pub(crate) async fn wait_for_undecided(&self) -> Vec<Arc<DetectionReport>> {
+        let mut reports = self.wait_for_votes().await;
+        reports.retain(|report| is_through_new_vpn(report));
+        reports
+    }
+
+    /// Hands out these results with their verdict.
+    pub(crate) fn decide(&self, reports: &[Arc<DetectionReport>], verdict: VpnVerdict) {
+        let mut decided = BTreeMap::new();
+        for report in reports {
+            let mut report = DetectionReport::clone(report);
+            if let Some(finding) = &mut report.detour {
+                let is_held = verdict == VpnVerdict::Hold;
+                finding.decision =
+                    if is_held { DetourDecision::Hold } else { DetourDecision::Warn };
+                finding.is_new_vpn = verdict != VpnVerdict::Usual;
+            }
+            decided.insert(report.key(), Arc::new(report));
+        }
+        self.decided.send_replace(decided);
     }
 
     /// The progress of a detection.
@@ -350,6 +396,10 @@ impl RunningDetections {
         // The channel is checked first, because the sender may send a result just before it is
         // dropped.
         match (receiver.has_changed().is_err(), receiver.borrow().clone()) {
+            (_, Some(report)) if is_through_new_vpn(&report) => {
+                let decided = self.decided.borrow().get(key).cloned();
+                decided.map_or(DetectionProgress::Pending, DetectionProgress::Finished)
+            }
             (_, Some(report)) => DetectionProgress::Finished(report),
             (true, None) => DetectionProgress::Failed,
             (false, None) => DetectionProgress::Pending,
@@ -364,4 +414,8 @@ impl RunningDetections {
         }
         reports
     }
+}
+
+fn is_through_new_vpn(report: &DetectionReport) -> bool {
+    report.detour.as_ref().is_some_and(|finding| finding.is_new_vpn)
 }

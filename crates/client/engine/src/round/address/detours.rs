@@ -69,7 +69,7 @@ impl ReviewSetup {
                 decision: DetourDecision::Hold,
                 published,
                 is_stable,
-                is_usual: false,
+                is_new_vpn: false,
             });
         }
 
@@ -80,9 +80,13 @@ impl ReviewSetup {
             history.routes.decide(&report.path(), &detour, published)
         };
 
-        // A first round saves its route even if the provider was down, and so has shown nothing.
-        let is_usual = history.has_published && history.routes.is_usual(&report.path(), &detour);
-        Some(DetourFinding { detour, decision, published, is_stable, is_usual })
+        let is_new_vpn = !self.allow_vpn
+            && history.routes.is_new_vpn(
+                &report.path(),
+                (&detour, published),
+                history.has_published,
+            );
+        Some(DetourFinding { detour, decision, published, is_stable, is_new_vpn })
     }
 
     /// The first VPN, of either family, that may be the reason why an address is absent.
@@ -200,7 +204,7 @@ pub(crate) fn note_route(routes: &mut RouteHistory, report: &DetectionReport, no
             let was_seen = report.has_second_address();
             routes.note_two_lines(&report.path(), (is_assumed, was_seen), now);
         }
-        Some(DetourFinding { detour, decision, published, is_stable: true, .. }) => {
+        Some(DetourFinding { detour, decision, published, is_stable: true, is_new_vpn: false }) => {
             routes.note_detour(&report.path(), (detour, *published), *decision, now);
         }
         _ => {}

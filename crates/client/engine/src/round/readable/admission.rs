@@ -12,7 +12,9 @@ mod apps;
 mod conflicts;
 mod existing_names;
 mod facts;
+mod listed_aliases;
 pub(super) mod omissions;
+mod other_zones;
 mod planned_records;
 mod proxy;
 mod unwritten;
@@ -41,7 +43,7 @@ pub(super) struct ZoneAdmission<'a, 'z> {
     listing: &'z ExistingRecords,
     histories: &'z RecordHistories<'a>,
     names: ExistingNames<'a>,
-    proxy: ZoneProxy,
+    proxy: ZoneProxy<'a>,
     /// The records that wait for a later step.
     open: Vec<Candidate<'a>>,
     unwritten: UnwrittenRecords<'a>,
@@ -122,12 +124,18 @@ impl<'a, 'z> ZoneAdmission<'a, 'z> {
     }
 
     /// The events of the records that are not written, and those of these records that a task
-    /// [previews](crate::round::AdmissionInput::previewed). `written` are the events of the others.
-    pub(super) fn finish(
-        self,
-        written: &RecordEvents<'a>,
+    /// [previews](crate::round::AdmissionInput::previewed). `others` are the events of the admitted
+    /// records. They lose those of the aliases that need no update.
+    pub(super) async fn finish(
+        mut self,
+        others: &mut RecordEvents<'a>,
     ) -> (RecordEvents<'a>, AdmittedRecords<'a>) {
-        self.unwritten.finish(written)
+        for (record, left) in listed_aliases::find(self.zone, self.listing, others).await {
+            others.remove(&record);
+            apps::release_record(record);
+            self.unwritten.add_alias(record, left);
+        }
+        self.unwritten.finish(others)
     }
 
     /// Asks until each candidate has a verdict, or waits for a later step.
@@ -154,10 +162,7 @@ impl<'a, 'z> ZoneAdmission<'a, 'z> {
                 }
             }
 
-            for (mut candidate, fact) in incomplete {
-                self.fetch(fact, &mut candidate).await;
-                candidates.push(candidate);
-            }
+            candidates = self.fetch(incomplete).await;
         }
 
         admitted.ready.sort_by_key(|(record, _)| *record);
@@ -185,7 +190,10 @@ impl<'a, 'z> ZoneAdmission<'a, 'z> {
 
     fn availability(&self, fact: MissingFact, candidate: &Candidate) -> FactAvailability {
         match fact {
-            MissingFact::Update(_) => FactAvailability::Now,
+            MissingFact::Update(_) | MissingFact::OtherZones => FactAvailability::Now,
+            MissingFact::Wildcard if !self.names.was_wildcard_read(candidate.record.name()) => {
+                FactAvailability::Now
+            }
             MissingFact::WholeZone if !self.proxy.was_listed() => FactAvailability::Now,
             MissingFact::OtherUpdates => FactAvailability::Later,
             MissingFact::Address(family)
@@ -201,12 +209,25 @@ impl<'a, 'z> ZoneAdmission<'a, 'z> {
         }
     }
 
-    async fn fetch(&mut self, fact: MissingFact, candidate: &mut Candidate<'a>) {
-        if let MissingFact::Update(treatment) = fact {
-            let update = proxy::plan_update(self.zone, self.listing, candidate, treatment);
-            candidate.update = Some(update);
-        } else {
-            self.proxy.list_zone(self.zone).await;
+    /// Gets the missing facts. The wildcards of all hostnames are read together.
+    async fn fetch(&mut self, incomplete: Vec<(Candidate<'a>, MissingFact)>) -> Vec<Candidate<'a>> {
+        let without_wildcard = incomplete.iter().filter(|(_, fact)| *fact == MissingFact::Wildcard);
+        let hostnames = without_wildcard.map(|(candidate, _)| candidate.record.name()).collect();
+        self.names.read_wildcards(self.zone, hostnames).await;
+
+        let mut candidates = Vec::new();
+        for (mut candidate, fact) in incomplete {
+            match fact {
+                MissingFact::Update(treatment) => {
+                    let update = proxy::plan_update(self.zone, self.listing, &candidate, treatment);
+                    candidate.update = Some(update);
+                }
+                MissingFact::WholeZone => self.proxy.list_zone(self.zone).await,
+                MissingFact::OtherZones => self.proxy.list_other_zones(self.zone.context).await,
+                _ => {}
+            }
+            candidates.push(candidate);
         }
+        candidates
     }
 }

@@ -7,8 +7,11 @@ use crate::event::{OutcomeSeverity, RecordEvent, RecordOutcome};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RecordEvents;
+use dynflare_core::address::is_local_address;
 use dynflare_core::record::zone::{ZoneView, has_proxy};
+use dynflare_core::saved_state::HiddenAddressKey;
 use dynflare_provider::Adapter;
+use std::collections::BTreeSet;
 
 /// Notes in the events of address records whether their name is proxied after all changes.
 pub(super) fn note_proxied_names(
@@ -45,6 +48,38 @@ pub(super) fn note_proxied_names(
         {
             facts.is_name_proxied = after.hostnames().get(&event.key.name).map(has_proxy);
         }
+    }
+}
+
+/// Saves whether the zone hides the addresses that the round has published there.
+pub(super) fn remember_hidden_addresses(zone: &ReadableZone, events: &RecordEvents) {
+    if !zone.adapter.has_proxy() || !zone.context.round.mode.writes() {
+        return;
+    }
+
+    let mut shown = BTreeSet::new();
+    for (record, event) in events {
+        let Some(family) = event.key.rtype.family() else { continue };
+        let mut addresses = event.planned_addresses().addresses.into_iter();
+        if !record.is_detected() || addresses.all(is_local_address) {
+            continue;
+        }
+
+        let key = HiddenAddressKey {
+            account: zone.account.clone(),
+            zone: zone.identity.name.clone(),
+            origin: record.origin(),
+            family,
+        };
+        if event.is_proxied() == Some(true) {
+            record.state().note_hidden_address(key, record.name());
+        } else {
+            shown.insert(key);
+        }
+    }
+
+    for key in &shown {
+        zone.context.state().note_shown_address(key);
     }
 }
 

@@ -16,9 +16,9 @@ use crate::round::readable::attempt::{PendingRecord, UpdateAttempt};
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::restrictions::{find_facts, is_in_doubt};
-use crate::round::readable::zone::{ReadableAdapter, ReadableZone, RestrictionFacts};
+use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
 use crate::round::readable::{
-    non_addresses, proxied_names, read_back, saved_results, vpn_addresses,
+    non_addresses, proxied_names, read_back, saved_results, vpn_evidence,
 };
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::batch::UpdateBatch;
@@ -48,20 +48,14 @@ impl<'a> ListedZone<'a> {
         records: &[RoundRecord<'a>],
     ) -> Self {
         let first = records[0];
-        let context = first.context;
-        let permit = context.zone_permits[&first.adapter_key()].acquire().await.ok();
+        let permit = first.context.zone_permits[&first.adapter_key()].acquire().await.ok();
 
-        let zone = ReadableZone {
-            context,
-            adapter,
-            account: first.account.clone(),
-            identity,
-            restriction_facts: RestrictionFacts::default(),
-        };
+        let zone = ReadableZone::new(first.context, adapter, &first.account, identity);
         zone.restore_size();
 
         let listing = list(&zone, records).await;
         read_back::note_listed(&listing, records);
+        vpn_evidence::note_listed(&listing, records);
 
         let histories = RecordHistories::capture(&zone, records);
         omissions::note_listed(&zone, &listing, &histories, records);
@@ -94,7 +88,7 @@ impl<'a> ListedZone<'a> {
         events.extend(self.update_ready(admission.admit_with_both_families().await).await);
         events.extend(self.update_ready(admission.admit_after(&events).await).await);
 
-        let (mut unwritten, previewed) = admission.finish(&events);
+        let (mut unwritten, previewed) = admission.finish(&mut events).await;
         self.add_listed_facts(&mut unwritten);
         for (record, preview) in self.update_ready(previewed).await {
             unwritten.entry(record).and_modify(|event| event.with_consent = Some(preview.into()));
@@ -102,14 +96,14 @@ impl<'a> ListedZone<'a> {
         events.extend(unwritten);
 
         proxied_names::note_proxied_names(zone, listing, &mut events);
+        proxied_names::remember_hidden_addresses(zone, &events);
         events
     }
 
     /// Updates records whose detections have ended.
     async fn update_ready(&self, admitted: AdmittedRecords<'a>) -> RecordEvents<'a> {
         let Self { zone, listing, .. } = self;
-        let AdmittedRecords { mut ready, deletions, terms } = admitted;
-        vpn_addresses::hold_back(zone, listing, &mut ready).await;
+        let AdmittedRecords { ready, deletions, terms } = admitted;
 
         let mut batch = UpdateBatch::new(ready, |basis| {
             decide(zone, listing, basis, None, DecisionPurpose::Compare)

@@ -10,7 +10,7 @@ use dynflare_core::record::zone::ZoneView;
 use dynflare_core::record::{Record, RecordType, RrSetKey};
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::{
-    AccountPlan, ProviderZone, RecordAdapter, RecordFilter, RrSetAdapter, ServedNames,
+    AccountPlan, Adapter, ProviderZone, RecordAdapter, RecordFilter, RrSetAdapter, ServedNames,
     SharedResponses,
 };
 use itertools::Itertools;
@@ -47,7 +47,33 @@ pub(super) struct RestrictionFacts {
     pub(super) outage: Option<Fault>,
 }
 
+impl<'a> ReadableAdapter<'a> {
+    /// The adapter with this key, if the round has it, and its provider can be read.
+    pub(super) fn of(context: &'a RoundContext, adapter_key: &str) -> Option<Self> {
+        match context.round.accounts.get(adapter_key)? {
+            Adapter::Records(adapter) => Some(Self::Records(&**adapter)),
+            Adapter::RrSets(adapter) => Some(Self::RrSets(&**adapter)),
+            Adapter::Push(_) => None,
+        }
+    }
+
+    /// Whether the provider can hide addresses behind a proxy.
+    pub(super) fn has_proxy(self) -> bool {
+        matches!(self, Self::Records(adapter) if adapter.info().supports(AttributeKind::Proxied))
+    }
+}
+
 impl<'a> ReadableZone<'a> {
+    pub(super) fn new(
+        context: &'a RoundContext,
+        adapter: ReadableAdapter<'a>,
+        account: &str,
+        identity: ProviderZone,
+    ) -> Self {
+        let restriction_facts = RestrictionFacts::default();
+        Self { context, adapter, account: account.to_owned(), identity, restriction_facts }
+    }
+
     /// The adapter, if it manages whole RRsets.
     pub(super) fn rrset_adapter(&self) -> Option<&'a dyn RrSetAdapter> {
         if let ReadableAdapter::RrSets(adapter) = self.adapter { Some(adapter) } else { None }
@@ -104,7 +130,7 @@ impl<'a> ReadableZone<'a> {
     /// make the decision about one hostname depend on any other.
     pub(super) async fn read_if_proxying(&self) -> Option<Result<Arc<ZoneView>, Fault>> {
         let ReadableAdapter::Records(adapter) = self.adapter else { return None };
-        if !self.has_attribute(AttributeKind::Proxied) {
+        if !self.adapter.has_proxy() {
             return None;
         }
 

@@ -2,8 +2,10 @@
 //! zones, which is more than the API's request limits allow in one run.
 
 use crate::event::RecordOutcome;
+use crate::round::context::RoundContext;
 use crate::round::isolation::read_all;
-use crate::round::readable::zone::ReadableAdapter;
+use crate::round::managed_record::ManagedRecord;
+use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::known_zones::{KnownZone, ZoneQuery};
@@ -27,6 +29,60 @@ pub(super) enum ZoneOrigin {
 /// A zone with the origin of its identifier.
 pub(super) type LocatedZone = (ProviderZone, ZoneOrigin);
 
+/// What is known about the zone that is looked for.
+pub(super) struct ZoneFinder<'s> {
+    pub(super) account: &'s str,
+    pub(super) adapter_key: String,
+    /// The name of the zone, or else that of a record in it.
+    pub(super) name: &'s DomainName,
+    is_zone_name: bool,
+    id: Option<&'s str>,
+}
+
+impl<'s> ZoneFinder<'s> {
+    pub(super) fn of(record: &'s ManagedRecord) -> Self {
+        Self {
+            account: &record.account,
+            adapter_key: record.adapter_key(),
+            name: record.zone.as_ref().unwrap_or(&record.template.key().name),
+            is_zone_name: record.zone.is_some(),
+            id: record.zone_id.as_deref(),
+        }
+    }
+
+    pub(super) fn of_zone(account: &'s str, name: &'s DomainName) -> Self {
+        Self { account, adapter_key: account.to_owned(), name, is_zone_name: true, id: None }
+    }
+
+    fn query(&self) -> ZoneQuery {
+        ZoneQuery::new(self.account, self.name)
+    }
+
+    /// The zone, if an earlier run has found it.
+    fn saved(&self, context: &RoundContext) -> Option<ProviderZone> {
+        let state = context.state();
+        let KnownZone { zone, id, .. } = state.zones.find(&self.query(), context.round.now)?;
+        Some(ProviderZone { name: zone.clone(), id: id.clone() })
+    }
+}
+
+impl<'a> ReadableZone<'a> {
+    /// Finds a zone in which the round may have no record. `None` if its provider cannot be read.
+    pub(super) async fn find(
+        context: &'a RoundContext,
+        search: &ZoneFinder<'_>,
+    ) -> Option<Result<Self, Fault>> {
+        let adapter = ReadableAdapter::of(context, &search.adapter_key)?;
+        let open = |identity| Self::new(context, adapter, search.account, identity);
+        if let Some(id) = search.id.filter(|_| search.is_zone_name) {
+            return Some(Ok(open(ProviderZone { name: search.name.clone(), id: id.to_owned() })));
+        }
+
+        let found = find_zone(context, adapter, search, search.name, ZoneOrigin::Earlier).await;
+        Some(found.map(|(identity, _)| open(identity)))
+    }
+}
+
 /// Looks up the zones of a group: once if the zone is configured, otherwise for each name.
 pub(super) async fn locate<'a>(
     adapter: ReadableAdapter<'a>,
@@ -35,56 +91,52 @@ pub(super) async fn locate<'a>(
 ) -> Vec<(Vec<RoundRecord<'a>>, Result<LocatedZone, Fault>)> {
     let mut by_name: BTreeMap<&DomainName, Vec<RoundRecord>> = BTreeMap::new();
     for record in records {
-        by_name.entry(searched_name(*record)).or_default().push(*record);
+        by_name.entry(ZoneFinder::of(record.settings()).name).or_default().push(*record);
     }
 
     let mut lookups = Vec::new();
     for records in by_name.into_values() {
-        let lookup = find_zone(adapter, records[0], origin);
+        let first = records[0];
+        let lookup = async move {
+            let search = ZoneFinder::of(first.settings());
+            find_zone(first.context, adapter, &search, first.name(), origin).await
+        };
         lookups.push((records, lookup));
     }
     read_all(lookups).await
 }
 
-/// Looks up the zone of a record, and notes it for later runs. A saved zone needs no request.
+/// Looks up the zone of a hostname, and notes it for later runs. A saved zone needs no request.
 async fn find_zone(
+    context: &RoundContext,
     adapter: ReadableAdapter<'_>,
-    record: RoundRecord<'_>,
+    search: &ZoneFinder<'_>,
+    hostname: &DomainName,
     origin: ZoneOrigin,
 ) -> Result<LocatedZone, Fault> {
     if origin == ZoneOrigin::Earlier
-        && let Some(zone) = saved_zone(record)
+        && let Some(zone) = search.saved(context)
     {
         return Ok((zone, ZoneOrigin::Earlier));
     }
 
-    let configured = record.zone.as_ref();
+    let configured = search.is_zone_name.then_some(search.name);
     let zone = match adapter {
         ReadableAdapter::Records(adapter) => {
-            let zone = adapter.find_zone(configured, record.name()).await?;
-            let known =
-                KnownZone { zone: zone.name.clone(), id: zone.id.clone(), found: record.now() };
-            record.context.note(|state| state.zones.note(query(record), known));
+            let zone = adapter.find_zone(configured, hostname).await?;
+            let found = context.round.now;
+            let known = KnownZone { zone: zone.name.clone(), id: zone.id.clone(), found };
+            context.note(|state| state.zones.note(search.query(), known));
             zone
         }
-        ReadableAdapter::RrSets(adapter) => adapter.find_zone(configured, record.name()).await?,
+        ReadableAdapter::RrSets(adapter) => adapter.find_zone(configured, hostname).await?,
     };
     Ok((zone, ZoneOrigin::Current))
 }
 
 /// The zone of a record, if an earlier run has found it.
 pub(crate) fn saved_zone(record: RoundRecord) -> Option<ProviderZone> {
-    let state = record.state();
-    let KnownZone { zone, id, .. } = state.zones.find(&query(record), record.now())?;
-    Some(ProviderZone { name: zone.clone(), id: id.clone() })
-}
-
-fn query(record: RoundRecord) -> ZoneQuery {
-    ZoneQuery::new(&record.account, searched_name(record))
-}
-
-fn searched_name(record: RoundRecord<'_>) -> &DomainName {
-    record.settings().zone.as_ref().unwrap_or(record.name())
+    ZoneFinder::of(record.settings()).saved(record.context)
 }
 
 /// Explains failures of records whose `configured` zone does not exist, if their names are in

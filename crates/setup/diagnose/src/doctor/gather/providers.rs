@@ -32,7 +32,7 @@ pub(super) fn plan_changes(
     let setup = RoundSetup::with_adapters(network.clone(), settings, adapters);
     let round = setup.round(
         settings,
-        setup.records.clone(),
+        setup.records.to_vec(),
         StateHandle::new(saved_state, None),
         RoundMode::Plan,
     );

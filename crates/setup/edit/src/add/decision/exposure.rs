@@ -19,9 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 type ZoneExposures<'f, 'p> =
     BTreeMap<(&'f str, &'f DomainName), BTreeMap<&'p DomainName, Exposure>>;
 
-/// The hostnames that certainly reveal an address. If the zone of a hostname does not have its
-/// connection at all, the other zones count. A person is also asked about leaving a proxied
-/// wildcard if the address is public anyway.
+/// The hostnames that certainly reveal an address. A person is also asked about leaving a proxied
+/// wildcard if the address is public anyway, and about the account's unlisted zones.
 pub(super) fn find_revealing<'f>(
     entries: &[DecidedEntry<'f>],
     facts: &'f AddFacts,
@@ -30,17 +29,18 @@ pub(super) fn find_revealing<'f>(
     let planned = planned_addresses(entries, facts);
     let by_zone = exposures(&planned, facts);
 
+    let is_person = audience == AddAudience::Person;
     let mut revealing = BTreeMap::new();
     for entry in entries {
         let by_round = entry.records().find_map(|record| match record.objection.as_ref()? {
             Objection::RevealsAddress(revealed) => Some(revealed),
-            Objection::LeavesWildcard(revealed) if audience == AddAudience::Person => {
-                Some(revealed)
-            }
+            Objection::LeavesWildcard(revealed) if is_person => Some(revealed),
             _ => None,
         });
 
-        if let Some(revealed) = by_round.or_else(|| hidden_elsewhere(entry, facts, &by_zone)) {
+        if let Some(revealed) =
+            by_round.or_else(|| hidden_elsewhere(entry, facts, &by_zone).filter(|_| is_person))
+        {
             revealing.insert(&entry.hostname.name, revealed.clone());
         }
     }

@@ -37,11 +37,12 @@ pub(super) fn limit_local_hostnames<'f>(
             || !revealing.is_empty()
             || may_get_proxy());
 
-    for entry in entries.iter_mut().filter(|one| facts.zone_of(one.hostname).is_some()) {
+    for entry in entries {
         let hostname = entry.hostname;
         let ipv4 = hostname.records.get(&RecordType::A);
         let is_doubtful = (is_connection_hidden || revealing.contains_key(&hostname.name))
             && ipv4.is_some_and(|record| record.desired.iter().copied().any(is_local_address))
+            && facts.zone_of(hostname).is_some()
             && entry.may_reveal_address();
 
         if hostname.type_request == TypeRequest::Automatic
@@ -62,7 +63,7 @@ pub(super) fn ask<'f>(
     let revealing = exposure::find_revealing(&decision.entries, facts, AddAudience::Person);
     let unsuitable = find_unsuitable(&decision.entries, facts);
     let mut reasons = BTreeMap::new();
-    if !facts.task.is_unattended {
+    if !facts.is_unattended {
         reasons = exposure::find_doubtful(&decision.entries, facts);
     }
     reasons.extend(revealing.keys().map(|name| (*name, ProxyReason::HiddenAddress)));
@@ -123,12 +124,12 @@ pub(super) fn note_result(decision: &mut AddDecision<'_>) {
 /// Marks the revealing hostnames of a script, which is not offered the proxy.
 pub(super) fn mark_revealing<'f>(decision: &mut AddDecision<'f>, facts: &'f AddFacts) {
     let revealing = exposure::find_revealing(&decision.entries, facts, AddAudience::Script);
-    for entry in decision.entries.iter_mut().filter(|one| facts.zone_of(one.hostname).is_some()) {
+    for entry in &mut decision.entries {
         entry.revealed = revealing.get(&entry.hostname.name).cloned();
     }
 }
 
-/// Fails if a hostname may reveal an address, and the user is not asked about that.
+/// Fails if a hostname would reveal an address, and the user is not asked about that.
 pub(super) fn require_consent(
     decision: &AddDecision<'_>,
     facts: &AddFacts,
@@ -142,18 +143,7 @@ pub(super) fn require_consent(
             refused.entry(revealed.clone()).or_default().push(entry.hostname.name.clone());
         }
     }
-    if !refused.is_empty() {
-        return Err(AddRefusal::RevealsAddress(refused));
-    }
-
-    // An update check waits for the missing facts by itself.
-    if facts.task.is_left_to_checks {
-        return Ok(());
-    }
-    let is_undecided =
-        |entry: &&DecidedEntry<'_>| entry.proxy == ProxyDecision::AsTyped && !entry.is_proxied();
-    let mut undecided = decision.entries.iter().filter(is_undecided);
-    undecided.try_for_each(|entry| require_facts(entry, facts))
+    if refused.is_empty() { Ok(()) } else { Err(AddRefusal::RevealsAddress(refused)) }
 }
 
 /// A script that sends its answers in advance only expects the question about leaving a proxied
@@ -162,21 +152,5 @@ fn is_asked_for_consent(hostname: &NewHostname, facts: &AddFacts, audience: AddA
     let leaves_wildcard = facts.zone_of(hostname).is_some_and(|zone| {
         zone.listing.zone.answer(&hostname.name).wildcard().is_some_and(has_proxy)
     });
-    !facts.task.is_unattended && (audience == AddAudience::Person || leaves_wildcard)
-}
-
-/// Fails if it is unknown whether a new direct record reveals an address.
-fn require_facts(entry: &DecidedEntry<'_>, facts: &AddFacts) -> Result<(), AddRefusal> {
-    let hostname = entry.hostname;
-    if !entry.records().any(|record| record.objection == Some(Objection::LacksFact)) {
-        return Ok(());
-    }
-
-    let name = hostname.name.clone();
-    match hostname.zone.as_ref().and_then(|zone| facts.unread_zones.get_key_value(zone)) {
-        Some((zone, cause)) => {
-            Err(AddRefusal::UnreadZone { name, zone: zone.clone(), cause: cause.clone() })
-        }
-        None => Err(AddRefusal::UnknownIpv4(name)),
-    }
+    !facts.is_unattended && (audience == AddAudience::Person || leaves_wildcard)
 }

@@ -5,7 +5,8 @@
 //! and works. An existing A record is therefore always updated, and only a new one is left out.
 
 use crate::add::AddAudience;
-use crate::add::facts::{AddFacts, NewHostname, RecordContent, TypeRequest};
+use crate::add::facts::{AddFacts, NewHostname, Objection, RecordContent, TypeRequest};
+use dynflare_core::address::is_unused_placeholder;
 use dynflare_core::record::RecordType;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -16,6 +17,8 @@ pub(in crate::add) enum TypeLimit {
     /// The hostname works with only this type. With the other one, some visitors could be sent to
     /// an address at which the server does not answer.
     AsBefore(RecordType),
+    /// The hostname has worked with only this type so far, through its wildcard.
+    LikeWildcard(RecordType),
     /// The user has left out IPv6 for all other hostnames.
     LikeOtherNames,
     /// The IPv6 address cannot be found, which every update check would report as a failure. In
@@ -33,7 +36,7 @@ pub(in crate::add) enum TypeLimit {
 impl TypeLimit {
     pub(in crate::add) fn kept_type(self) -> RecordType {
         match self {
-            Self::AsBefore(rtype) => rtype,
+            Self::AsBefore(rtype) | Self::LikeWildcard(rtype) => rtype,
             Self::LikeOtherNames | Self::BrokenIpv6 | Self::HiddenIpv6 => RecordType::A,
             Self::BehindCgnat | Self::LikeProxiedName => RecordType::Aaaa,
         }
@@ -48,9 +51,17 @@ pub(super) fn choose(
     audience: AddAudience,
 ) -> Option<TypeLimit> {
     let is_person = audience == AddAudience::Person;
-    if !is_person && let Some(rtype) = hostname.kept_type() {
+    if let Some(rtype) = type_kept_by_rounds(hostname, facts, audience) {
         // An entry that is only a name stays so, and does not limit the hostnames added later.
-        return (!hostname.is_name_only).then_some(TypeLimit::AsBefore(rtype));
+        if !is_person && hostname.is_name_only {
+            return None;
+        }
+        let has_wildcard = hostname.has_objection(&Objection::WildcardLacksVersion);
+        return Some(if has_wildcard {
+            TypeLimit::LikeWildcard(rtype)
+        } else {
+            TypeLimit::AsBefore(rtype)
+        });
     }
 
     match hostname.type_request {
@@ -71,6 +82,25 @@ pub(super) fn choose(
     }
 }
 
+/// The only type that the rounds would give a hostname, unless `add` knows better. It does for the
+/// existing records of a person, and for a placeholder such as `A 192.0.2.1` behind CGNAT.
+pub(super) fn type_kept_by_rounds(
+    hostname: &NewHostname,
+    facts: &AddFacts,
+    audience: AddAudience,
+) -> Option<RecordType> {
+    let kept = hostname.kept_type()?;
+    if hostname.has_objection(&Objection::WildcardLacksVersion) {
+        return Some(kept);
+    }
+
+    let leads_nowhere = |address: &IpAddr| is_unused_placeholder(*address, &facts.allowed);
+    let needs_ipv6 = kept == RecordType::A
+        && facts.is_behind_cgnat()
+        && hostname.records[&kept].existing.iter().all(leads_nowhere);
+    (audience == AddAudience::Script && !needs_ipv6).then_some(kept)
+}
+
 fn for_this_machine(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimit> {
     let has_own_ipv6 = hostname.content(RecordType::Aaaa) == RecordContent::OwnAddress;
     if facts.others_have_only_ipv4 && !has_own_ipv6 {
@@ -83,7 +113,7 @@ fn for_this_machine(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimi
 pub(super) fn choose_for_proxy(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimit> {
     let zone = facts.zone_of(hostname)?;
     let is_new = !zone.listing.zone.hostnames().contains_key(&hostname.name);
-    if !is_new || !hostname.type_request.allows_only_ipv6() {
+    if !is_new || !hostname.type_request.allows_only_ipv6() || hostname.kept_type().is_some() {
         return None;
     }
 

@@ -53,8 +53,11 @@ impl AdmittedApp {
         if let ProviderFacts::Readable(facts) = &mut event.provider {
             facts.app_finding = self.finding;
             let lost_proxy = self.lost_proxy.filter(|_| !has_proxy);
-            facts.revealed_address = lost_proxy
-                .map(|proxied_name| RevealedAddress { proxied_name, has_local_address: false });
+            facts.revealed_address = lost_proxy.map(|proxied_name| RevealedAddress {
+                proxied_name,
+                has_local_address: false,
+                is_remembered: false,
+            });
         }
     }
 }

@@ -43,13 +43,18 @@ pub(super) fn conflict_event(
 }
 
 /// The fault of a record whose hostname has an address that cannot be compared now.
-pub(super) fn undecided_fault(family: Family) -> Fault {
+pub(super) fn undecided_fault(record: RoundRecord, family: Family) -> Fault {
     let cause = format!(
         "the hostname already has an {family} address, which cannot be compared while this \
          machine's {family} address is unknown"
     );
-    Fault::new(FaultClass::Unexpected, cause)
-        .with_hint("run `dynflare detect` to see why the address is unknown")
+    let mut hint = "run `dynflare detect` to see why the address is unknown".to_owned();
+    if !record.template.is_for_app() {
+        let entry = format!("{}:auto:{}:HOSTNAME", record.account, record.key().rtype);
+        hint =
+            format!("{hint}; to publish only {}, write the hostname as `{entry}`", family.other());
+    }
+    Fault::new(FaultClass::Unexpected, cause).with_hint(hint)
 }
 
 fn conflict_hint(

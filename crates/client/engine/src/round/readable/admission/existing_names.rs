@@ -1,7 +1,7 @@
 //! Finds what the provider has for a hostname: its records, or else its wildcard.
 //!
-//! Only apps without addresses cause further requests, and all of them share these. So once the
-//! apps have their records, a check needs nothing but the usual listing.
+//! Only a missing record causes further requests, and all hostnames share these. So once the records
+//! exist, a check needs nothing but the usual listing.
 
 use crate::round::readable::admission::apps::{is_running_app, rules};
 use crate::round::readable::admission::omissions::may_be_omitted;
@@ -44,8 +44,21 @@ impl<'a> ExistingNames<'a> {
         };
 
         let of_apps = read_own_records(zone, listing, &apps).await;
-        let wildcards = wildcards::read(zone, names_without_records(&of_apps), policy).await;
-        Self { of_apps, wildcards }
+        let wildcards = wildcards::read(zone, names_without_records(&of_apps)).await;
+        Self { of_apps, wildcards: wildcards::with_alias_targets(zone, wildcards, policy).await }
+    }
+
+    /// Reads the wildcards above further hostnames.
+    pub(super) async fn read_wildcards(
+        &mut self,
+        zone: &ReadableZone<'a>,
+        hostnames: BTreeSet<&'a DomainName>,
+    ) {
+        self.wildcards.extend(wildcards::read(zone, hostnames).await);
+    }
+
+    pub(super) fn was_wildcard_read(&self, name: &DomainName) -> bool {
+        self.wildcards.contains_key(name)
     }
 
     /// The alias or the addresses of a record's hostname.
@@ -61,9 +74,9 @@ impl<'a> ExistingNames<'a> {
 
     pub(super) fn wildcard(&self, name: &DomainName) -> WildcardFact<'_> {
         match self.wildcards.get(name) {
-            Some(Ok(wildcard)) => WildcardFact::Found(wildcard),
-            Some(Err(_)) => WildcardFact::Unread,
-            None => WildcardFact::Absent,
+            Some(Ok(Some(wildcard))) => WildcardFact::Found(wildcard),
+            Some(Ok(None)) => WildcardFact::Absent,
+            Some(Err(_)) | None => WildcardFact::Unread,
         }
     }
 

@@ -1,22 +1,32 @@
 //! The facts about a record that its settings and the saved state give.
 
+use crate::round::context::RoundContext;
+use crate::round::managed_record::{AddressInput, ManagedRecord};
 use crate::round::readable::admission::apps::is_running_app;
-use crate::round::readable::zone::ReadableZone;
+use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
 use crate::round::record::RoundRecord;
 use dynflare_core::decision::admission::{
     HostAddress, HostnameFacts, HostnameRole, RecordHistory, WildcardFact,
 };
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::saved_state::left_name::LeftName;
-use dynflare_provider::registry::AttributeKind;
+use dynflare_core::saved_state::left_name::{LeftName, LeftReason};
 use std::collections::BTreeMap;
 
 /// What the saved state knew about the records of a zone when they were listed. After the first
 /// write, the state no longer matches the listing.
 pub(crate) struct RecordHistories<'a> {
-    by_record: BTreeMap<RoundRecord<'a>, RecordHistory>,
+    by_record: BTreeMap<RoundRecord<'a>, KnownRecord<'a>>,
     /// The whole state, which only apps need.
     for_apps: SavedState,
+}
+
+/// A configured A or AAAA record with its history.
+pub(super) struct KnownRecord<'a> {
+    settings: &'a ManagedRecord,
+    origin: String,
+    has_other_type: bool,
+    history: RecordHistory,
 }
 
 impl<'a> RecordHistories<'a> {
@@ -24,31 +34,65 @@ impl<'a> RecordHistories<'a> {
         let has_apps = records.iter().any(|record| is_running_app(*record));
         let for_apps = if has_apps { zone.context.state().clone() } else { SavedState::default() };
 
-        let judged = records.iter().copied().filter(|record| may_get_address_record(*record));
-        Self { by_record: judged.map(|record| (record, history(record))).collect(), for_apps }
+        let mut by_record = BTreeMap::new();
+        for &record in records.iter().filter(|record| may_get_address_record(**record)) {
+            by_record.insert(record, KnownRecord::new(zone, record.settings()));
+        }
+        Self { by_record, for_apps }
     }
 
     /// The facts about a record before anything has been read or detected.
-    pub(super) fn facts(&self, zone: &ReadableZone, record: RoundRecord<'a>) -> HostnameFacts<'_> {
-        let settings = record.settings();
-        let role = if is_running_app(record) {
-            HostnameRole::App(&self.for_apps)
-        } else if record.is_requested() {
-            HostnameRole::Requested
-        } else {
-            HostnameRole::Listed
+    pub(super) fn facts(
+        &self,
+        zone: &ReadableZone<'a>,
+        record: RoundRecord<'a>,
+    ) -> HostnameFacts<'_> {
+        let mut facts = self.by_record[&record].facts(zone);
+        if is_running_app(record) {
+            facts.role = HostnameRole::App(&self.for_apps);
+        }
+        facts
+    }
+}
+
+impl<'a> KnownRecord<'a> {
+    pub(super) fn new(zone: &ReadableZone, settings: &'a ManagedRecord) -> Self {
+        let key = settings.account_rrset_key();
+        let family = key.key.rtype.family().expect("invariant: it is an address record");
+        let other_key = key.with_type(family.other().into());
+
+        let state = zone.context.state();
+        let other_values = match zone.adapter {
+            ReadableAdapter::RrSets(_) => state.known_rrset_values(&other_key),
+            ReadableAdapter::Records(_) => state.known_values(&other_key),
+        };
+        let history = RecordHistory {
+            was_published: state.was_published(&key),
+            other_was_published: state.was_published(&other_key),
+            was_direct: state.was_direct(&key),
+            other_created: other_values.created,
+            omission: saved_omission(settings, &key, &state),
         };
 
-        let chosen_sources = &record.round().admission.chosen_sources;
+        let has_other_type = zone.context.round.listed_records.contains(&other_key);
+        Self { settings, origin: settings.origin(), has_other_type, history }
+    }
+
+    /// Its facts as a listed or requested record, before anything has been read or detected.
+    pub(super) fn facts(&self, zone: &ReadableZone<'a>) -> HostnameFacts<'_> {
+        let settings = self.settings;
+        let is_requested = matches!(settings.addresses, AddressInput::Given(_));
         HostnameFacts {
             account: &settings.account,
             template: &settings.template,
-            role,
-            has_automatic_types: has_automatic_types(record),
-            has_named_source: record.named_source().is_some(),
-            can_be_proxied: zone.has_attribute(AttributeKind::Proxied),
-            has_chosen_source: chosen_sources.contains(&record.account_rrset_key()),
-            history: &self.by_record[&record],
+            role: if is_requested { HostnameRole::Requested } else { HostnameRole::Listed },
+            has_automatic_types: settings.has_automatic_types,
+            has_other_type: self.has_other_type,
+            origin: &self.origin,
+            has_named_source: settings.named_source().is_some(),
+            can_be_proxied: zone.adapter.has_proxy(),
+            allowed: &zone.context.round.limits.allow,
+            history: &self.history,
             address: &HostAddress::Pending,
             other_address: &HostAddress::Pending,
             records: None,
@@ -64,21 +108,22 @@ pub(super) fn may_get_address_record(record: RoundRecord) -> bool {
     record.key().rtype.is_address() && (record.is_detected() || is_requested)
 }
 
-/// Whether the hostname could get both types, and the user has written neither.
-pub(super) fn has_automatic_types(record: RoundRecord) -> bool {
-    record.has_automatic_types && record.other_family_key().is_some()
+/// Whether a configured record is left out, which need not be one of this round.
+pub(super) fn is_omitted(context: &RoundContext, record: &ManagedRecord) -> bool {
+    record.has_automatic_types && context.has_omitted(&record.account_rrset_key())
 }
 
-fn history(record: RoundRecord) -> RecordHistory {
-    let key = record.account_rrset_key();
-    let other_created = record.other_family_key().map(|other| record.created_values(&other));
-    let omission = record.is_omitted().then(|| record.left_name());
-
-    let state = record.state();
-    RecordHistory {
-        was_published: state.was_published(&key),
-        was_direct: state.was_direct(&key),
-        other_created: other_created.unwrap_or_default(),
-        omission: omission.map(|left| left.unwrap_or(LeftName::OMITTED_FAMILY)),
+/// An app that hides its LAN address is judged again in each round that reads it.
+fn saved_omission(
+    record: &ManagedRecord,
+    key: &AccountRrSetKey,
+    state: &SavedState,
+) -> Option<LeftName> {
+    let left = state.left_name(key).filter(|left| left.is_single_family()).cloned();
+    if record.template.is_for_app() {
+        return left.filter(|left| left.reason == LeftReason::OmittedFamily);
     }
+
+    let is_omitted = state.details(key).is_some_and(|details| details.omitted);
+    is_omitted.then(|| left.unwrap_or(LeftName::OMITTED_FAMILY))
 }

@@ -1,16 +1,17 @@
 //! Collects the facts that show whether a new record would reveal a hidden address.
 
 use crate::event::RecordEvent;
+use crate::round::configured::AllZones;
+use crate::round::context::RoundContext;
 use crate::round::desired::target::RecordTarget;
-use crate::round::managed_record::AddressInput;
-use crate::round::readable::admission::Candidate;
+use crate::round::readable::admission::{Candidate, other_zones};
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::decision::DecisionBasis;
 use dynflare_core::address::parse_addresses;
-use dynflare_core::decision::admission::{ProxyFacts, ZoneExposures};
+use dynflare_core::decision::admission::{ListedVisibility, ProxyFacts, ZoneEvidence};
 use dynflare_core::decision::app_names::AppTreatment;
 use dynflare_core::decision::{RecordDecision, UpdateDecision};
 use dynflare_core::desired::DesiredRrSetOutcome;
@@ -18,25 +19,31 @@ use dynflare_core::fault::Fault;
 use dynflare_core::record::zone::{PlannedAddresses, ZoneView};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::slice;
 use std::sync::Arc;
 
 /// What is known about the proxy in one zone.
-pub(super) struct ZoneProxy {
+pub(super) struct ZoneProxy<'a> {
     is_requested: bool,
     /// The whole zone is only listed if a verdict needs it.
     listing: Option<Result<Arc<ZoneView>, Fault>>,
     /// The addresses behind the proxy in that listing.
     hidden: BTreeSet<IpAddr>,
+    /// What the zone's listed hostnames show and hide.
+    visibility: ListedVisibility,
+    all_zones: Option<&'a AllZones>,
     /// What the round has done with the records that did not have to wait.
     finished: Option<Vec<PlannedAddresses>>,
 }
 
-impl ZoneProxy {
+impl<'a> ZoneProxy<'a> {
     pub(super) fn new(records: &[RoundRecord]) -> Self {
         Self {
             is_requested: records.iter().any(|record| record.template.asks_for_proxy()),
             listing: None,
             hidden: BTreeSet::new(),
+            visibility: ListedVisibility::default(),
+            all_zones: None,
             finished: None,
         }
     }
@@ -57,8 +64,13 @@ impl ZoneProxy {
         let listed = zone.read_if_proxying().await.expect("invariant: the provider has a proxy");
         if let Ok(whole_zone) = &listed {
             self.hidden = whole_zone.addresses(true);
+            self.visibility = listed_visibility(zone, whole_zone);
         }
         self.listing = Some(listed);
+    }
+
+    pub(super) async fn list_other_zones(&mut self, context: &'a RoundContext) {
+        self.all_zones = Some(context.all_zones.get_or_init(|| other_zones::read(context)).await);
     }
 
     pub(super) fn note_finished(&mut self, events: &RecordEvents) {
@@ -85,16 +97,21 @@ impl ZoneProxy {
     }
 
     pub(super) fn facts<'u>(
-        &self,
+        &'u self,
         zone: &ReadableZone,
         updates: &'u [PlannedAddresses],
     ) -> ProxyFacts<'u> {
-        let exposures = |whole_zone: &Arc<ZoneView>| {
-            ZoneExposures::new(whole_zone, updates, &zone.context.state().earlier_addresses())
+        let evidence = |listings: &[Arc<ZoneView>], visibility| {
+            let listings: Vec<&ZoneView> = listings.iter().map(Arc::as_ref).collect();
+            let earlier = &zone.context.configured().earlier_addresses;
+            ZoneEvidence::new(&listings, visibility, updates, earlier)
         };
+
+        let own_listing = self.listing.as_ref().and_then(|listed| listed.as_ref().ok());
         ProxyFacts {
             is_proxy_requested: self.is_requested,
-            zone: self.listing.iter().flatten().next().map(exposures),
+            zone: own_listing.map(|listing| evidence(slice::from_ref(listing), &self.visibility)),
+            all_zones: self.all_zones.map(|all| evidence(&all.listings, &all.visibility)),
             has_all_updates: self.finished.is_some(),
         }
     }
@@ -111,6 +128,24 @@ impl ZoneProxy {
         let key = record.account_rrset_key();
         record.context.note(|state| state.details_mut(&key).hidden = hidden);
     }
+}
+
+/// What the listed hostnames of a zone, and the state's memory of it, show and hide.
+fn listed_visibility(zone: &ReadableZone, listing: &ZoneView) -> ListedVisibility {
+    let configured = zone.context.configured();
+
+    let mut visibility = ListedVisibility::default();
+    for record in configured.within(listing.name()) {
+        if record.settings.account == zone.account {
+            record.add_to(&mut visibility, Some(listing));
+        }
+    }
+    for (key, proxied_name) in &configured.hidden_addresses {
+        if key.account == zone.account && key.zone == *listing.name() {
+            visibility.add_remembered(key, proxied_name);
+        }
+    }
+    visibility
 }
 
 /// What the update of a candidate would do.
@@ -137,8 +172,7 @@ pub(super) fn plan_update(
     let desired = &target.desired;
     let proxy = desired.attributes.proxied;
     let mut planned = change.steps.planned_addresses(&change.effect, &desired.values, proxy);
-    planned.has_own_source = !matches!(record.addresses, AddressInput::Pool)
-        || !record.uplink_selection.names().is_empty();
+    planned.has_own_source = record.is_requested() || !record.origin().is_empty();
     planned.replaced.extend(hidden_addresses(*record));
     planned
 }

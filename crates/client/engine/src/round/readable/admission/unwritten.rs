@@ -27,6 +27,11 @@ impl<'a> UnwrittenRecords<'a> {
         self.events.insert(record, record.event(RecordOutcome::Unchanged(Vec::new())));
     }
 
+    /// Adds a listed alias that leads to an equal hostname.
+    pub(super) fn add_alias(&mut self, record: RoundRecord<'a>, left: LeftName) {
+        self.events.insert(record, record.event(RecordOutcome::LeftAlone(left)));
+    }
+
     /// Adds a record that is left alone.
     pub(super) fn add_left(
         &mut self,
@@ -69,7 +74,7 @@ impl<'a> UnwrittenRecords<'a> {
         let updated = UpdatedNames::after(self.context, others);
         for (record, event) in &mut self.events {
             let RecordOutcome::LeftAlone(left) = &mut event.outcome else { continue };
-            left.is_target_updated = updated.has_target_of(&record.account, left);
+            left.is_target_updated |= updated.has_target_of(&record.account, left);
 
             // Without a state file, each run from cron would report the hostname again.
             let is_news =

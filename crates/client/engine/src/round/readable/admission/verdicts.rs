@@ -3,8 +3,7 @@
 use crate::event::{ProviderFacts, RecordEvent, RecordOutcome};
 use crate::round::desired::waiting_records::ReadyRecords;
 use crate::round::readable::admission::apps::{self, AdmittedApp};
-use crate::round::readable::admission::omissions::note_omission;
-use crate::round::readable::admission::{Candidate, ZoneAdmission, conflicts};
+use crate::round::readable::admission::{Candidate, ZoneAdmission, conflicts, omissions};
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::decision::admission::{
     Admission, AdmissionRefusal, AdmissionTerms, HostAddress, MissingFact,
@@ -82,6 +81,10 @@ impl<'a> ZoneAdmission<'a, '_> {
         if let Admission::Refuse(AdmissionRefusal::Conflict(_)) = verdict {
             apps::release_ended_adoption(record);
         }
+        omissions::save(
+            record,
+            record.has_automatic_types && matches!(verdict, Admission::Leave(_)),
+        );
 
         match verdict {
             Admission::Write(terms) => admitted.add(candidate, terms),
@@ -113,7 +116,6 @@ impl<'a> ZoneAdmission<'a, '_> {
     fn leave(&mut self, candidate: Candidate<'a>, left: LeftName) {
         let record = candidate.record;
         if left.reason == LeftReason::HiddenAddress {
-            note_omission(record, record.has_automatic_types);
             self.proxy.note_hidden_addresses(&candidate);
         } else if record.template.is_for_app() {
             // If the record had managed values, the user has replaced them.
@@ -138,12 +140,12 @@ impl<'a> ZoneAdmission<'a, '_> {
     /// Why a fact is missing. A later round asks again.
     fn fault_behind(&self, fact: MissingFact, record: RoundRecord<'a>) -> Fault {
         let fault = match fact {
-            MissingFact::Address(family) => Some(conflicts::undecided_fault(family)),
+            MissingFact::Address(family) => Some(conflicts::undecided_fault(record, family)),
             MissingFact::Ipv4OfProxiedSites => Some(unknown_ipv4_fault()),
             MissingFact::Records => self.names.records(self.zone, self.listing, record).err(),
             MissingFact::Wildcard => self.names.wildcard_fault(record.name()),
-            MissingFact::WholeZone => self.proxy.listing_fault(),
-            MissingFact::Update(_) | MissingFact::OtherUpdates => None,
+            MissingFact::WholeZone => self.proxy.listing_fault().map(with_proxy_hint),
+            MissingFact::Update(_) | MissingFact::OtherUpdates | MissingFact::OtherZones => None,
         };
         fault.expect("invariant: only a failure keeps a fact missing")
     }
@@ -153,13 +155,21 @@ impl<'a> ZoneAdmission<'a, '_> {
 /// outage, so that the user only reads it once.
 fn is_worth_reporting(left: &LeftName, candidate: &Candidate) -> bool {
     let Candidate { record, addresses, .. } = candidate;
-    if !left.is_single_family() {
-        true
-    } else if record.template.is_for_app() {
-        addresses.own != HostAddress::Absent
-    } else {
-        addresses.own.is_known() || record.left_name().is_some()
+    let has_address = addresses.own.is_known()
+        || (record.template.is_for_app() && addresses.own != HostAddress::Absent);
+    !left.is_single_family() || has_address || record.left_name().is_some()
+}
+
+/// Says why a record needs the listing of its whole zone, unless the provider's error has a hint.
+fn with_proxy_hint(fault: Fault) -> Fault {
+    if fault.hint.is_some() {
+        return fault;
     }
+    fault.with_hint(
+        "without the zone's other records, Dynflare cannot tell whether this one would reveal what \
+         Cloudflare's proxy hides; try again, or give the hostname the option `proxied=true` or \
+         `proxied=false`",
+    )
 }
 
 fn unknown_ipv4_fault() -> Fault {

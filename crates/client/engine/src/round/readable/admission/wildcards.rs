@@ -1,14 +1,18 @@
-//! Finds the wildcards that answer for the hostnames of apps without records.
+//! Finds the wildcards that answer for hostnames without records.
 //!
-//! If a wildcard is an alias, its target is read as well, because the first run has no state that
-//! shows whether the target is local or proxied. The target can be another alias of a proxied
-//! hostname, so a provider with a proxy is asked for the whole zone, which also takes one request.
+//! If the wildcard of an app is an alias, its target is read as well, because the first run has no
+//! state that shows whether the target is local or proxied.
+//!
+//! A provider with a proxy is asked for the whole zone. That also takes one request, shows all
+//! further aliases, and is what a new direct record needs next.
 
+use crate::round::readable::admission::facts::KnownRecord;
 use crate::round::readable::admission::planned_records::PlannedRecords;
 use crate::round::readable::admission::updated_names::is_updated;
 use crate::round::readable::restrictions;
 use crate::round::readable::zone::ReadableZone;
 use dynflare_core::address::Family;
+use dynflare_core::decision::admission::{Admission, HostnameFacts, ProxyFacts, admit};
 use dynflare_core::decision::app_names::CoveringWildcard;
 use dynflare_core::desired::app_rules::ExistingNamePolicy;
 use dynflare_core::fault::Fault;
@@ -16,13 +20,12 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::{ZoneView, alias_target, answering_keys, has_proxy};
 use dynflare_core::record::{Record, RrSetKey};
 use dynflare_provider::RecordRestriction;
-use dynflare_provider::registry::AttributeKind;
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The wildcard of each hostname, or why it could not be read. A hostname without a wildcard has no
-/// entry.
-pub(super) type WildcardsByName<'a> = BTreeMap<&'a DomainName, Result<CoveringWildcard, Fault>>;
+/// The wildcard of each hostname, or why it could not be read.
+pub(super) type WildcardsByName<'a> =
+    BTreeMap<&'a DomainName, Result<Option<CoveringWildcard>, Fault>>;
 
 /// Why names could not be read.
 type FaultsByName = BTreeMap<DomainName, Fault>;
@@ -30,30 +33,13 @@ type FaultsByName = BTreeMap<DomainName, Fault>;
 /// Reads the wildcards above these hostnames.
 pub(super) async fn read<'a>(
     zone: &ReadableZone<'_>,
-    mut hostnames: BTreeSet<&'a DomainName>,
-    policy: ExistingNamePolicy,
-) -> WildcardsByName<'a> {
-    // With `take_over`, a wildcard only matters if it has a proxy, or cannot be hidden.
-    if policy == ExistingNamePolicy::TakeOver && !zone.has_attribute(AttributeKind::Proxied) {
-        hostnames.retain(|hostname| exclusive_wildcard(zone, hostname).is_some());
-    }
-
-    let wildcards = read_closest(zone, hostnames).await;
-    with_alias_targets(zone, wildcards, policy).await
-}
-
-async fn read_closest<'a>(
-    zone: &ReadableZone<'_>,
     hostnames: BTreeSet<&'a DomainName>,
 ) -> WildcardsByName<'a> {
-    let mut known = ZoneView::unread(zone.identity.name.clone());
+    let unread = ZoneView::unread(zone.identity.name.clone());
     let above: BTreeMap<_, _> =
-        hostnames.into_iter().map(|name| (name, names_above(zone, &known, name))).collect();
+        hostnames.into_iter().map(|name| (name, names_above(zone, &unread, name))).collect();
     let mut keys: BTreeSet<_> = above.values().flatten().flat_map(answering_keys).collect();
-    if keys.is_empty() {
-        return WildcardsByName::new();
-    }
-    let faults = read_into(&mut known, zone, &keys).await;
+    let (mut known, faults) = read_keys(zone, &keys).await;
 
     // A new name between a hostname and its wildcard must not end the wildcard's protection.
     keys.retain(|key| key.name.is_wildcard());
@@ -61,32 +47,33 @@ async fn read_closest<'a>(
 
     let mut wildcards = WildcardsByName::new();
     for (hostname, names) in above {
-        if let Some(fault) = names.iter().find_map(|name| faults.get(name)) {
-            wildcards.insert(hostname, Err(fault.clone()));
-        } else if let Some(wildcard) = closest_wildcard(zone, &known, hostname) {
-            wildcards.insert(hostname, Ok(wildcard));
-        }
+        let found = match names.iter().find_map(|name| faults.get(name)) {
+            Some(fault) => Err(fault.clone()),
+            None => Ok(closest_wildcard(zone, &known, hostname)),
+        };
+        wildcards.insert(hostname, found);
     }
     wildcards
 }
 
 /// Adds the addresses of its target, and the proxy behind it, to each wildcard that is an alias.
-async fn with_alias_targets<'a>(
+pub(super) async fn with_alias_targets<'a>(
     zone: &ReadableZone<'_>,
     wildcards: WildcardsByName<'a>,
     policy: ExistingNamePolicy,
 ) -> WildcardsByName<'a> {
-    let aliases = wildcards.values().flatten();
+    let aliases = wildcards.values().flatten().flatten();
     let targets: BTreeSet<_> =
         aliases.filter_map(|wildcard| target_to_read(zone, wildcard, policy)).collect();
     if targets.is_empty() {
         return wildcards;
     }
-    let (mut known, faults) = read_targets(zone, &targets).await;
+    let (mut known, faults) =
+        read_keys(zone, &targets.iter().flat_map(address_keys).collect()).await;
 
     // The round may be about to turn on the proxy for any hostname on the way.
     let mut keys = BTreeSet::new();
-    for wildcard in wildcards.values().flatten() {
+    for wildcard in wildcards.values().flatten().flatten() {
         if target_to_read(zone, wildcard, policy).is_some() {
             let on_the_way = known.follow(&wildcard.records).links.into_iter();
             keys.extend(on_the_way.filter_map(alias_target).flat_map(|name| address_keys(&name)));
@@ -105,36 +92,20 @@ async fn with_alias_targets<'a>(
         let is_proxied = known.follow(&wildcard.records).proxied_name().is_some();
         Ok(CoveringWildcard { target, is_proxied, ..wildcard })
     };
-    wildcards.into_iter().map(|(hostname, found)| (hostname, found.and_then(with_target))).collect()
+    let complete = |found: Result<Option<_>, Fault>| found?.map(with_target).transpose();
+    wildcards.into_iter().map(|(hostname, found)| (hostname, complete(found))).collect()
 }
 
-/// Reads the addresses of these names, and at a provider with a proxy all further aliases.
-async fn read_targets(
-    zone: &ReadableZone<'_>,
-    targets: &BTreeSet<DomainName>,
-) -> (ZoneView, FaultsByName) {
-    let zone_name = zone.identity.name.clone();
-    match zone.read_if_proxying().await {
-        Some(Ok(whole_zone)) => (ZoneView::clone(&whole_zone), FaultsByName::new()),
-        Some(Err(fault)) => {
-            let faults = targets.iter().map(|name| (name.clone(), fault.clone()));
-            (ZoneView::unread(zone_name), faults.collect())
-        }
-        None => {
-            let mut known = ZoneView::unread(zone_name);
-            let keys = targets.iter().flat_map(address_keys).collect();
-            let faults = read_into(&mut known, zone, &keys).await;
-            (known, faults)
-        }
+/// Reads at least these keys. Those of a name that has failed stay unread.
+async fn read_keys(zone: &ReadableZone<'_>, keys: &BTreeSet<RrSetKey>) -> (ZoneView, FaultsByName) {
+    let mut known = ZoneView::unread(zone.identity.name.clone());
+    if keys.is_empty() {
+        return (known, FaultsByName::new());
     }
-}
 
-/// Reads these keys. Those of a name that has failed stay unread.
-async fn read_into(
-    known: &mut ZoneView,
-    zone: &ReadableZone<'_>,
-    keys: &BTreeSet<RrSetKey>,
-) -> FaultsByName {
+    if let Some(Ok(whole_zone)) = zone.read_if_proxying().await {
+        return (ZoneView::clone(&whole_zone), FaultsByName::new());
+    }
     let listing = zone.read(keys.iter().cloned().collect()).await;
 
     let mut faults = FaultsByName::new();
@@ -149,7 +120,7 @@ async fn read_into(
             }
         }
     }
-    faults
+    (known, faults)
 }
 
 /// The target of a wildcard alias, if the decision depends on its addresses. A target in another
@@ -194,8 +165,28 @@ fn closest_wildcard(
         target: Vec::new(),
         is_proxied: has_proxy(records),
         is_updated,
+        updated_families: updated_families(zone, records),
         excludes_hosts: exclusive.is_some(),
     })
+}
+
+/// The families that the configuration gives a wildcard with these records, each with its origin.
+/// The wildcard may not be in this round, so the admission is asked whether it keeps one version.
+fn updated_families(zone: &ReadableZone, records: &[Record]) -> BTreeMap<Family, String> {
+    let mut families = BTreeMap::new();
+    for configured in zone.context.configured().of_name(&records[0].key.name) {
+        let settings = configured.settings;
+        if settings.account != zone.account {
+            continue;
+        }
+
+        let known = KnownRecord::new(zone, settings);
+        let facts = HostnameFacts { records: Some(records), ..known.facts(zone) };
+        if !matches!(admit(&facts, &ProxyFacts::default()), Admission::Leave(_)) {
+            families.insert(facts.family(), settings.origin());
+        }
+    }
+    families
 }
 
 /// The wildcard because of which the provider cannot have this hostname, as at OPNsense.

@@ -69,6 +69,9 @@ impl Home {
             zones,
             unlisted,
             addresses,
+            allowed: ["203.0.113.0/24", "2001:db8::/32"]
+                .map(|block| block.parse().expect(block))
+                .into(),
             nat: self.is_behind_cgnat.then(carrier_grade_nat),
             is_address_shared: self.is_behind_cgnat,
             ..AddFacts::default()
@@ -80,7 +83,7 @@ impl Home {
     /// The same for a script that is asked nothing. Its entries need their zones and types.
     pub(super) fn unattended_facts(&self, typed: &str) -> AddFacts {
         let mut facts = self.facts(typed);
-        facts.task.is_unattended = true;
+        facts.is_unattended = true;
         facts
     }
 

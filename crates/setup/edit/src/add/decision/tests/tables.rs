@@ -20,7 +20,7 @@ const FOR_PEOPLE: &str = r"
                                | home   |           | home=44,66
 @=4+ www=4+                    | @ new  | Y/n proxy | @=44+ new=44+,66+ www=44+
 @=4+,6+ mail=4                 | @ vpn  | Y/n       | @=44+,66+ mail=44 vpn=44,66
-*=4+ mail=4                    | mail a | Y/n proxy | *=44+ a=44+,66+ mail=44
+*=4+ mail=4                    | mail a | Y/n proxy | *=44+ a=44+ mail=44
 *=>@+ @=4+                     | nas    | y/n proxy | *=>@+ @=44+ nas=44+,66+
 *=>@ @=4+ mail=4               | nas    | y/n proxy | *=>@ @=44+ mail=44 nas=44+,66+
 *=>@ @=4                       | nas    | y/n       | *=>@ @=44 nas=44,66
@@ -210,31 +210,6 @@ fn a_script_with_answers_is_only_asked_about_leaving_a_proxied_wildcard() {
 
     let refusal = decide(&Home::new("@=4+").facts("vpn"), AddAudience::Script, None).err();
     assert!(matches!(refusal, Some(AddRefusal::RevealsAddress(_))), "{refusal:?}");
-}
-
-#[test]
-fn a_script_must_try_again_if_the_zone_or_the_ipv4_address_is_unknown() {
-    let mut without_zone = Home::new("").unattended_facts("vpn");
-    let zone = without_zone.zones.remove(0).listing.zone;
-    without_zone.unread_zones.insert(zone.name().clone(), String::new());
-    note_verdicts(&mut without_zone);
-    let refusal = decide(&without_zone, AddAudience::Script, None).err();
-    assert!(matches!(refusal, Some(AddRefusal::UnreadZone { .. })), "{refusal:?}");
-
-    without_zone.task.is_left_to_checks = true;
-    assert!(decide(&without_zone, AddAudience::Script, None).is_ok());
-
-    for (zone, expected) in [("@=4+", true), ("@=4", false)] {
-        let mut facts = Home::new(zone).unattended_facts("vpn");
-        let ipv4 = facts.hostnames[0].records.get_mut(&RecordType::A).expect("it is planned");
-        ipv4.finds_no_address = true;
-        ipv4.desired.clear();
-        ipv4.first_update.addresses.clear();
-        note_verdicts(&mut facts);
-
-        let refusal = decide(&facts, AddAudience::Script, None).err();
-        assert_eq!(matches!(refusal, Some(AddRefusal::UnknownIpv4(_))), expected, "{zone}");
-    }
 }
 
 #[test]

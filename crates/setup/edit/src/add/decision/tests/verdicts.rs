@@ -2,14 +2,16 @@
 
 use crate::add::facts::{AddFacts, NewHostname, Objection, TypeRequest};
 use dynflare_core::decision::admission::{
-    Admission, AdmissionRefusal, HostAddress, HostnameFacts, HostnameRole, ProxyFacts,
-    RecordHistory, WildcardFact, ZoneExposures, admit,
+    Admission, AdmissionRefusal, HostAddress, HostnameFacts, HostnameRole, ListedVisibility,
+    ProxyFacts, RecordHistory, WildcardFact, ZoneEvidence, admit,
 };
+use dynflare_core::decision::app_names::CoveringWildcard;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::record::RecordType;
+use dynflare_core::record::zone::has_proxy;
 use dynflare_core::saved_state::left_name::LeftReason;
 use itertools::Itertools as _;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn note_verdicts(facts: &mut AddFacts) {
     for index in 0..facts.hostnames.len() {
@@ -24,11 +26,26 @@ fn objection(facts: &AddFacts, hostname: &NewHostname, rtype: RecordType) -> Opt
     let records = facts.hostnames.iter().flat_map(|hostname| hostname.records.values());
     let updates = records.map(|record| record.first_update.clone()).collect_vec();
     let zone = facts.zone_of(hostname).map(|zone| &zone.listing.zone);
+    let listed = ListedVisibility::default();
+    let evidence =
+        || zone.map(|zone| ZoneEvidence::new(&[zone], &listed, &updates, &BTreeSet::new()));
     let proxy = ProxyFacts {
         is_proxy_requested: false,
-        zone: zone.map(|zone| ZoneExposures::new(zone, &updates, &BTreeSet::new())),
+        zone: evidence(),
+        all_zones: evidence(),
         has_all_updates: true,
     };
+
+    let answer = zone.map(|zone| zone.answer(&hostname.name));
+    let wildcard =
+        answer.as_ref().and_then(|answer| answer.wildcard()).map(|records| CoveringWildcard {
+            records: records.to_vec(),
+            target: Vec::new(),
+            is_proxied: has_proxy(records),
+            is_updated: false,
+            updated_families: BTreeMap::new(),
+            excludes_hosts: false,
+        });
 
     let key = hostname.key(rtype).key;
     let template = RecordTemplate::new(key, OwnerMark::unnamed(), Vec::new()).expect("valid");
@@ -36,16 +53,17 @@ fn objection(facts: &AddFacts, hostname: &NewHostname, rtype: RecordType) -> Opt
         account: &hostname.account,
         template: &template,
         role: HostnameRole::Listed,
-        has_automatic_types: hostname.type_request == TypeRequest::Automatic
-            && hostname.records.len() > 1,
+        has_automatic_types: hostname.type_request == TypeRequest::Automatic,
+        has_other_type: hostname.records.len() > 1,
+        origin: "",
         has_named_source: false,
         can_be_proxied: true,
-        has_chosen_source: false,
+        allowed: &facts.allowed,
         history: &RecordHistory::default(),
         address: &address(hostname, rtype),
         other_address: &address(hostname, rtype.family()?.other().into()),
         records: Some(facts.existing_records(hostname)),
-        wildcard: WildcardFact::Absent,
+        wildcard: wildcard.as_ref().map_or(WildcardFact::Absent, WildcardFact::Found),
         update: Some(&hostname.records[&rtype].first_update),
     };
 
@@ -54,11 +72,12 @@ fn objection(facts: &AddFacts, hostname: &NewHostname, rtype: RecordType) -> Opt
         Admission::Leave(left) if left.reason == LeftReason::HiddenAddress => {
             Some(Objection::HidesIpv6)
         }
+        Admission::Leave(left) if left.wildcard.is_some() => Some(Objection::WildcardLacksVersion),
         Admission::Leave(_) => Some(Objection::OmitsVersion),
         Admission::Refuse(AdmissionRefusal::RevealsAddress(revealed)) => {
             Some(Objection::RevealsAddress(revealed))
         }
-        _ => hostname_facts.address.is_known().then_some(Objection::LacksFact),
+        _ => None,
     }
 }
 
