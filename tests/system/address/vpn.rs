@@ -2,11 +2,15 @@
 //! connection.
 
 use crate::daemon::networks::{DaemonNetwork, PATIENCE, PROVIDER, v4};
+use crate::support::program::dynflare;
 use crate::support::state::pass_time;
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabHost, echo};
+use dynflare_testkit::requirements::installed;
+use serde_json::json;
 
+const PYTHON: &str = "/usr/bin/python3";
 const OWN: &str = "203.0.113.5";
 const EXIT: &str = "192.0.2.66";
 const CAUSE: &str = "probably belongs to your VPN on the interface `wg0`";
@@ -120,6 +124,37 @@ async fn no_command_replaces_the_address_of_the_home_if_the_vpn_is_on_at_the_fir
 
     world.command(&["update"], &format!("allow_vpn = true\n{config}"), 0);
     assert_eq!(world.contents(), [EXIT]);
+}
+
+/// Adds a hostname at a terminal. Returns the configuration afterwards, and what the terminal shows.
+fn add_at_terminal(world: &DaemonNetwork, config: &str, steps: &[[&str; 2]]) -> (String, String) {
+    let file = world.folder.file("dynflare.toml", config);
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/conversation.py");
+    let add = dynflare(["add", "new.example.com", "--type", "A", "--config"]).arg(&file);
+    let add = add.env("TERM", "dumb").behind([PYTHON, script, &json!(steps).to_string()]);
+
+    let shown = world.lab.run(LabHost::HOME, add).exits(0).stdout;
+    (std::fs::read_to_string(file).expect("the configuration"), shown)
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn a_person_may_allow_the_vpn_unless_a_hostname_would_lose_its_address() {
+    const QUESTION: &str = "Publish the VPN's address? [y/N]: ";
+    let Some(world) = with_vpn_before_first_run().filter(|_| installed(&[PYTHON])) else { return };
+
+    let with_home = world.usual_config();
+    let (config, shown) = add_at_terminal(&world, &with_home, &[]);
+    assert!(config == with_home && shown.contains(CAUSE) && !shown.contains(QUESTION), "{shown}");
+
+    let empty = with_home.replace("\"cloudflare:example.com:A:home\"", "");
+    let (config, shown) = add_at_terminal(&world, &empty, &[[QUESTION, ""]]);
+    assert!(config == empty && shown.contains("all your hostnames"), "{shown}");
+    assert_eq!(world.contents(), [OWN]);
+
+    let (config, shown) = add_at_terminal(&world, &empty, &[[QUESTION, "y"]]);
+    assert!(config.contains("allow_vpn = true"), "{shown}");
+    let records = world.fake.records("example.com");
+    assert_eq!(records.iter().map(|record| &record.content).collect::<Vec<_>>(), [OWN, EXIT]);
 }
 
 #[dynflare_testkit::test(multi_thread)]

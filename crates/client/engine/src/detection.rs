@@ -7,6 +7,7 @@ use dynflare_core::pacing::millis;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, Verdict};
 use dynflare_core::uplink::DetectionPath;
 use dynflare_core::uplink::detour::{Detour, DetourDecision, PublishedMatch};
+use dynflare_core::uplink::new_vpn::VpnVerdict;
 use dynflare_net::SocketBinding;
 use dynflare_source::{AnswerDetails, Detection, Source, SourceAnswer};
 use itertools::Itertools;
@@ -82,10 +83,10 @@ pub struct DetourFinding {
     pub published: PublishedMatch,
     /// Whether the way to the Internet was the same during the whole detection.
     pub is_stable: bool,
-    /// Whether no saved route shows if the user wants this VPN. In a round, the
-    /// [existing records](dynflare_core::uplink::new_vpn) then replace `decision`. This stays set
-    /// unless they make the VPN the usual route.
-    pub is_new_vpn: bool,
+    /// Set if no saved route shows whether the user wants this VPN. In a round, the
+    /// [existing records](dynflare_core::uplink::new_vpn) then replace this and `decision`. It stays
+    /// set unless they make the VPN the usual route.
+    pub new_vpn: Option<VpnVerdict>,
 }
 
 /// What has happened to a temporary IPv6 address.

@@ -141,6 +141,14 @@ impl RecordEvent {
         }
     }
 
+    /// The plan that the record has if the user agrees to reveal an address. That is this event,
+    /// unless it is such a refusal.
+    pub fn with_assumed_consent(&self) -> &Self {
+        let is_refused =
+            matches!(self.outcome, RecordOutcome::Refused(PlanRefusal::RevealsAddress(_)));
+        self.with_consent.as_deref().filter(|_| is_refused).unwrap_or(self)
+    }
+
     /// The key in the saved state.
     pub fn account_rrset_key(&self) -> AccountRrSetKey {
         AccountRrSetKey { account: self.account.clone(), key: self.key.clone() }

@@ -32,7 +32,11 @@ type SharedListing = Arc<OnceCell<Result<Arc<ZoneView>, Fault>>>;
 
 /// The zones that a round or a task has listed, so that each takes one request. Clones share them.
 #[derive(Clone, Default)]
-pub struct ZoneListings(Arc<Mutex<BTreeMap<ZoneQuery, SharedListing>>>);
+pub struct ZoneListings {
+    current: Arc<Mutex<BTreeMap<ZoneQuery, SharedListing>>>,
+    /// Those from before the last [renewal](Self::renewed).
+    earlier: BTreeMap<ZoneQuery, Arc<ZoneView>>,
+}
 
 impl ZoneListings {
     /// The listing of a zone. `list` only runs if no other caller has listed the zone.
@@ -42,7 +46,7 @@ impl ZoneListings {
         list: impl Future<Output = Result<Vec<Record>, Fault>>,
     ) -> Result<Arc<ZoneView>, Fault> {
         let name = zone.name.clone();
-        let listing = Arc::clone(self.0.lock().entry(zone).or_default());
+        let listing = Arc::clone(self.current.lock().entry(zone).or_default());
 
         let list = async move { Ok(Arc::new(ZoneView::complete(name, list.await?))) };
         listing.get_or_init(|| list).await.clone()
@@ -50,6 +54,27 @@ impl ZoneListings {
 
     /// Lets the next caller try again for the zones whose listing has failed.
     pub fn forget_failures(&self) {
-        self.0.lock().retain(|_, listing| listing.get().is_some_and(Result::is_ok));
+        self.current.lock().retain(|_, listing| listing.get().is_some_and(Result::is_ok));
+    }
+
+    /// Listings that ask the provider again. Until then, [`Self::zones`] has the earlier ones.
+    #[must_use]
+    pub fn renewed(&self) -> Self {
+        Self { current: Arc::default(), earlier: self.latest() }
+    }
+
+    /// The latest listing of each zone.
+    pub fn zones(&self) -> Vec<Arc<ZoneView>> {
+        self.latest().into_values().collect()
+    }
+
+    fn latest(&self) -> BTreeMap<ZoneQuery, Arc<ZoneView>> {
+        let mut zones = self.earlier.clone();
+        for (query, listing) in self.current.lock().iter() {
+            if let Some(Ok(zone)) = listing.get() {
+                zones.insert(query.clone(), Arc::clone(zone));
+            }
+        }
+        zones
     }
 }

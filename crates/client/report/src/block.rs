@@ -5,7 +5,7 @@ use dynflare_messages::problem::Problem;
 use itertools::Itertools;
 
 /// A part of the output.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Block {
     /// Lines for standard output.
     Text(String),

@@ -207,10 +207,9 @@ pub(crate) fn desired_address(event: &RecordEvent) -> Option<IpAddr> {
 /// other IP version. No record has refused it, so a new VPN must not count.
 pub(crate) fn omitted_address(event: &RecordEvent) -> Option<IpAddr> {
     let report = event.omitted_detection.as_ref().filter(|report| is_default_route(report))?;
-    let is_accepted = report
-        .detour
-        .as_ref()
-        .is_none_or(|finding| !finding.is_new_vpn && finding.decision != DetourDecision::Hold);
+    let is_accepted = report.detour.as_ref().is_none_or(|finding| {
+        finding.new_vpn.is_none() && finding.decision != DetourDecision::Hold
+    });
     report.address().filter(|_| is_accepted)
 }
 

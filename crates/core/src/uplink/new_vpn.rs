@@ -31,8 +31,17 @@ pub enum VpnVerdict {
     Usual,
     /// It is published, but the next round decides again.
     Provisional,
-    /// No record gets it.
+    /// No record gets it, because one would lose its address, or cannot be read now.
     Hold,
+    /// No record gets it, although none would lose an address. A task may ask its user.
+    Unproven,
+}
+
+impl VpnVerdict {
+    /// Whether no record gets the address.
+    pub fn holds_back(self) -> bool {
+        matches!(self, Self::Hold | Self::Unproven)
+    }
 }
 
 impl ExistingAddresses {
@@ -53,12 +62,15 @@ pub fn judge_new_vpn(
     let has_vpn_address = records.iter().any(|record| has_address_in(record, networks));
     let loses_address = records.iter().any(|record| has_other_address(record, networks, allowed));
 
-    if !has_vpn_address || loses_address || records.contains(&ExistingAddresses::Unavailable) {
-        VpnVerdict::Hold
-    } else if records.contains(&ExistingAddresses::Inaccessible) {
-        VpnVerdict::Provisional
-    } else {
-        VpnVerdict::Usual
+    if loses_address || records.contains(&ExistingAddresses::Unavailable) {
+        return VpnVerdict::Hold;
+    }
+
+    match (has_vpn_address, records.contains(&ExistingAddresses::Inaccessible)) {
+        (true, false) => VpnVerdict::Usual,
+        (true, true) => VpnVerdict::Provisional,
+        (false, false) => VpnVerdict::Unproven,
+        (false, true) => VpnVerdict::Hold,
     }
 }
 
@@ -81,7 +93,7 @@ fn has_address_in(record: &ExistingAddresses, networks: &[Prefix]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::ExistingAddresses::{Inaccessible, Known, Unavailable};
-    use super::VpnVerdict::{Hold, Provisional, Usual};
+    use super::VpnVerdict::{Hold, Provisional, Unproven, Usual};
     use super::*;
     use alloc::vec;
 
@@ -104,8 +116,9 @@ mod tests {
         let allowed = [Prefix::covering(address(HOME), 24).expect("a prefix")];
 
         for (records, expected) in [
-            (vec![missing()], Hold),
-            (vec![with("1.1.1.1")], Hold),
+            (vec![missing(), with("1.1.1.1")], Unproven),
+            (vec![missing(), with(HOME)], Hold),
+            (vec![missing(), Inaccessible], Hold),
             (vec![with(VPN), with(HOME)], Hold),
             (vec![with(VPN), Unavailable], Hold),
             (vec![with(VPN), Inaccessible], Provisional),

@@ -300,9 +300,8 @@ async fn add_names(
     let addition =
         manage::names::add(draft, &mut options, &arguments.credentials, terminal).await?;
 
-    let mut edit = terminal.ask_about_zone(addition).await?;
-    terminal.review_before_start(&mut edit, arguments.yes).await?;
-    Ok(edit)
+    let edit = terminal.ask_about_zone(addition).await?;
+    terminal.review_before_start(edit, arguments.yes).await
 }
 
 async fn write_and_install(

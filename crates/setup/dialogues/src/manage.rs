@@ -14,6 +14,7 @@ mod unsaved_options;
 
 use crate::prompt::{self, StepOutcome};
 use crate::terminal::TerminalSession;
+use crate::terminal::review::PLANNING;
 pub(crate) use arguments::ignored_type;
 pub use arguments::{AddArgs, EditCommand, LoginArgs, RemoveArgs, SetArgs};
 use dynflare_command::exit::Exit;
@@ -27,9 +28,9 @@ use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::concerns::NameConcern;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::draft::variables;
-use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::removal::RemovalKind;
+use dynflare_edit::review::{AgreedEdit, Review};
 use dynflare_edit::signals::{until_set, watch_signals};
 use dynflare_edit::transaction::{self, TaskContext, TaskResult};
 use dynflare_edit::{EditError, notifications, options};
@@ -61,6 +62,13 @@ struct EarlierAnswers {
     /// Its values in the configuration, without the secrets.
     saved_values: BTreeMap<&'static str, String>,
     credentials: Option<NewAccount>,
+}
+
+/// The result of all questions.
+enum PreparedChange {
+    Agreed(Box<AgreedEdit>),
+    /// It is only shown, so the user was not asked to agree.
+    DryRun(Box<Review>),
 }
 
 /// Runs the command. After a signal, it completes the change or undoes it.
@@ -142,32 +150,30 @@ async fn change(
 
     let preparation = until_set(interrupt, Box::pin(prepare(command, answers, terminal)));
     let StepOutcome { result, has_asked } = prompt::run_step(preparation).await;
-    let (mut edit, mut planned) = result?;
-    if terminal.is_dry_run() {
-        let end = format!("{}\nnothing was changed", edit.draft.differences());
-        let mut result = TaskResult { lines: planned.lines, ..TaskResult::default() };
-        if edit.removes_records() && !edit.draft.has_changes() {
-            // Only the notes describe a change of the saved state.
-            result.notes.clone_from(&edit.notes);
+    let mut agreed = match result? {
+        PreparedChange::Agreed(agreed) => agreed,
+        PreparedChange::DryRun(review) => {
+            print_dry_run(&review, terminal);
+            return Ok(());
         }
-        print_result(&edit, &result, &planned.concerns, &end, terminal);
-        return Ok(());
-    }
+    };
 
-    let lock = until_set(interrupt, terminal.lock(&edit.draft)).await?;
-    if edit.draft.check_unchanged().is_err() && !has_asked {
+    let lock = until_set(interrupt, terminal.lock(&agreed.edit().draft)).await?;
+    if agreed.edit().draft.check_unchanged().is_err() && !has_asked {
         // Another task was faster. The user must not be asked while checks wait for the lock,
         // so after a question, the transaction fails instead.
         let terminal = TerminalSession { is_interactive: false, ..terminal.clone() };
-        (edit, planned) =
-            until_set(interrupt, Box::pin(prepare(command, answers, &terminal))).await?;
+        let repeated = until_set(interrupt, Box::pin(prepare(command, answers, &terminal))).await?;
+        if let PreparedChange::Agreed(repeated) = repeated {
+            agreed = repeated;
+        }
     }
 
+    let edit = agreed.edit();
     let after_saving =
         &|written: &_| service::apply_saved_config(&edit.draft, written, terminal.output);
     let context = TaskContext { lock, interrupt: interrupt.clone(), after_saving };
-    let result =
-        terminal.wait("making the change", transaction::run(&edit, &planned, context)).await?;
+    let result = terminal.wait("making the change", transaction::run(&agreed, context)).await?;
 
     if matches!(command, EditCommand::Page(page) if !page.off) {
         service::let_page_save(&edit.draft)?;
@@ -180,8 +186,19 @@ async fn change(
     } else {
         NOT_CHANGED.to_owned()
     };
-    print_result(&edit, &result, &planned.concerns, &end, terminal);
+    print_result(edit, &result, &agreed.planned().concerns, &end, terminal);
     Ok(())
+}
+
+fn print_dry_run(review: &Review, terminal: &TerminalSession<'_>) {
+    let (edit, planned) = terminal.review_dry_run(review);
+    let end = format!("{}\nnothing was changed", edit.draft.differences());
+    let mut result = TaskResult { lines: planned.lines, ..TaskResult::default() };
+    if edit.removes_records() && !edit.draft.has_changes() {
+        // Only the notes describe a change of the saved state.
+        result.notes.clone_from(&edit.notes);
+    }
+    print_result(&edit, &result, &planned.concerns, &end, terminal);
 }
 
 /// Asks all questions, and returns the change with what it will do to DNS.
@@ -189,7 +206,7 @@ async fn prepare(
     command: EditCommand<'_>,
     answers: &mut EarlierAnswers,
     terminal: &TerminalSession<'_>,
-) -> Result<(PreparedEdit, DnsEffect), EditError> {
+) -> Result<PreparedChange, EditError> {
     credentials::reject_arguments(&terminal.invocation.arguments)?;
     let open = match command {
         EditCommand::Set(_) | EditCommand::Remove(_) => ConfigDraft::open_any_format,
@@ -199,7 +216,7 @@ async fn prepare(
     draft.adapters = terminal.adapters.clone();
     draft.check_user()?;
 
-    let mut edit = match command {
+    let edit = match command {
         EditCommand::Add(add) => prepare_addition(draft, add, answers, terminal).await?,
         EditCommand::Set(set) => {
             let dropped = if set.keep_records {
@@ -228,20 +245,23 @@ async fn prepare(
     };
 
     edit.draft.check_writable()?;
-    let mut planned = terminal.plan(&mut edit).await?;
+    let mut review = terminal.start_review(edit, command.is_confirmed()).await?;
     if !std::mem::replace(&mut answers.has_seen_options, true) {
-        let warning = Box::pin(unsaved_options::warn(command, &edit, &planned, terminal));
+        let warning =
+            Box::pin(unsaved_options::warn(command, review.edit(), review.planned(), terminal));
         let StepOutcome { result, has_asked } = prompt::run_step(warning).await;
         result?;
 
         // The records may have changed while the question was open.
         if has_asked {
-            planned = terminal.plan(&mut edit).await?;
+            terminal.wait(PLANNING, review.refresh()).await?;
         }
     }
 
-    let planned = terminal.review(&mut edit, planned, command.is_confirmed()).await?;
-    Ok((edit, planned))
+    if terminal.is_dry_run() {
+        return Ok(PreparedChange::DryRun(Box::new(review)));
+    }
+    Ok(PreparedChange::Agreed(Box::new(terminal.review(review).await?)))
 }
 
 /// Asks for the account of the new hostnames if necessary, and then about their zones.

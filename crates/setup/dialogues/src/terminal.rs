@@ -1,6 +1,6 @@
 //! The questions of a command that changes the configuration, and what happens without a terminal.
 
-mod review;
+pub(crate) mod review;
 mod zone_questions;
 
 use crate::prompt::{self, PromptError};
@@ -10,6 +10,7 @@ use dynflare_command::progress;
 use dynflare_config::Environment;
 use dynflare_edit::add::{AddAudience, AddOptions};
 use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::review::Audience;
 use dynflare_edit::signals::ignore_suspension;
 use dynflare_edit::{EditError, transaction};
 use dynflare_engine::config_lock::ConfigLock;
@@ -71,10 +72,21 @@ impl<'t> TerminalSession<'t> {
 
     /// Notes whether a person or a script runs the command. It `is_confirmed` by `--yes`.
     pub(crate) fn set_audience(&self, options: &mut AddOptions, is_confirmed: bool) {
-        let is_script =
-            !self.has_person || is_confirmed || self.output.format == OutputFormat::Json;
-        options.audience = if is_script { AddAudience::Script } else { AddAudience::Person };
-        options.is_unattended = is_confirmed || !self.is_interactive;
+        let is_person = self.audience(is_confirmed) == Audience::Person;
+        options.audience = if is_person { AddAudience::Person } else { AddAudience::Script };
+    }
+
+    /// Who answers the questions of the command.
+    pub(crate) fn audience(&self, is_confirmed: bool) -> Audience {
+        if is_confirmed {
+            Audience::Confirmed
+        } else if !self.is_interactive {
+            Audience::Unattended
+        } else if self.has_person && self.output.format != OutputFormat::Json {
+            Audience::Person
+        } else {
+            Audience::PipedAnswers
+        }
     }
 
     /// Whether the command only shows its steps.

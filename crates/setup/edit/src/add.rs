@@ -22,9 +22,9 @@ mod moves;
 mod new_entry;
 mod notes;
 pub mod questions;
-mod refusal;
 mod trial;
 mod type_split;
+mod vpn;
 mod www;
 mod zone_access;
 
@@ -100,8 +100,6 @@ pub struct AddOptions {
     pub is_dry_run: bool,
     /// Whether the entries may differ from what was typed.
     pub audience: AddAudience,
-    /// Whether the plan is applied without any question. A script that sends answers gets some.
-    pub is_unattended: bool,
     /// Whether the names leave the account that they have.
     pub moves_names: bool,
 }
@@ -174,8 +172,12 @@ async fn examine(
     before: &Settings,
 ) -> Result<(), AddError> {
     let edit = &mut addition.typed;
-    let settings = edit.round_settings()?;
-    let verdicts = edit.plan_in_advance(&settings).await?;
+    let mut settings = edit.round_settings()?;
+    let mut verdicts = edit.verdicts().await?;
+    if vpn::offer_or_refuse(edit, &verdicts, options.audience, &settings)? {
+        settings = edit.round_settings()?;
+        verdicts = edit.verdicts().await?;
+    }
     edit.check_owners(&verdicts, &settings)?;
 
     let events = gather::possible_updates(&verdicts);
@@ -187,7 +189,7 @@ async fn examine(
         settings: &settings,
         before,
     };
-    addition.facts = Box::pin(sources.gather(nat_check)).await?;
+    addition.facts = Box::pin(sources.gather(nat_check)).await?.into();
     edit.note_all(notes::incomplete_search(&addition.facts.further_zones, &settings.cleaner()));
 
     let decision = decide(&addition.facts, options.audience, None).map_err(EditError::from)?;

@@ -23,12 +23,12 @@ use dynflare_provider::alias_hint;
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::update_url;
 use dynflare_report::address_notes::text::{describe_other_family, explain_remaining_proxy};
-use dynflare_report::revealed_address::{OptionPlace, explain_revealed};
 use dynflare_report::words::join_some;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 /// One effect on one name.
+#[derive(Clone)]
 pub struct NameConcern {
     /// What causes it.
     pub kind: ConcernKind,
@@ -39,9 +39,10 @@ pub struct NameConcern {
 }
 
 /// The cause of a concern.
+#[derive(Clone)]
 pub enum ConcernKind {
-    /// DNS shows an address that the proxy has hidden.
-    RevealsAddress,
+    /// This hostname loses the proxy, so DNS shows its address.
+    RevealsAddress(DomainName),
     /// The name leads elsewhere now: through a wildcard or an alias, or at a write-only provider.
     Redirects {
         /// Whether the preview has the previous address, too. It lacks local addresses from DNS.
@@ -58,6 +59,7 @@ pub enum ConcernKind {
 }
 
 /// The values of a record set that a task offers to delete.
+#[derive(Clone)]
 pub struct DeletableRecords {
     pub(crate) place: RecordPlace,
     pub(crate) values: Vec<String>,
@@ -77,6 +79,12 @@ impl NameConcern {
         let ConcernKind::OtherFamily(Some(deletable)) = &self.kind else { return None };
         let RrSetKey { name, rtype } = &deletable.place.key.key;
         Some(format!("Delete the {rtype} record of {name}"))
+    }
+
+    /// The hostname of that record.
+    pub(crate) fn offered_name(&self) -> Option<&DomainName> {
+        let ConcernKind::OtherFamily(Some(deletable)) = &self.kind else { return None };
+        Some(&deletable.place.key.key.name)
     }
 }
 
@@ -118,7 +126,7 @@ pub(super) fn find(
     for change in changes {
         concerns.extend(facts.redirection(change).or_else(|| facts.private_redirection(change)));
         concerns.extend(facts.remaining_alias(change));
-        concerns.extend(facts.revealed_address(change).or_else(|| facts.direct_record(change)));
+        concerns.extend(facts.revealed_address(change));
         concerns.extend(facts.remaining_proxy(change).or_else(|| facts.other_family(change)));
     }
     concerns.extend(events.iter().filter_map(|event| facts.forgotten_source(event)));
@@ -176,20 +184,8 @@ impl Facts<'_> {
             "{} will no longer use Cloudflare's proxy, so its IP address becomes public",
             change.name()
         );
-        Some(NameConcern { kind: ConcernKind::RevealsAddress, message, hint: Some(hint) })
-    }
-
-    /// A new hostname that cannot use the proxy, and gets an address that other ones hide.
-    fn direct_record(&self, change: &AnswerChange) -> Option<NameConcern> {
-        let keys = ADDRESS_TYPES.map(|rtype| change.place.with_type(rtype).key);
-        let revealed = keys.iter().find_map(|key| self.edit.named.get(key)?.revealed.as_ref())?;
-
-        let explanation = explain_revealed(revealed, OptionPlace::Entry);
-        Some(NameConcern {
-            kind: ConcernKind::RevealsAddress,
-            message: format!("{}: {}", change.name(), explanation.cause),
-            hint: explanation.hint.map(|hint| hint.to_string()),
-        })
+        let kind = ConcernKind::RevealsAddress(change.name().clone());
+        Some(NameConcern { kind, message, hint: Some(hint) })
     }
 
     fn remaining_proxy(&self, change: &AnswerChange) -> Option<NameConcern> {

@@ -60,6 +60,8 @@ pub(crate) enum FileEdit {
     RemoveNotification(String),
     /// Sets `update_unlisted`.
     SetUpdateUnlisted(bool),
+    /// Sets `allow_vpn`.
+    AllowVpn,
 }
 
 /// The other adapter that can share the token of an account. The token of another server is not
@@ -127,6 +129,7 @@ impl FileEdit {
                 remove_table(draft, "notify", name, &notification_secret_keys());
             }
             Self::SetUpdateUnlisted(is_on) => draft.file.set(&["update_unlisted"], *is_on),
+            Self::AllowVpn => draft.file.set(&["allow_vpn"], true),
         }
         Ok(())
     }
@@ -147,7 +150,8 @@ impl FileEdit {
             | Self::AddSiblingAccount { .. }
             | Self::RemoveAccount(_)
             | Self::RemoveNotification(_)
-            | Self::SetUpdateUnlisted(_) => Ok(()),
+            | Self::SetUpdateUnlisted(_)
+            | Self::AllowVpn => Ok(()),
             Self::SetAccount { values, .. } => {
                 values.iter().try_for_each(|(key, value)| check_value(key, value))
             }

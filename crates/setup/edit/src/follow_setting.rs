@@ -179,7 +179,7 @@ impl FollowPreview {
         let known = ZoneListings::default();
         let (used, further) = tokio::join!(
             list_zones(events, settings, adapters, &known, TIME_FOR_QUESTIONS),
-            further_zones::search(events, settings, adapters, TIME_FOR_QUESTIONS),
+            further_zones::search(events, settings, adapters, &known, TIME_FOR_QUESTIONS),
         );
         let (mut listings, errors): (Vec<_>, Vec<_>) = used.into_iter().partition_result();
         listings.extend(further.listings);

@@ -5,7 +5,7 @@ use crate::planned_zones::{ListingError, TIME_FOR_NOTES, too_slow};
 use dynflare_config::Settings;
 use dynflare_core::fault::Fault;
 use dynflare_engine::event::RecordEvent;
-use dynflare_engine::zone_listing::ZoneListing;
+use dynflare_engine::zone_listing::{ZoneListing, ZoneListings};
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::listable_zones::ListableZone;
 use dynflare_round_setup::open_adapters::OpenAdapters;
@@ -36,6 +36,7 @@ pub(crate) async fn search(
     events: &[RecordEvent],
     settings: &Settings,
     adapters: &OpenAdapters,
+    known: &ZoneListings,
     time_limit: Duration,
 ) -> FurtherZones {
     let deadline = Instant::now() + time_limit.min(TIME_FOR_NOTES);
@@ -53,7 +54,7 @@ pub(crate) async fn search(
 
     let mut found = FurtherZones::default();
     for search in searches {
-        found.search_account(&search, deadline).await;
+        found.search_account(&search, known, deadline).await;
     }
 
     found.errors.retain(|error| !is_refusal(&error.fault));
@@ -61,18 +62,23 @@ pub(crate) async fn search(
 }
 
 impl FurtherZones {
-    async fn search_account(&mut self, search: &FurtherSearch, deadline: Instant) {
+    async fn search_account(
+        &mut self,
+        search: &FurtherSearch,
+        known: &ZoneListings,
+        deadline: Instant,
+    ) {
         match timeout_at(deadline, search.run()).await.unwrap_or_else(|_| Err(too_slow())) {
-            Ok(SearchOutcome::Zones(zones)) => self.list(&zones, deadline).await,
+            Ok(SearchOutcome::Zones(zones)) => self.list(&zones, known, deadline).await,
             Ok(SearchOutcome::TooManyZones) => self.has_too_many_zones = true,
             Err(fault) => self.account_faults.push(fault),
         }
     }
 
-    async fn list(&mut self, zones: &[ListableZone], deadline: Instant) {
+    async fn list(&mut self, zones: &[ListableZone], known: &ZoneListings, deadline: Instant) {
         let mut requests = Vec::new();
         for zone in zones {
-            requests.push(timeout_at(deadline, zone.list()));
+            requests.push(timeout_at(deadline, zone.list_once(known)));
         }
 
         for (zone, result) in zones.iter().zip(join_all(requests).await) {

@@ -16,6 +16,7 @@
 
 pub mod accounts;
 pub mod add;
+mod address_visibility;
 mod broken_aliases;
 pub mod concerns;
 pub mod config_keys;
@@ -46,6 +47,7 @@ pub mod preview;
 pub mod providers;
 pub mod removal;
 mod returning_names;
+pub mod review;
 pub mod signals;
 mod summary;
 pub mod transaction;

@@ -12,6 +12,7 @@ use crate::preview::{self, NamePreviews};
 use crate::returning_names;
 use crate::{EditError, broken_aliases};
 use dynflare_config::RecordSelector;
+use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::ANSWERING_TYPES;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
 use dynflare_core::saved_state::SavedState;
@@ -23,7 +24,7 @@ use dynflare_report::block::Block;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a change would do to DNS.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct DnsEffect {
     /// The changes and what they mean for visitors, without secrets.
     pub lines: Vec<Block>,
@@ -51,11 +52,6 @@ impl DnsEffect {
         self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::Redirects { .. }))
     }
 
-    /// Whether DNS shows an address that the proxy has hidden.
-    pub fn reveals_address(&self) -> bool {
-        self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::RevealsAddress))
-    }
-
     /// Says why the proxy stays on, although the user has turned it off.
     pub fn remaining_proxy(&self) -> Option<&str> {
         let concern = self.concerns.iter().find(|one| matches!(one.kind, ConcernKind::ProxyStays));
@@ -77,15 +73,18 @@ impl DnsEffect {
         })
     }
 
-    /// Whether it changes further hostnames, or has further concerns, than an earlier plan.
-    pub fn goes_beyond(&self, earlier: &Self) -> bool {
+    /// Whether it changes further hostnames, or has further concerns, than an earlier plan. The
+    /// user already knows that the `agreed` hostnames change.
+    pub(crate) fn goes_beyond(&self, earlier: &Self, agreed: &BTreeSet<&DomainName>) -> bool {
         let known: BTreeSet<_> = earlier.concerns.iter().map(|concern| &concern.message).collect();
-        self.previews.keys().any(|name| !earlier.previews.contains_key(name))
+        self.previews
+            .keys()
+            .any(|name| !earlier.previews.contains_key(name) && !agreed.contains(name))
             || self.concerns.iter().any(|concern| !known.contains(&concern.message))
     }
 
     /// Whether the user would see the same as for an earlier plan of the same change.
-    pub fn is_same_as(&self, earlier: &Self) -> bool {
+    pub(crate) fn is_same_as(&self, earlier: &Self) -> bool {
         self.lines == earlier.lines && self.previews == earlier.previews
     }
 
@@ -97,7 +96,8 @@ impl DnsEffect {
 
 impl PreparedEdit {
     /// Asks the providers what would change. A name that would lose the proxy with a deleted record
-    /// gets `proxied=true`.
+    /// gets `proxied=true`. A record that reveals an address is shown as it would be with the user's
+    /// consent, for which the [review](crate::review) asks.
     pub async fn plan(&mut self) -> Result<DnsEffect, EditError> {
         let (mut effect, mut changes) = Box::pin(self.plan_records()).await?;
         if self.keep_proxy(&changes)? {
@@ -125,8 +125,9 @@ impl PreparedEdit {
         if self.updates_records() {
             let settings = self.round_settings()?;
             cleaner = settings.cleaner();
-            effect.events = self.take_plan(&settings).await?;
-            self.assume_consent(&mut effect.events);
+            let verdicts = self.take_plan(&settings).await?;
+            effect.events =
+                verdicts.iter().map(RecordEvent::with_assumed_consent).cloned().collect();
             effect.lines = self.describe(&effect.events, RoundMode::Plan, &settings)?;
             effect.replaces_address =
                 effect.events.iter().any(|event| replaces_address(event, &state));
@@ -148,18 +149,6 @@ impl PreparedEdit {
         effect.gone_records = returning_names::leave_out_gone(&mut changes, &effect.events, &state);
         effect.previews = preview::describe(&changes, &effect.events, &deletions, &cleaner);
         Ok((effect, changes))
-    }
-
-    /// Shows the records that reveal an address as they will be written if the user agrees.
-    fn assume_consent(&self, events: &mut [RecordEvent]) {
-        for event in events {
-            let named = self.named.get(&event.account_rrset_key());
-            if named.is_some_and(|named| named.revealed.is_some())
-                && let Some(plan) = event.with_consent.take()
-            {
-                *event = *plan;
-            }
-        }
     }
 
     /// Passes the proxy of a deleted record to the entries that stay. Returns whether there are
@@ -219,29 +208,8 @@ impl PreparedEdit {
         }
     }
 
-    /// Saves that the user has agreed to this plan, if it reveals an address. Update checks would
-    /// otherwise refuse to create the records.
-    pub fn save_consent(&mut self, planned: &DnsEffect) -> Result<(), EditError> {
-        if !planned.reveals_address() {
-            return Ok(());
-        }
-        let settings = self.draft.settings_without_secrets()?;
-        let change = EntryEdit::of_options(EntryOptions::from_iter([("proxied", "false")]));
-
-        let mut edits = BTreeMap::new();
-        for record in settings.all_records() {
-            if let Some(named) = self.named.get_mut(&record.account_rrset_key())
-                && named.revealed.take().is_some()
-            {
-                named.note_options(&change.options);
-                edits.insert(record.text.clone(), change.clone());
-            }
-        }
-        if edits.is_empty() { Ok(()) } else { self.apply(&FileEdit::ChangeEntries(edits)) }
-    }
-
     /// Also deletes a record of the other family, with exactly the values that the concern names.
-    pub fn delete_other_family(&mut self, concern: &NameConcern) -> Result<(), EditError> {
+    pub(crate) fn delete_other_family(&mut self, concern: &NameConcern) -> Result<(), EditError> {
         let ConcernKind::OtherFamily(Some(DeletableRecords { place, values })) = &concern.kind
         else {
             return Ok(());

@@ -2,8 +2,8 @@
 //! results.
 
 mod outcomes;
+mod recent_detections;
 mod round;
-mod silent_ipv6;
 
 use crate::EditError;
 use crate::deletion::DeletionRequest;
@@ -18,7 +18,6 @@ use dynflare_config::Settings;
 use dynflare_config::record::removes_option;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::record::zone::RevealedAddress;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::zone_listing::ZoneListings;
@@ -88,8 +87,10 @@ pub struct PreparedEdit {
     planned: Option<Vec<RecordEvent>>,
     /// The whole zones that the task and its rounds have listed.
     pub(super) zone_listings: ZoneListings,
-    /// The lookups of an IPv6 address that later rounds do not wait for again.
-    silent_ipv6: silent_ipv6::SilentIpv6,
+    /// The votes that later rounds need not hold again.
+    detections: recent_detections::RecentDetections,
+    /// The interface of a VPN for which the draft has got `allow_vpn`, until the user has agreed.
+    pub(super) vpn: Option<String>,
 }
 
 /// What the user has asked for one record.
@@ -106,8 +107,6 @@ pub(super) struct NamedRecord {
     pub(super) is_new_entry: bool,
     /// Whether the user has named no types for that entry, and `add` has not chosen any yet.
     pub(super) has_automatic_types: bool,
-    /// The hidden address that the new entry makes public. The user must agree to that.
-    pub(super) revealed: Option<RevealedAddress>,
     /// The alias that the user has typed instead of its hostname.
     pub(super) typed_alias: Option<DomainName>,
     /// Whether its hostname keeps all addresses that it has from a wildcard.
@@ -166,6 +165,20 @@ impl PreparedEdit {
     /// Makes the next plan ask the providers.
     pub(crate) fn discard_plan(&mut self) {
         self.planned = None;
+    }
+
+    /// Makes the next plan look up the addresses and list the zones again, because they may have
+    /// changed while the user was asked something.
+    pub(crate) fn forget_lookups(&mut self) {
+        self.discard_plan();
+        self.detections.forget_addresses();
+        self.zone_listings = self.zone_listings.renewed();
+    }
+
+    /// Uses the addresses and the zones that another version of this change has just looked up.
+    pub(crate) fn share_lookups(&mut self, other: &Self) {
+        self.detections = other.detections.clone();
+        self.zone_listings = other.zone_listings.clone();
     }
 
     /// Whether Dynflare no longer manages some records afterwards.

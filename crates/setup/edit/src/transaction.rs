@@ -24,6 +24,7 @@ use crate::lookup::{self, RecordPlace};
 use crate::name_change::events_by_key;
 use crate::plan::DnsEffect;
 use crate::prepared::PreparedEdit;
+use crate::review::AgreedEdit;
 use crate::signals::ignore_suspension;
 use crate::{EditError, options, write_test};
 use dynflare_command::exit::Exit;
@@ -131,17 +132,14 @@ impl From<LockTimeoutError> for EditError {
 }
 
 /// Makes a change. After an error, the message lists what could not be undone.
-pub async fn run(
-    edit: &PreparedEdit,
-    planned: &DnsEffect,
-    context: TaskContext<'_>,
-) -> Result<TaskResult, EditError> {
+pub async fn run(agreed: &AgreedEdit, context: TaskContext<'_>) -> Result<TaskResult, EditError> {
     if context.interrupt.is_set() {
         return Err(EditError::Cancelled);
     }
-    let mut transaction = Transaction::begin(edit, &context)?;
+    let mut transaction = Transaction::begin(agreed.edit(), &context)?;
 
-    let applied = until_signal(&context.interrupt, Box::pin(transaction.apply(planned))).await;
+    let apply = Box::pin(transaction.apply(agreed.planned()));
+    let applied = until_signal(&context.interrupt, apply).await;
     let error = match applied {
         Some(Ok(())) => return Ok(transaction.finish().await),
         Some(Err(error)) if !context.interrupt.is_set() => error,
@@ -258,7 +256,8 @@ impl<'t> Transaction<'t> {
         self.dns_changes = self.changes_in(&planned.events, planned);
         self.events = edit
             .round(&self.settings, &self.state, RoundMode::Apply, &self.context.interrupt)
-            .await;
+            .await
+            .records;
         self.dns_changes = self.changes_in(&self.events, planned);
 
         self.result.lines = self.describe_round()?;

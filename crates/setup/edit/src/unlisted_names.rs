@@ -59,7 +59,7 @@ pub async fn diagnose(
     let known = ZoneListings::default();
     let (results, further) = tokio::join!(
         list_zones(events, settings, adapters, &known, TIME_FOR_NOTES),
-        further_zones::search(events, settings, adapters, TIME_FOR_NOTES),
+        further_zones::search(events, settings, adapters, &known, TIME_FOR_NOTES),
     );
     let listings = results.into_iter().flatten().chain(further.listings).collect_vec();
     let FollowForecast { effect, hostnames: mut following, waiting } =

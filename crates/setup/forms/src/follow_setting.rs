@@ -163,7 +163,7 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
     };
 
     let task = PageTask::new(follow_setting::switch(draft, is_on)?, PageRoute::Home.address());
-    Ok(PageTask { confirmation: confirmation.to_owned(), ..task })
+    Ok(task.confirmed_with(confirmation.to_owned()))
 }
 
 /// The link in the result of the task that adds the first hostname at Cloudflare. Call this

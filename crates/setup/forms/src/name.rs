@@ -332,7 +332,7 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
     // Any other page shows several names, so the confirmation there includes the name.
     let confirmation =
         if return_address == own_page { capitalize(&result) } else { edit.summary.to_string() };
-    Ok(PageTask { confirmation, ..PageTask::new(edit, return_address) })
+    Ok(PageTask::new(edit, return_address).confirmed_with(confirmation))
 }
 
 /// Ends the note about records that have left the configuration.
@@ -350,7 +350,7 @@ pub(super) fn dismiss_note(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
     let mut edit = removal::remove(draft, &[word.to_owned()], RemovalKind::KeepRecords)?;
     edit.notes.clear();
     let confirmation = format!("Dismissed the note about {name}; DNS was not changed");
-    Ok(PageTask { confirmation, ..PageTask::new(edit, PageRoute::Home.address()) })
+    Ok(PageTask::new(edit, PageRoute::Home.address()).confirmed_with(confirmation))
 }
 
 /// The effect of an option, as a clause.

@@ -112,7 +112,7 @@ pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
     if let Some(name) = page.form.get("remove") {
         let edit = notifications::remove(draft, &[name.to_owned()])?;
         let mut task = PageTask::new(edit, PageRoute::Notifications.address());
-        task.question = Some(PageQuestion::new(
+        task.texts.question = Some(PageQuestion::new(
             &format!("Stop sending notifications to {name}?"),
             "Remove the notification target",
         ));

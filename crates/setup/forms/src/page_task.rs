@@ -1,121 +1,131 @@
-//! A change that a form has asked for, before the user confirms it.
+//! A change that a form has asked for, and the heading of its question.
 
-use crate::form::FormData;
-use crate::zone_fields;
-use dynflare_edit::EditError;
-use dynflare_edit::add::questions::AddQuestions;
-use dynflare_edit::add::{AddAudience, Addition};
-use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::review::{Audience, Question, RecordEffect, Review};
 use dynflare_report::words::capitalize;
 
 /// A change that a form has asked for.
 pub(super) struct PageTask {
     pub(super) edit: PreparedEdit,
-    /// The new hostnames, until the user has answered the questions about them.
-    pub(super) addition: Option<Addition>,
-    /// What the user reads once it is made.
-    pub(super) confirmation: String,
+    pub(super) texts: TaskTexts,
+}
+
+/// The same while its review has questions.
+pub(super) struct ReviewedTask {
+    pub(super) review: Review,
+    pub(super) texts: TaskTexts,
+}
+
+/// What the web UI shows before and after a change.
+pub(super) struct TaskTexts {
+    /// What the user reads once it is made, if that is not its summary.
+    pub(super) confirmation: Option<String>,
     /// The relative address of the page that shows this.
     pub(super) return_address: String,
     /// Set if the user must agree although DNS does not change.
     pub(super) question: Option<PageQuestion>,
-    /// Whether the user has already agreed, but to other changes.
-    pub(super) is_asked_again: bool,
 }
 
 impl PageTask {
     /// A task whose summary is its confirmation.
     pub(super) fn new(edit: PreparedEdit, return_address: &str) -> Self {
-        let confirmation = summary_sentence(&edit);
-        Self {
-            edit,
-            addition: None,
-            confirmation,
-            return_address: return_address.to_owned(),
-            question: None,
-            is_asked_again: false,
-        }
+        Self { edit, texts: TaskTexts::new(return_address) }
     }
 
-    /// A task that adds hostnames.
-    pub(super) fn for_addition(
-        mut addition: Addition,
-        return_address: &str,
-    ) -> Result<Self, EditError> {
-        let task = Self::new(addition.preview()?, return_address);
-        Ok(Self { addition: Some(addition), ..task })
-    }
-
-    /// The open questions about the zones of new hostnames.
-    pub(super) fn zone_questions(&self) -> Option<&AddQuestions> {
-        let questions = &self.addition.as_ref()?.questions;
-        (!questions.is_empty()).then_some(questions)
-    }
-
-    /// Replaces the change with the one for the user's answers to those questions.
-    pub(super) async fn apply_answers(&mut self, form: &FormData) -> Result<(), EditError> {
-        let Some(addition) = self.addition.take() else { return Ok(()) };
-        let answers = zone_fields::read_answers(&addition.questions, form);
-        let mut edit = addition.answer(answers).await?;
-        edit.limit_ttl_offer(&self.edit.long_ttls);
-
-        self.edit = edit;
-        self.confirmation = summary_sentence(&self.edit);
-        Ok(())
-    }
-
-    /// The most important question that the user must answer before this change, if there is any.
-    pub(super) fn required_question(&self, planned: &DnsEffect) -> Option<PageQuestion> {
-        let zone_questions = self.zone_questions();
-        let is_person =
-            self.addition.as_ref().is_some_and(|one| one.audience == AddAudience::Person);
-
-        let mut question = if planned.reveals_address() {
-            PageQuestion::new("Make your IP address public?", "Make it public")
-        } else if planned.deletes_records {
-            PageQuestion::new("Delete these DNS records?", "Delete the records")
-        } else if planned.replaces_address {
-            PageQuestion::new(
-                "Replace the IP address of an existing record?",
-                "Replace the address",
-            )
-        } else if planned.redirects() {
-            PageQuestion::new("Change where this hostname points?", "Replace the address")
-        } else if planned.gives_up_record() {
-            PageQuestion::new("Stop updating a record?", "Stop updating it")
-        } else if is_person && planned.adds_beside_other_server() {
-            PageQuestion::new("Add your IP address beside another server?", "Add the address")
-        } else if zone_questions.is_some_and(|questions| !questions.proxies.is_empty()) {
-            PageQuestion::new("Keep your IP address hidden?", "Save")
-        } else if zone_questions.is_some() {
-            return Some(PageQuestion::new("Update your other hostnames too?", "Save"));
-        } else if planned.remaining_proxy().is_some() {
-            PageQuestion::new("The proxy will stay on", "Save")
-        } else if !planned.concerns.is_empty() {
-            PageQuestion::new("This hostname also has another IP address", "Save")
-        } else if let Some(question) = &self.question {
-            question.clone()
-        } else if !self.edit.consequences.is_empty() {
-            PageQuestion::new("Save the secret in a file?", "Save")
-        } else if is_person && !self.edit.warnings.is_empty() {
-            PageQuestion::new("Add the hostname anyway?", "Save")
-        } else if !self.edit.long_ttls.is_empty() {
-            PageQuestion::new("Shorten the TTL?", "Save")
-        } else {
-            return None;
-        };
-
-        if zone_questions.is_some_and(|questions| !questions.offered.is_empty()) {
-            let first = question.title.trim_end_matches('?');
-            question.title = format!("{first}, and update your other hostnames too?");
-        }
-        Some(question)
+    /// The same task with another confirmation.
+    pub(super) fn confirmed_with(mut self, confirmation: String) -> Self {
+        self.texts.confirmation = Some(confirmation);
+        self
     }
 }
 
-fn summary_sentence(edit: &PreparedEdit) -> String {
-    capitalize(&edit.summary.to_string().replace('`', ""))
+impl TaskTexts {
+    pub(super) fn new(return_address: &str) -> Self {
+        Self { confirmation: None, return_address: return_address.to_owned(), question: None }
+    }
+
+    /// The sentence after a change.
+    pub(super) fn confirmation(&self, edit: &PreparedEdit) -> String {
+        let summary = || capitalize(&edit.summary.to_string().replace('`', ""));
+        self.confirmation.clone().unwrap_or_else(summary)
+    }
+}
+
+impl ReviewedTask {
+    /// The heading of the page that the user must see before this change, if there is any.
+    pub(super) fn heading(&self) -> Option<PageQuestion> {
+        let offers_others = self.review.zone_questions().is_some_and(|one| !one.offered.is_empty());
+        let Some(mut heading) = self.about_dns().or_else(|| self.about_proxy()) else {
+            let offer = PageQuestion::new("Update your other hostnames too?", "Save");
+            return if offers_others { Some(offer) } else { self.about_the_rest() };
+        };
+
+        if offers_others {
+            let first = heading.title.trim_end_matches('?');
+            heading.title = format!("{first}, and update your other hostnames too?");
+        }
+        Some(heading)
+    }
+
+    /// The last question of the review is the most important one. If it needs an answer of its
+    /// own, that is the page's only button.
+    fn about_dns(&self) -> Option<PageQuestion> {
+        let questions = self.review.questions();
+        let own = questions.iter().rfind(|question| question.needs_own_answer());
+
+        let (title, button) = own.into_iter().chain(&questions).find_map(|question| {
+            Some(match question {
+                Question::Reveal(_) => ("Make your IP address public?", "Make it public"),
+                Question::Vpn(_) => ("Publish the address of your VPN?", "Publish it"),
+                Question::Records(RecordEffect::Delete) => {
+                    ("Delete these DNS records?", "Delete the records")
+                }
+                Question::Records(RecordEffect::Replace) => {
+                    ("Replace the IP address of an existing record?", "Replace the address")
+                }
+                Question::Records(RecordEffect::ReplaceAndDelete) => {
+                    ("Replace one record's IP address, and delete another?", "Change the records")
+                }
+                Question::Records(RecordEffect::Redirect) => {
+                    ("Change where this hostname points?", "Replace the address")
+                }
+                Question::GiveUp => ("Stop updating a record?", "Stop updating it"),
+                Question::OtherServer => {
+                    ("Add your IP address beside another server?", "Add the address")
+                }
+                Question::Failure | Question::Consequence(_) => return None,
+            })
+        })?;
+        Some(PageQuestion::new(title, button))
+    }
+
+    fn about_proxy(&self) -> Option<PageQuestion> {
+        let has_question = !self.review.zone_questions()?.proxies.is_empty();
+        has_question.then(|| PageQuestion::new("Keep your IP address hidden?", "Save"))
+    }
+
+    /// A terminal prints warnings on its way, but a browser needs a page to show them in time.
+    fn about_the_rest(&self) -> Option<PageQuestion> {
+        let review = &self.review;
+        let title = if review.planned().remaining_proxy().is_some() {
+            "The proxy will stay on"
+        } else if !review.planned().concerns.is_empty() {
+            "This hostname also has another IP address"
+        } else if review.is_outdated() {
+            return Some(PageQuestion::new("Continue?", "Continue"));
+        } else if self.texts.question.is_some() {
+            return self.texts.question.clone();
+        } else if !review.questions().is_empty() {
+            "Save the secret in a file?"
+        } else if review.audience() == Audience::Person && !review.edit().warnings.is_empty() {
+            "Add the hostname anyway?"
+        } else if !review.edit().long_ttls.is_empty() {
+            "Shorten the TTL?"
+        } else {
+            return None;
+        };
+        Some(PageQuestion::new(title, "Save"))
+    }
 }
 
 /// The heading of a page that asks for consent, and the text of the button that gives it.

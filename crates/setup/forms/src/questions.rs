@@ -5,21 +5,14 @@
 //! again or to correct it. The next question then has the same ticks.
 
 use crate::form::FormData;
-use crate::layout::{self, EarlierTicks, FormPage, choice};
-use crate::page_task::{PageQuestion, PageTask};
+use crate::layout::{EarlierTicks, FormPage};
+use crate::page_task::{PageQuestion, ReviewedTask};
 use crate::unsaved_forms::{START_FIELD, start_address};
-use crate::{sessions, zone_fields};
-use dynflare_daemon::page::{PageRoute, hidden, prose};
-use dynflare_edit::entries::list_names;
-use dynflare_edit::plan::DnsEffect;
-use dynflare_edit::prepared::PreparedEdit;
+use crate::{review_fields, sessions, zone_fields};
+use dynflare_daemon::page::{PageRoute, hidden};
 use dynflare_net::http_server::ServerResponse;
-use dynflare_report::words::capitalize;
 use maud::{Markup, html};
 use std::collections::VecDeque;
-
-/// The checkbox that shortens long TTLs.
-pub(super) const SHORTEN_TTL_FIELD: &str = "shorten_ttl";
 
 /// Each tab can have a question. A further one replaces the oldest.
 const MAX_QUESTIONS: usize = 4;
@@ -34,8 +27,8 @@ struct Entry {
     route: PageRoute,
     form: FormData,
     ticks: EarlierTicks,
-    /// The task, and what the question has shown. `None` once it is answered.
-    pending: Option<(PageTask, DnsEffect)>,
+    /// `None` once the question is answered.
+    pending: Option<ReviewedTask>,
 }
 
 impl OpenQuestions {
@@ -43,8 +36,7 @@ impl OpenQuestions {
     pub(super) fn ask(
         &mut self,
         question: &PageQuestion,
-        task: PageTask,
-        shown: DnsEffect,
+        task: ReviewedTask,
         page: &FormPage,
     ) -> ServerResponse {
         let origin = self.origin(page).unwrap_or_else(|| page.clone());
@@ -54,25 +46,25 @@ impl OpenQuestions {
         let id = sessions::random_text().expose().to_owned();
         let page = FormPage { earlier_ticks: ticks.clone(), ..page.clone() };
         let fields = html! {
-            (render_fields(question, &task, &shown, &page))
+            (render_fields(question, &task, &page))
             (hidden("id", &id))
             (hidden(START_FIELD, &start_address(origin.frame.route, &origin.form)))
         };
 
         let (route, form) = (origin.frame.route, origin.form);
-        self.0.push_front(Entry { id, route, form, ticks, pending: Some((task, shown)) });
+        self.0.push_front(Entry { id, route, form, ticks, pending: Some(task) });
         self.0.truncate(MAX_QUESTIONS);
         page.respond(&question.title, &[], &page.frame.form(PageRoute::Confirm, &fields))
     }
 
-    /// The task that this page answers, and what its question has shown. Only returns them once.
-    pub(super) fn take(&mut self, page: &FormPage) -> Option<(PageTask, DnsEffect)> {
+    /// The task that this page answers. Only returns it once.
+    pub(super) fn take(&mut self, page: &FormPage) -> Option<ReviewedTask> {
         let id = question_id(page)?;
         let entry = self.0.iter_mut().find(|entry| entry.id == id)?;
-        let (task, shown) = entry.pending.take()?;
+        let task = entry.pending.take()?;
 
-        note_ticks(&task, &shown, &page.form, &mut entry.ticks);
-        Some((task, shown))
+        review_fields::note_ticks(&task.review, &page.form, &mut entry.ticks);
+        Some(task)
     }
 
     /// The form from which the question came that this page answers.
@@ -100,45 +92,14 @@ fn question_id(page: &FormPage) -> Option<&str> {
     }
 }
 
-fn note_ticks(task: &PageTask, shown: &DnsEffect, form: &FormData, ticks: &mut EarlierTicks) {
-    if let Some(questions) = task.zone_questions() {
-        zone_fields::note_ticks(questions, form, ticks);
-    }
-    if !task.edit.long_ttls.is_empty() {
-        ticks.note(SHORTEN_TTL_FIELD, "", form.has(SHORTEN_TTL_FIELD));
-    }
-    for (index, concern) in shown.concerns.iter().enumerate() {
-        ticks.note("delete", &concern.message, form.has(&deletion_field(index)));
-    }
-}
-
-fn render_fields(
-    question: &PageQuestion,
-    task: &PageTask,
-    planned: &DnsEffect,
-    page: &FormPage,
-) -> Markup {
-    let edit = &task.edit;
+fn render_fields(question: &PageQuestion, reviewed: &ReviewedTask, page: &FormPage) -> Markup {
+    let review = &reviewed.review;
     html! {
-        @if task.is_asked_again {
-            p { strong { "The records have changed in the meantime, so nothing was done yet." } }
-        }
-        (zone_fields::explanations(edit))
-        (layout::preview(planned))
-        @for consequence in &edit.consequences { p { (prose(&capitalize(consequence))) "." } }
-        @for (index, concern) in planned.concerns.iter().enumerate() {
-            (layout::concern(concern))
-            @if let Some(offer) = concern.deletion_offer() {
-                // The message has the values, so a tick never passes to another record.
-                @let is_checked = page.earlier_ticks.get("delete", &concern.message) == Some(true);
-                (choice("checkbox", &deletion_field(index), "true", is_checked, &offer))
-            }
-        }
-        (ttl_choice(edit, page))
-        (zone_fields::render(edit, task.zone_questions(), page))
+        (review_fields::plan(review, page))
+        (review_fields::choices(review, page))
         div.buttons {
-            (zone_fields::submit_buttons(task.zone_questions(), question.button))
-            a.secondary href=(page.return_address(&task.return_address)) { "Cancel" }
+            (zone_fields::submit_buttons(review.zone_questions(), question.button))
+            a.secondary href=(page.return_address(&reviewed.texts.return_address)) { "Cancel" }
         }
     }
 }
@@ -156,35 +117,4 @@ pub(super) fn closed_question(page: &FormPage) -> ServerResponse {
         }
     };
     page.respond("This question is no longer open", &[], &content)
-}
-
-/// The field with which the user chooses to delete the record of a concern.
-pub(super) fn deletion_field(index: usize) -> String {
-    format!("delete_{index}")
-}
-
-/// The offer to shorten long TTLs, if there are any.
-pub fn ttl_choice(edit: &PreparedEdit, page: &FormPage) -> Markup {
-    let Some(first) = edit.long_ttls.first() else { return html! {} };
-    let ttl = first.recommended;
-    let effect = if edit.long_ttls.len() == 1 {
-        first.description()
-    } else {
-        let names = list_names(edit.long_ttls.iter().map(|long| &long.selector.name));
-        format!(
-            "after an IP address change, visitors of {names} may get the old address for \
-                 more than {ttl} seconds"
-        )
-    };
-
-    let is_checked = if zone_fields::is_shown_again(page) {
-        page.form.has(SHORTEN_TTL_FIELD)
-    } else {
-        page.earlier_ticks.get(SHORTEN_TTL_FIELD, "").unwrap_or(true)
-    };
-    html! {
-        p { (prose(&capitalize(&effect))) "." }
-        @let offer = format!("Shorten the TTL to {ttl} seconds");
-        (choice("checkbox", SHORTEN_TTL_FIELD, "true", is_checked, &offer))
-    }
 }

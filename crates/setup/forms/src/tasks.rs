@@ -4,19 +4,20 @@
 use crate::checks::DaemonChecks;
 use crate::confirmations::PendingConfirmations;
 use crate::layout::{self, FormPage, NOT_CHANGED};
-use crate::page_task::{PageQuestion, PageTask};
-use crate::questions::{OpenQuestions, SHORTEN_TTL_FIELD, closed_question, deletion_field};
+use crate::page_task::{PageTask, ReviewedTask, TaskTexts};
+use crate::questions::{OpenQuestions, closed_question};
 use crate::second_click::AnsweredForm;
 use crate::unsaved_forms::UnsavedForms;
 use crate::{
-    PageLog, accounts, add, findings, follow_setting, name, notifications, reach, zone_fields,
+    PageLog, accounts, add, findings, follow_setting, name, notifications, reach, review_fields,
+    zone_fields,
 };
 use dynflare_config::{ConfigArguments, Environment};
 use dynflare_daemon::page::PageRoute;
 use dynflare_daemon::trigger::{Trigger, TriggerSender};
-use dynflare_edit::add::AddOptions;
+use dynflare_edit::add::{AddAudience, AddOptions, Addition};
 use dynflare_edit::draft::{ConfigDraft, has_records_argument};
-use dynflare_edit::plan::DnsEffect;
+use dynflare_edit::review::{AgreedEdit, Answers, Audience, Review, ReviewStep};
 use dynflare_edit::transaction::{self, TaskContext};
 use dynflare_edit::{EditError, removal};
 use dynflare_engine::round::Interrupt;
@@ -149,7 +150,7 @@ impl TaskPages {
 
         let result = match page.frame.route {
             PageRoute::Add => self.add_names(&draft, page).await,
-            PageRoute::Confirm => self.answer_question(&draft, page).await,
+            PageRoute::Confirm => Box::pin(self.answer_question(&draft, page)).await,
             PageRoute::Reach => return reach::answer(&draft, page).await,
             PageRoute::Unlisted if page.is_submitted => {
                 return self.review(follow_setting::change(draft, page)?, page).await;
@@ -240,12 +241,12 @@ impl TaskPages {
 
         let needs_new_account = page.form.has(NEW_ACCOUNT_FIELD);
         let options = AddOptions { needs_new_account, ..AddOptions::default() };
-        let task = match add::answer(draft.clone(), options, page).await {
-            Ok(addition) => PageTask::for_addition(addition, PageRoute::Home.address())?,
+        let addition = match add::answer(draft.clone(), options, page).await {
+            Ok(addition) => addition,
             Err(question) => return Ok(question),
         };
 
-        let result = self.review(task, page).await;
+        let result = self.review_addition(addition, page).await;
         self.try_new_account(result, draft, page).await
     }
 
@@ -266,17 +267,39 @@ impl TaskPages {
         Box::pin(self.add_names(draft, &page)).await
     }
 
-    /// Makes the change, unless the user must decide something first.
     async fn review(
         &mut self,
-        mut task: PageTask,
+        task: PageTask,
         page: &FormPage,
     ) -> Result<ServerResponse, EditError> {
         task.edit.draft.check_writable()?;
-        let planned = task.edit.plan().await?;
-        match task.required_question(&planned) {
-            Some(question) => Ok(self.questions.ask(&question, task, planned, page)),
-            None => self.finish(&task, &planned, page).await,
+        let review = Review::start(task.edit, Audience::Person).await?;
+        self.ask_or_finish(ReviewedTask { review, texts: task.texts }, page).await
+    }
+
+    async fn review_addition(
+        &mut self,
+        addition: Addition,
+        page: &FormPage,
+    ) -> Result<ServerResponse, EditError> {
+        addition.draft().check_writable()?;
+        let is_person = addition.audience == AddAudience::Person;
+        let audience = if is_person { Audience::Person } else { Audience::PipedAnswers };
+
+        let review = Review::of_addition(addition, audience).await?;
+        let texts = TaskTexts::new(PageRoute::Home.address());
+        self.ask_or_finish(ReviewedTask { review, texts }, page).await
+    }
+
+    /// Makes the change, unless the user must see or decide something first.
+    async fn ask_or_finish(
+        &mut self,
+        task: ReviewedTask,
+        page: &FormPage,
+    ) -> Result<ServerResponse, EditError> {
+        match task.heading() {
+            Some(heading) => Ok(self.questions.ask(&heading, task, page)),
+            None => self.finish(&task.review.accept()?, &task.texts, page).await,
         }
     }
 
@@ -287,77 +310,47 @@ impl TaskPages {
     ) -> Result<ServerResponse, EditError> {
         let Some(origin) = self.questions.origin(page) else { return Ok(closed_question(page)) };
         // The browser repeats the answer if the user reloads the page with an error.
-        let Some((task, shown)) = self.questions.take(page) else {
+        let Some(task) = self.questions.take(page) else {
             return self.show_unsaved(draft, &origin);
         };
 
-        let result = self.confirm(task, &shown, page).await;
+        let result = Box::pin(self.confirm(task, page)).await;
         self.try_new_account(result, draft, &origin).await
     }
 
     async fn confirm(
         &mut self,
-        mut task: PageTask,
-        shown: &DnsEffect,
+        ReviewedTask { review, texts }: ReviewedTask,
         page: &FormPage,
     ) -> Result<ServerResponse, EditError> {
-        // The question may have been open for long, and the user has only agreed to what it showed.
-        task.edit.draft.check_unchanged()?;
-        let mut planned = task.edit.plan().await?;
-        if !planned.is_same_as(shown) {
-            task.question = Some(PageQuestion::new("Continue?", "Continue"));
-            task.is_asked_again = true;
-            return self.review(task, page).await;
-        }
+        review.edit().draft.check_unchanged()?;
 
-        if task.zone_questions().is_some_and(|one| zone_fields::lacks_answer(one, &page.form)) {
-            task.is_asked_again = false;
-            return self.review(task, page).await;
-        }
-
-        let has_choices = task.zone_questions().is_some();
-        if has_choices {
-            task.apply_answers(&page.form).await?;
-        }
-
-        for (index, concern) in shown.concerns.iter().enumerate() {
-            if page.form.has(&deletion_field(index)) {
-                task.edit.delete_other_family(concern)?;
+        // If a question needs an answer of its own, the page has no other button than that.
+        let answers =
+            Answers { agrees_to_publish: true, ..review_fields::read_answers(&review, &page.form) };
+        match Box::pin(review.answer(answers)).await? {
+            ReviewStep::Ask(review) => {
+                self.ask_or_finish(ReviewedTask { review: *review, texts }, page).await
             }
+            ReviewStep::Agreed(agreed) => self.finish(&agreed, &texts, page).await,
         }
-        let shortens_ttls = page.form.has(SHORTEN_TTL_FIELD);
-        if shortens_ttls {
-            task.edit.shorten_ttls()?;
-        }
-
-        if shortens_ttls || has_choices || !shown.concerns.is_empty() {
-            planned = task.edit.plan().await?;
-        }
-        if has_choices && planned.goes_beyond(shown) {
-            // The user has already answered the question about the TTL.
-            task.edit.long_ttls.clear();
-            task.is_asked_again = false;
-            return self.review(task, page).await;
-        }
-
-        task.edit.save_consent(&planned)?;
-        self.finish(&task, &planned, page).await
     }
 
     /// Makes the change, and leads back to where it has started.
     async fn finish(
         &mut self,
-        task: &PageTask,
-        planned: &DnsEffect,
+        agreed: &AgreedEdit,
+        texts: &TaskTexts,
         page: &FormPage,
     ) -> Result<ServerResponse, EditError> {
-        let edit = &task.edit;
+        let edit = agreed.edit();
+        let planned = agreed.planned();
         let lock = transaction::lock(&edit.draft).await?;
         let checks = DaemonChecks::new(page);
         let setup_link = follow_setting::link_after_setup(edit, page);
         let context =
             TaskContext { lock, interrupt: self.interrupt.clone(), after_saving: &|_| None };
-        let result = transaction::run(edit, planned, context).await?;
+        let result = transaction::run(agreed, context).await?;
         self.questions.close(page);
 
         let has_changes = result.has_changed_config || planned.has_changes();
@@ -393,8 +386,8 @@ impl TaskPages {
         let headline = match planned.remaining_proxy() {
             _ if !has_changes => NOT_CHANGED.to_owned(),
             Some(reason) => format!("Saved, but {reason}"),
-            None => task.confirmation.clone(),
+            None => texts.confirmation(edit),
         };
-        Ok(self.confirmations.redirect(&task.return_address, &headline, &details))
+        Ok(self.confirmations.redirect(&texts.return_address, &headline, &details))
     }
 }

@@ -27,7 +27,11 @@ const PROXY_FIELD: &str = "use_proxy";
 const PROXY_CHOICES: [(&str, &str); 2] = [("true", "Use the proxy"), ("false", "Bypass the proxy")];
 
 /// The warnings of a change, and its questions if it adds hostnames.
-pub fn render(edit: &PreparedEdit, questions: Option<&AddQuestions>, page: &FormPage) -> Markup {
+pub(super) fn render(
+    edit: &PreparedEdit,
+    questions: Option<&AddQuestions>,
+    page: &FormPage,
+) -> Markup {
     html! {
         (warnings(edit))
         (hidden(GUIDED_FIELD, "true"))
@@ -36,7 +40,7 @@ pub fn render(edit: &PreparedEdit, questions: Option<&AddQuestions>, page: &Form
 }
 
 /// Why a change concerns other hostnames than the typed ones. This comes first on a page.
-pub fn explanations(edit: &PreparedEdit) -> Markup {
+pub(super) fn explanations(edit: &PreparedEdit) -> Markup {
     html! { @for explanation in &edit.explanations { (layout::note(explanation)) } }
 }
 
@@ -57,7 +61,7 @@ pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str) -> Markup {
 }
 
 /// Whether a question without a default is still open, so that the form must be shown again.
-pub fn lacks_answer(questions: &AddQuestions, form: &FormData) -> bool {
+pub(super) fn lacks_answer(questions: &AddQuestions, form: &FormData) -> bool {
     lacks_selection(questions, form) || lacks_proxy_choice(questions, form)
 }
 
@@ -99,7 +103,7 @@ pub(super) fn is_shown_again(page: &FormPage) -> bool {
 }
 
 /// The answers in a submitted form.
-pub fn read_answers(questions: &AddQuestions, form: &FormData) -> AddAnswers {
+pub(super) fn read_answers(questions: &AddQuestions, form: &FormData) -> AddAnswers {
     let is_selected = |name: &DomainName| match form.text(SELECTION_FIELD) {
         ALL_OFFERED => true,
         NONE_OFFERED => false,

@@ -152,13 +152,12 @@ async fn a_hostname_for_the_lan_needs_consent_instead_of_the_proxy_and_a_deep_on
 
     let line = "add cloudflare:auto:A:lan.example.org?source=192.168.1.2 \
                 cloudflare:auto:AAAA:lan.example.org";
-    let question = "This reveals the IP address behind Cloudflare's proxy. Continue?";
-    let shown = owner.talk(line, &[(question, "")], 1).await;
-    assert!(shown.contains("only publish the LAN address"), "{shown}");
+    let question = "Update lan.example.org, and make the address public? [y/n]: ";
+    owner.talk(line, &[(question, ""), (question, "n")], 1).await;
     assert!(!owner.zone().contains("lan="), "{}", owner.zone());
 
     owner.talk(line, &[(question, "y")], 0).await;
-    assert_eq!(owner.config().matches("proxied=false").count(), 2, "{}", owner.config());
+    assert_eq!(owner.config().matches("proxied=false").count(), 1, "{}", owner.config());
     assert!(owner.zone().ends_with("lan=6,LAN"), "{}", owner.zone());
 }
 

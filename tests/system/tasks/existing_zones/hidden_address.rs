@@ -118,10 +118,11 @@ async fn a_person_must_choose_for_another_domain_and_for_a_hostname_that_moves_h
 }
 
 #[dynflare_testkit::test]
-async fn a_working_vpn_with_the_old_address_of_the_sites_gets_no_question() {
-    let Some(owner) = at_terminal("@=OLD4+ vpn=OLD4").await else { return };
-    owner.talk("add vpn.example.org", &[(OPEN_OFFER, "n"), ("Continue? [y/N]: ", "y")], 0).await;
-    assert_eq!(owner.zone(), "@=OLD4+ vpn=4");
+async fn a_direct_hostname_that_shares_a_web_host_with_a_proxied_one_gets_the_question() {
+    let Some(owner) = at_terminal("@=VPS+ ftp=VPS").await else { return };
+    let steps = [(OPEN_OFFER, "n"), (OPEN_QUESTION, "y"), ("Continue? [y/N]: ", "y")];
+    owner.talk("add ftp.example.org", &steps, 0).await;
+    assert_eq!(owner.zone(), "@=VPS+ ftp=4");
 }
 
 #[dynflare_testkit::test]

@@ -209,8 +209,8 @@ impl NewParts {
             return Ok(draft);
         }
 
-        let mut edit = extend(draft, &self.config, self.records.clone(), terminal).await?;
-        terminal.review_before_start(&mut edit, is_confirmed).await?;
+        let edit = extend(draft, &self.config, self.records.clone(), terminal).await?;
+        let edit = terminal.review_before_start(edit, is_confirmed).await?;
         for warning in Box::pin(edit.write_shortened_ttls()).await {
             terminal.output.problem(&warning);
         }

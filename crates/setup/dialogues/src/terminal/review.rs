@@ -1,4 +1,4 @@
-//! Shows what a change does to DNS, and asks for the user's consent.
+//! Shows the [review](dynflare_edit::review) of a change, and asks its questions.
 
 use crate::prompt::{self, StepOutcome};
 use crate::terminal::{TerminalSession, require_yes};
@@ -6,97 +6,54 @@ use dynflare_edit::EditError;
 use dynflare_edit::concerns::NameConcern;
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::review::{AgreedEdit, Answers, Audience, Question, Review, ReviewStep};
 use dynflare_messages::problem::{Problem, ProblemLevel};
 use dynflare_report::block::plain_text;
-use dynflare_report::words::capitalize;
+use std::collections::BTreeSet;
 
-/// The offers that the user has accepted.
-#[derive(Default)]
-struct AcceptedOffers<'p> {
-    /// The concerns whose records are deleted.
-    deletions: Vec<&'p NameConcern>,
-    shortens_ttls: bool,
+/// What the program does while the user waits for a plan.
+pub(crate) const PLANNING: &str = "detecting the IP address and reading the records";
+
+/// When a review shows the changes in DNS.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum PlanDisplay {
+    /// Only before a question, because the command prints them afterwards anyway.
+    WithQuestion,
+    /// A daemon makes them later.
+    Always,
 }
 
 impl TerminalSession<'_> {
     /// Asks the providers what the change would do.
     pub(crate) async fn plan(&self, edit: &mut PreparedEdit) -> Result<DnsEffect, EditError> {
-        self.wait("detecting the IP address and reading the records", edit.plan()).await
+        self.wait(PLANNING, edit.plan()).await
     }
 
-    /// Asks about the effects of a change unless it `is_confirmed`. Returns the final plan.
-    pub(crate) async fn review(
+    /// Plans a change for its review. It `is_confirmed` by `--yes`.
+    pub(crate) async fn start_review(
         &self,
-        edit: &mut PreparedEdit,
-        mut planned: DnsEffect,
+        edit: PreparedEdit,
         is_confirmed: bool,
-    ) -> Result<DnsEffect, EditError> {
-        if !self.may_ask(is_confirmed) {
-            self.warn(&planned.concerns);
-            note_long_ttls(edit);
-            return Ok(planned);
-        }
-
-        loop {
-            let StepOutcome { result, has_asked } =
-                prompt::run_step(self.ask_about_plan(edit, &planned)).await;
-            let offers = result?;
-            if !has_asked {
-                note_long_ttls(edit);
-                return Ok(planned);
-            }
-
-            // A question can stay open for long, and the user has only agreed to what it showed.
-            let current = self.plan(edit).await?;
-            if current.is_same_as(&planned) {
-                return self.apply_answers(edit, &offers, current).await;
-            }
-            self.say("The records have changed in the meantime, so nothing was done yet.");
-            planned = current;
-        }
+    ) -> Result<Review, EditError> {
+        self.wait(PLANNING, Review::start(edit, self.audience(is_confirmed))).await
     }
 
-    /// Shows the plan if there is a question about it. Fails unless the user agrees.
-    async fn ask_about_plan<'p>(
-        &self,
-        edit: &PreparedEdit,
-        planned: &'p DnsEffect,
-    ) -> Result<AcceptedOffers<'p>, EditError> {
-        let has_question = planned.is_destructive()
-            || self.is_interactive && !planned.concerns.is_empty()
-            || self.asks_about_other_server(planned);
-        if has_question {
-            self.say(&plain_text(&planned.lines));
-        }
-        self.warn(&planned.concerns);
-        self.ask_for_consent(edit, planned).await?;
-
-        if !self.is_interactive {
-            return Ok(AcceptedOffers::default());
-        }
-        Ok(AcceptedOffers {
-            deletions: offer_deletions(&planned.concerns).await?,
-            shortens_ttls: self.offer_shorter_ttls(edit).await?,
-        })
+    /// Asks the questions of a review. Fails unless the user agrees.
+    pub(crate) async fn review(&self, review: Review) -> Result<AgreedEdit, EditError> {
+        self.ask_until_agreed(review, PlanDisplay::WithQuestion).await
     }
 
-    /// Applies the user's answers, and returns the final plan.
-    async fn apply_answers(
-        &self,
-        edit: &mut PreparedEdit,
-        offers: &AcceptedOffers<'_>,
-        planned: DnsEffect,
-    ) -> Result<DnsEffect, EditError> {
-        edit.save_consent(&planned)?;
-        for concern in &offers.deletions {
-            edit.delete_other_family(concern)?;
-        }
-        if offers.shortens_ttls {
-            edit.shorten_ttls()?;
+    /// Shows what a dry run would be asked, apart from its changes. Returns the change with its
+    /// plan.
+    pub(crate) fn review_dry_run(&self, review: &Review) -> (PreparedEdit, DnsEffect) {
+        self.warn(&review.planned().concerns);
+        for question in review.questions().iter().filter(|question| question.needs_own_answer()) {
+            self.say(&format!("note: you will be asked to confirm this: {}", question.statement()));
         }
 
-        let changes_plan = offers.shortens_ttls || !offers.deletions.is_empty();
-        if changes_plan { self.plan(edit).await } else { Ok(planned) }
+        let mut edit = review.edit().clone();
+        edit.note_long_ttls();
+        (edit, review.planned().clone())
     }
 
     /// Reviews a change that a daemon applies later. Scripts are not asked, and the user may ignore
@@ -104,42 +61,124 @@ impl TerminalSession<'_> {
     /// the TTLs.
     pub(crate) async fn review_before_start(
         &self,
-        edit: &mut PreparedEdit,
+        edit: PreparedEdit,
         is_confirmed: bool,
-    ) -> Result<(), EditError> {
-        let planned = match self.plan(edit).await {
-            Ok(planned) => planned,
-            Err(_) if !self.is_interactive => DnsEffect::default(),
-            Err(error) => {
-                self.say(&error.text(ProblemLevel::Error));
-                return require_yes("The hostnames cannot be updated now. Continue anyway?").await;
+    ) -> Result<PreparedEdit, EditError> {
+        let review = self.start_review(edit, is_confirmed || !self.is_interactive).await?;
+        if !self.is_dry_run() {
+            return Ok(self.ask_until_agreed(review, PlanDisplay::Always).await?.into_edit());
+        }
+
+        self.show_plan(&review, PlanDisplay::Always);
+        Ok(self.review_dry_run(&review).0)
+    }
+
+    async fn ask_until_agreed(
+        &self,
+        mut review: Review,
+        display: PlanDisplay,
+    ) -> Result<AgreedEdit, EditError> {
+        loop {
+            if review.is_outdated() {
+                self.say("The records have changed in the meantime, so nothing was done yet.");
+            }
+            self.show_plan(&review, display);
+            self.warn(&review.planned().concerns);
+
+            if matches!(review.audience(), Audience::Confirmed | Audience::Unattended) {
+                return review.accept();
+            }
+            let StepOutcome { result, has_asked } = prompt::run_step(self.ask(&review)).await;
+            let answers = result?;
+            if !has_asked {
+                return review.accept();
+            }
+
+            match self.wait(PLANNING, review.answer(answers)).await? {
+                ReviewStep::Ask(next) => review = *next,
+                ReviewStep::Agreed(agreed) => return Ok(*agreed),
+            }
+        }
+    }
+
+    fn show_plan(&self, review: &Review, display: PlanDisplay) {
+        let planned = review.planned();
+        let is_shown = match display {
+            PlanDisplay::Always => self.is_interactive,
+            PlanDisplay::WithQuestion => {
+                let can_ask =
+                    matches!(review.audience(), Audience::Person | Audience::PipedAnswers);
+                let is_about_dns =
+                    |question: &Question| !matches!(question, Question::Consequence(_));
+                review.questions().iter().any(is_about_dns)
+                    || (can_ask && !planned.concerns.is_empty())
             }
         };
-
-        if self.is_interactive {
-            self.say(&plain_text(&planned.lines));
+        if !is_shown {
+            return;
         }
-        self.warn(&planned.concerns);
 
-        if self.is_interactive && self.may_ask(is_confirmed) {
-            self.ask_for_consent(edit, &planned).await?;
-            edit.save_consent(&planned)?;
-            if self.offer_shorter_ttls(edit).await? {
-                edit.shorten_ttls()?;
+        match review.failure() {
+            Some(error) => self.say(&error.text(ProblemLevel::Error)),
+            None => self.say(&plain_text(&planned.lines)),
+        }
+    }
+
+    /// Asks each question, and makes each offer.
+    async fn ask(&self, review: &Review) -> Result<Answers, EditError> {
+        for question in review.questions() {
+            self.require_consent(&question, review.audience()).await?;
+        }
+
+        let mut answers = Answers { agrees_to_publish: true, ..Answers::default() };
+        if review.failure().is_none() {
+            answers.deletions = offer_deletions(review).await?;
+            answers.shortens_ttls = self.offer_shorter_ttls(review.edit()).await?;
+        }
+        Ok(answers)
+    }
+
+    async fn require_consent(
+        &self,
+        question: &Question,
+        audience: Audience,
+    ) -> Result<(), EditError> {
+        match question {
+            Question::Failure => {
+                require_yes(&format!("{} Continue anyway?", question.statement())).await
             }
-        } else {
-            note_long_ttls(edit);
+            Question::Vpn(_) => {
+                self.say(&question.statement());
+                require_yes("Publish the VPN's address?").await
+            }
+            Question::Reveal(names) if audience == Audience::Person => {
+                self.say(&question.statement());
+                let text = format!("Update {}, and make the address public?", names.list());
+                let advice = "Enter y for a VPN, SSH, mail or games, or n to cancel.";
+                let agrees = self.ask_without_default(&text, advice).await?;
+                if agrees { Ok(()) } else { Err(EditError::Cancelled) }
+            }
+            Question::Reveal(_) => {
+                require_yes("This reveals the IP address behind Cloudflare's proxy. Continue?")
+                    .await
+            }
+            _ => require_yes(&format!("{} Continue?", question.statement())).await,
         }
-        Ok(())
     }
 
-    fn may_ask(&self, is_confirmed: bool) -> bool {
-        !is_confirmed && !self.is_dry_run()
-    }
-
-    /// A script that sends its answers in advance does not expect this question.
-    fn asks_about_other_server(&self, planned: &DnsEffect) -> bool {
-        self.is_interactive && self.has_person && planned.adds_beside_other_server()
+    /// Repeats a question until the answer is yes or no.
+    pub(super) async fn ask_without_default(
+        &self,
+        text: &str,
+        advice: &str,
+    ) -> Result<bool, EditError> {
+        loop {
+            match prompt::line(&format!("{text} [y/n]: ")).await?.to_lowercase().as_str() {
+                "y" | "yes" => return Ok(true),
+                "n" | "no" => return Ok(false),
+                _ => self.say(advice),
+            }
+        }
     }
 
     /// This comes before the change, so that a command that is killed has warned, too.
@@ -147,49 +186,6 @@ impl TerminalSession<'_> {
         for NameConcern { message, hint, .. } in concerns {
             self.output.problem(&Problem::warning(message).with_optional_hint(hint.as_deref()));
         }
-    }
-
-    /// Fails unless the user agrees. For a script, the warnings about the whole name are enough.
-    async fn ask_for_consent(
-        &self,
-        edit: &PreparedEdit,
-        planned: &DnsEffect,
-    ) -> Result<(), EditError> {
-        for consequence in &edit.consequences {
-            self.confirm(consequence, &format!("{}. Continue?", capitalize(consequence))).await?;
-        }
-
-        if planned.replaces_address {
-            let question = "This replaces the IP address of an existing record. Continue?";
-            self.confirm("an existing record would get another IP address", question).await?;
-        } else if planned.deletes_records {
-            self.confirm("a DNS record would be deleted", "This deletes a DNS record. Continue?")
-                .await?;
-        } else if self.is_interactive && planned.redirects() {
-            require_yes("This changes where the hostname points. Continue?").await?;
-        }
-
-        if self.asks_about_other_server(planned) {
-            require_yes("Some visitors would still reach the other server. Continue?").await?;
-        }
-        if self.is_interactive && planned.gives_up_record() && !planned.deletes_records {
-            require_yes("A record will no longer be updated. Continue?").await?;
-        }
-        if self.is_interactive && planned.reveals_address() {
-            require_yes("This reveals the IP address behind Cloudflare's proxy. Continue?").await?;
-        }
-        Ok(())
-    }
-
-    async fn confirm(&self, consequence: &str, question: &str) -> Result<(), EditError> {
-        if !self.is_interactive {
-            return Err(EditError::usage(
-                "cannot continue",
-                consequence,
-                Some("add `--yes` to allow it"),
-            ));
-        }
-        require_yes(question).await
     }
 
     /// Returns whether the user has accepted the offer.
@@ -206,21 +202,12 @@ impl TerminalSession<'_> {
 }
 
 /// Offers to delete each record of the other family. Returns the concerns that the user has chosen.
-async fn offer_deletions(concerns: &[NameConcern]) -> Result<Vec<&NameConcern>, EditError> {
-    let mut chosen = Vec::new();
-    for concern in concerns {
-        if let Some(offer) = concern.deletion_offer()
-            && prompt::confirm(&format!("{offer}?")).await?
-        {
-            chosen.push(concern);
+async fn offer_deletions(review: &Review) -> Result<BTreeSet<usize>, EditError> {
+    let mut chosen = BTreeSet::new();
+    for (index, offer) in review.deletion_offers() {
+        if prompt::confirm(&format!("{offer}?")).await? {
+            chosen.insert(index);
         }
     }
     Ok(chosen)
-}
-
-/// Tells a user who is not asked how to shorten long TTLs.
-fn note_long_ttls(edit: &mut PreparedEdit) {
-    for long in edit.long_ttls.clone() {
-        edit.note(long.note());
-    }
 }

@@ -120,13 +120,8 @@ impl TerminalSession<'_> {
             return Ok(prompt::confirm(&text).await?);
         }
 
-        loop {
-            match prompt::line(&format!("{text} [y/n]: ")).await?.to_lowercase().as_str() {
-                "y" | "yes" => return Ok(true),
-                "n" | "no" => return Ok(false),
-                _ => self.say("Enter y for a VPN, SSH, mail or games, or n for a website."),
-            }
-        }
+        let advice = "Enter y for a VPN, SSH, mail or games, or n for a website.";
+        self.ask_without_default(&text, advice).await
     }
 }
 

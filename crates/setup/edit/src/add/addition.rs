@@ -9,9 +9,11 @@ use crate::add::{AddAudience, AddOptions, zone_access};
 use crate::draft::ConfigDraft;
 use crate::prepared::PreparedEdit;
 use dynflare_messages::hint::Hint;
+use std::sync::Arc;
 
 /// The result of [`prepare`](crate::add::prepare). The caller shows the [preview](Self::preview),
 /// asks the `questions`, and passes the user's answers to [`answer`](Self::answer).
+#[derive(Clone)]
 pub struct Addition {
     /// Whether a person or a script adds the hostnames.
     pub audience: AddAudience,
@@ -19,7 +21,7 @@ pub struct Addition {
     pub questions: AddQuestions,
     /// The typed hostnames with their accounts. Each decision is applied to a new copy of this.
     pub(super) typed: PreparedEdit,
-    pub(super) facts: AddFacts,
+    pub(super) facts: Arc<AddFacts>,
     is_dry_run: bool,
 }
 
@@ -30,7 +32,7 @@ impl Addition {
             audience: options.audience,
             questions: AddQuestions::default(),
             typed,
-            facts: AddFacts::default(),
+            facts: Arc::default(),
             is_dry_run: options.is_dry_run,
         }
     }
@@ -58,6 +60,7 @@ impl Addition {
     /// written.
     pub async fn answer(&self, mut answers: AddAnswers) -> Result<PreparedEdit, EditError> {
         let mut edit = self.typed.clone();
+        edit.forget_lookups();
         if !self.is_dry_run {
             let test = zone_access::find_unwritable(&answers.selected, &self.facts, &mut edit);
             answers.unwritable = Box::pin(test).await?;

@@ -45,7 +45,6 @@ fn change_typed_entries(
             let options = proxy_options(decided.proxy, &named);
             named.note_options(&options);
             named.has_matching_wildcard = decided.has_matching_wildcard;
-            named.revealed.clone_from(&decided.revealed);
             named.has_automatic_types &= !decided.needs_written_types();
 
             // The task updates the decided types instead of the planned ones.

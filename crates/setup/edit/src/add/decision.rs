@@ -18,12 +18,10 @@ use crate::add::AddAudience;
 use crate::add::aliases::{AliasRefusal, RefusedAlias};
 use crate::add::facts::{AddFacts, NewHostname, NewRecordFacts, RecordContent};
 use crate::add::questions::{AddAnswers, AddQuestions};
-use crate::add::refusal::AddRefusal;
 use crate::add::www::RemainingWww;
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_core::record::zone::RevealedAddress;
 use dynflare_report::nat::NatReport;
 use std::collections::{BTreeMap, BTreeSet};
 pub(super) use types::TypeLimit;
@@ -48,9 +46,6 @@ pub(super) struct DecidedEntry<'f> {
     /// The type that each round keeps, if the entry leaves that choice to them.
     kept_type: Option<RecordType>,
     pub(super) proxy: ProxyDecision,
-    /// The hidden address that it makes public, although it is not offered the proxy. The user must
-    /// then agree to a [concern](crate::concerns).
-    pub(super) revealed: Option<RevealedAddress>,
     /// Whether the hostname keeps every address that a wildcard gives it now. The user then need
     /// not confirm that it leaves the wildcard.
     pub(super) has_matching_wildcard: bool,
@@ -93,11 +88,11 @@ pub(super) fn decide<'f>(
     facts: &'f AddFacts,
     audience: AddAudience,
     answers: Option<&AddAnswers>,
-) -> Result<AddDecision<'f>, AddRefusal> {
+) -> Result<AddDecision<'f>, RefusedAlias> {
     let mut decision = AddDecision::default();
 
     for hostname in &facts.hostnames {
-        check_alias_target(hostname).map_err(AddRefusal::Alias)?;
+        check_alias_target(hostname)?;
 
         let mut entry = DecidedEntry::new(hostname);
         entry.kept_type = types::type_kept_by_rounds(hostname, facts, audience);
@@ -122,11 +117,9 @@ pub(super) fn decide<'f>(
             decision.mark_matching_wildcards(facts);
         }
         AddAudience::Script => {
-            proxy::mark_revealing(&mut decision, facts);
             decision.notes.push(AddNote::Unlisted(facts.unlisted.iter().collect()));
         }
     }
-    proxy::require_consent(&decision, facts, audience)?;
 
     decision.note_limited_types(facts);
     decision.note_unread_zones(facts);
@@ -218,7 +211,6 @@ impl<'f> DecidedEntry<'f> {
             limit: None,
             kept_type: None,
             proxy: ProxyDecision::AsTyped,
-            revealed: None,
             has_matching_wildcard: false,
         }
     }

@@ -5,12 +5,13 @@
 //! [`decision`]: crate::add::decision
 
 use crate::add::www::RemainingWww;
+use crate::address_visibility::AddressVisibility;
 use crate::further_zones::FurtherZones;
 use crate::own_addresses::OwnAddresses;
 use crate::unlisted_names::UnlistedName;
 use dynflare_core::address::{Prefix, is_local_address};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::zone::{PlannedAddresses, RevealedAddress, has_proxy};
+use dynflare_core::record::zone::{PlannedAddresses, has_proxy};
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
 use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_report::nat::{NatReport, Reachability};
@@ -19,7 +20,6 @@ use std::net::IpAddr;
 
 /// The facts. They are empty if the task adds no hostname with an address.
 #[derive(Default)]
-#[expect(clippy::struct_excessive_bools, reason = "these facts are independent of each other")]
 pub(super) struct AddFacts {
     pub(super) hostnames: Vec<NewHostname>,
     pub(super) zones: Vec<ZoneFacts>,
@@ -33,8 +33,6 @@ pub(super) struct AddFacts {
     pub(super) remaining_www: Vec<RemainingWww>,
     /// They also have an IP version that only the unlisted hostnames use.
     pub(super) addresses: OwnAddresses,
-    /// The addresses that this machine has had, according to the saved state.
-    pub(super) earlier_addresses: BTreeSet<IpAddr>,
     /// Whether an interface has a public IPv6 address, or the user's own sources may report one. This
     /// needs no request, so it is also known if no hostname has IPv6.
     pub(super) may_have_ipv6: bool,
@@ -44,20 +42,9 @@ pub(super) struct AddFacts {
     pub(super) is_address_shared: bool,
     /// Whether the user has left out IPv6 for all hostnames that are already configured.
     pub(super) others_have_only_ipv4: bool,
-    pub(super) configured: ConfiguredHostnames,
-    /// Whether the plan is applied without any question.
-    pub(super) is_unattended: bool,
+    pub(super) visibility: AddressVisibility,
     /// The special blocks that the user has declared to be public.
     pub(super) allowed: Vec<Prefix>,
-}
-
-/// What the configuration and the saved state say about the hostnames that are already configured.
-#[derive(Default)]
-pub(super) struct ConfiguredHostnames {
-    /// Whether one of them uses Cloudflare's proxy.
-    pub(super) has_proxy: bool,
-    /// The addresses that the others have published.
-    pub(super) direct: BTreeSet<IpAddr>,
 }
 
 /// A hostname that gets a new entry with an A record, an AAAA record or both.
@@ -120,9 +107,9 @@ pub(super) enum Objection {
     /// It is left out, because it would reveal the IPv6 address of a LAN hostname.
     HidesIpv6,
     /// It is refused.
-    RevealsAddress(RevealedAddress),
+    RevealsAddress,
     /// It is written with a warning, because the address is public anyway.
-    LeavesWildcard(RevealedAddress),
+    LeavesWildcard,
 }
 
 /// What a record contains now.
@@ -228,6 +215,11 @@ impl NewRecordFacts {
     /// Whether it is going to have an address outside of the LAN.
     pub(super) fn gets_public_address(&self) -> bool {
         self.desired.iter().any(|address| !is_local_address(*address))
+    }
+
+    /// Whether it has that address already.
+    pub(super) fn shows_own_address(&self) -> bool {
+        self.gets_public_address() && self.content == RecordContent::OwnAddress
     }
 
     /// Whether it lacks that address so far, and no option decides about the proxy.

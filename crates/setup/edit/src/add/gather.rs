@@ -4,10 +4,10 @@
 use crate::add::account_search::with_parents;
 use crate::add::candidates::{address_types, has_only_ipv4};
 use crate::add::facts::{
-    AddFacts, ConfiguredHostnames, NewHostname, NewRecordFacts, Objection, RecordContent,
-    TypeRequest, ZoneFacts,
+    AddFacts, NewHostname, NewRecordFacts, Objection, RecordContent, TypeRequest, ZoneFacts,
 };
 use crate::add::{AddAudience, AddOptions, www};
+use crate::address_visibility::AddressVisibility;
 use crate::entries::{ConfigEntries, ConfigEntry};
 use crate::further_zones::{self, FurtherZones};
 use crate::name_answer::read_from_dns;
@@ -24,7 +24,6 @@ use dynflare_core::address::parse_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::PlanRefusal;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
-use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::left_name::LeftReason;
 use dynflare_engine::event::{ExistingValues, RecordEvent, RecordOutcome};
 use dynflare_engine::zone_listing::ZoneListing;
@@ -63,6 +62,10 @@ impl FactSources<'_> {
             None => None,
         };
 
+        let mut visibility = AddressVisibility::of_zones(listings.iter().map(|one| &one.zone));
+        visibility.add_listed(self.before, &state);
+        visibility.add_planned(self.events);
+
         // The user has already decided about the other hostnames of a zone that is in use.
         let (in_use, searched): (Vec<_>, Vec<_>) = listings
             .into_iter()
@@ -82,14 +85,12 @@ impl FactSources<'_> {
             unlisted,
             remaining_www: Vec::new(),
             addresses,
-            earlier_addresses: state.earlier_addresses(),
             may_have_ipv6: self.settings.pool.origin != Origin::Default
                 || has_public_ipv6_interface().await,
             is_address_shared: nat_warning::is_address_shared(nat.as_ref(), self.events),
             nat,
             others_have_only_ipv4: has_only_ipv4(self.before),
-            configured: configured_hostnames(self.before, &state),
-            is_unattended: self.options.is_unattended,
+            visibility,
             allowed: self.settings.general.allow.value.clone(),
         };
 
@@ -206,10 +207,8 @@ impl FactSources<'_> {
             let may_lose_ipv4 = hostname.type_request.allows_only_ipv6()
                 && hostname.is_proxied
                 && hostname.is_new();
-            let is_refused =
-                records().any(|one| matches!(one.objection, Some(Objection::RevealsAddress(_))));
 
-            let may_be_asked = is_refused || (is_person && (may_need_proxy || may_lose_ipv4));
+            let may_be_asked = is_person && (may_need_proxy || may_lose_ipv4);
             if hostname.is_first_in_zone || may_be_asked {
                 keys.extend(hostname.planned_types().into_iter().map(|rtype| hostname.key(rtype)));
             }
@@ -236,7 +235,8 @@ impl FactSources<'_> {
         events.retain(|event| !used_accounts.contains(&event.account));
 
         let adapters = &self.edit.draft.adapters;
-        further_zones::search(&events, self.settings, adapters, self.time_limit()).await
+        let known = &self.edit.zone_listings;
+        further_zones::search(&events, self.settings, adapters, known, self.time_limit()).await
     }
 
     fn time_limit(&self) -> Duration {
@@ -265,21 +265,6 @@ impl UsedDomains {
     }
 }
 
-fn configured_hostnames(settings: &Settings, state: &SavedState) -> ConfiguredHostnames {
-    let mut configured = ConfiguredHostnames::default();
-    for record in settings.all_records().filter(|record| record.key().rtype.is_address()) {
-        let key = record.account_rrset_key();
-        let was_proxied = state.details(&key).is_some_and(|details| details.proxied);
-
-        if was_proxied || record.attributes.proxied == Some(true) {
-            configured.has_proxy = true;
-        } else {
-            configured.direct.extend(parse_addresses(state.published(&key).unwrap_or_default()));
-        }
-    }
-    configured
-}
-
 /// The updates between which `add` can choose, including those that need the user's consent.
 pub(super) fn possible_updates(plan: &[RecordEvent]) -> Vec<RecordEvent> {
     plan.iter().map(|event| event.with_consent.as_deref().unwrap_or(event).clone()).collect()
@@ -288,9 +273,7 @@ pub(super) fn possible_updates(plan: &[RecordEvent]) -> Vec<RecordEvent> {
 /// What the round's admission has said against a record.
 fn objection(event: &RecordEvent) -> Option<Objection> {
     match &event.outcome {
-        RecordOutcome::Refused(PlanRefusal::RevealsAddress(revealed)) => {
-            Some(Objection::RevealsAddress(revealed.clone()))
-        }
+        RecordOutcome::Refused(PlanRefusal::RevealsAddress(_)) => Some(Objection::RevealsAddress),
         RecordOutcome::LeftAlone(left) if left.reason == LeftReason::HiddenAddress => {
             Some(Objection::HidesIpv6)
         }
@@ -298,7 +281,7 @@ fn objection(event: &RecordEvent) -> Option<Objection> {
             Some(Objection::WildcardLacksVersion)
         }
         _ if event.entry.is_omitted => Some(Objection::OmitsVersion),
-        _ => event.provider.revealed_address().cloned().map(Objection::LeavesWildcard),
+        _ => event.provider.revealed_address().map(|_| Objection::LeavesWildcard),
     }
 }
 

@@ -71,15 +71,14 @@ fn one_type(limit: TypeLimit, hostnames: &[&NewHostname], can_add_other: bool) -
     }
 
     let scope = if hostnames.len() > 1 { format!(" for {first}") } else { String::new() };
-    let mut options = vec![("type", "A+AAAA".to_owned())];
-    if limit == TypeLimit::HiddenIpv6 {
-        options.push(("proxied", "false".to_owned()));
-    }
-
-    let words = options.iter().map(|(key, value)| format!("{key}={value}")).join(" ");
-    let command =
-        format!("to add {}{scope}, run `dynflare set {} {words}`", family.other(), quote(first));
-    Some(note.and_command(command, HintAction::SetOptions { selector: first.clone(), options }))
+    // The button has no such option, so that the web UI asks before it reveals the address.
+    let option = if limit == TypeLimit::HiddenIpv6 { " proxied=false" } else { "" };
+    let command = format!(
+        "to add {}{scope}, run `dynflare set {} type=A+AAAA{option}`",
+        family.other(),
+        quote(first)
+    );
+    Some(note.and_command(command, HintAction::set(first, "type", "A+AAAA")))
 }
 
 fn proxy_turned_on(label: &str) -> Hint {

@@ -21,14 +21,19 @@ use std::collections::{BTreeMap, BTreeSet};
 impl PreparedEdit {
     /// Limits the offer to the hostnames of the one that the user has seen, and gives the others a
     /// note. A form has no offer for a hostname whose proxy the user declines in the same form.
-    pub fn limit_ttl_offer(&mut self, shown: &[LongTtl]) {
+    pub(crate) fn limit_ttl_offer(&mut self, shown: &[LongTtl]) {
         let names: BTreeSet<_> = shown.iter().map(|long| &long.selector.name).collect();
         let unseen = self.long_ttls.extract_if(.., |long| !names.contains(&long.selector.name));
         self.notes.extend(unseen.map(|long| long.note()));
     }
 
+    /// Tells a user who is not asked how to shorten the long TTLs.
+    pub fn note_long_ttls(&mut self) {
+        self.notes.extend(self.long_ttls.iter().map(LongTtl::note));
+    }
+
     /// Gives the entries with a long TTL the recommended one.
-    pub fn shorten_ttls(&mut self) -> Result<(), EditError> {
+    pub(crate) fn shorten_ttls(&mut self) -> Result<(), EditError> {
         let mut requests = Vec::new();
         for long in std::mem::take(&mut self.long_ttls) {
             let options = EntryOptions::from_iter([("ttl", long.recommended.to_string())]);
@@ -57,7 +62,7 @@ impl PreparedEdit {
         // check, it must include the TTLs.
         let mut task = self.clone();
         task.is_left_to_checks = false;
-        let events = task.plan_round(&settings).await?;
+        let events = task.plan_round(&settings).await?.records;
         self.describe(&events, RoundMode::Plan, &settings)?;
         let events = events_by_key(&events);
 

@@ -1,26 +1,27 @@
 //! The round that plans or updates the records of a change.
 
 use crate::EditError;
-use crate::prepared::{NamedRecord, PreparedEdit, TaskKind};
+use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_config::Settings;
-use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
-use dynflare_engine::round::{Interrupt, ManagedRecord, RoundMode};
+use dynflare_engine::round::{Interrupt, ManagedRecord, RoundMode, RoundOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use tokio::time::Instant;
 
 impl PreparedEdit {
-    /// Plans the records of this change, and keeps the result for [`Self::take_plan`].
-    pub(crate) async fn plan_in_advance(
-        &mut self,
-        settings: &Settings,
-    ) -> Result<Vec<RecordEvent>, EditError> {
-        let events = self.plan_round(settings).await?;
-        self.silent_ipv6.note(&events);
+    /// The plan of a round for this change. The next [plan](Self::take_plan) uses it, too.
+    pub(crate) async fn verdicts(&mut self) -> Result<Vec<RecordEvent>, EditError> {
+        if !self.updates_records() {
+            return Ok(Vec::new());
+        }
+
+        let settings = self.round_settings()?;
+        let events = self.take_plan(&settings).await?;
         self.planned = Some(events.clone());
         Ok(events)
     }
@@ -35,16 +36,14 @@ impl PreparedEdit {
             return Ok(events);
         }
 
-        let events = self.plan_round(settings).await?;
-        self.silent_ipv6.note(&events);
-        Ok(events)
+        let started = Instant::now();
+        let outcome = self.plan_round(settings).await?;
+        self.detections.note(&outcome.detections, started);
+        Ok(outcome.records)
     }
 
     /// Plans the records of this change with a copy of the saved state.
-    pub(crate) async fn plan_round(
-        &self,
-        settings: &Settings,
-    ) -> Result<Vec<RecordEvent>, EditError> {
+    pub(crate) async fn plan_round(&self, settings: &Settings) -> Result<RoundOutcome, EditError> {
         let state = StateHandle::new(self.saved_state()?, None);
         Ok(self.round(settings, &state, RoundMode::Plan, &Interrupt::default()).await)
     }
@@ -56,7 +55,7 @@ impl PreparedEdit {
         state: &StateHandle,
         mode: RoundMode,
         interrupt: &Interrupt,
-    ) -> Vec<RecordEvent> {
+    ) -> RoundOutcome {
         let setup = RoundSetup::with_adapters(
             round_setup::network(settings),
             settings,
@@ -69,7 +68,7 @@ impl PreparedEdit {
         round.skip_waiting_times();
         self.zone_listings.forget_failures();
         round.admission.zone_listings = self.zone_listings.clone();
-        round.admission.previewed = self.added_records();
+        round.admission.previewed = self.named.keys().cloned().collect();
 
         // The update checks DNS anyway. Before it, only a write-only provider needs that.
         let is_write_only = |record: &ManagedRecord| self.draft.is_write_only(&record.account);
@@ -90,9 +89,9 @@ impl PreparedEdit {
         Arc::make_mut(&mut round.credential_sources)
             .retain(|account, _| !self.has_new_credentials(account));
 
-        let mut events = round.run_reusing(self.silent_ipv6.recent()).await.records;
-        replace_retries_with_hints(&mut events);
-        events
+        let mut outcome = round.run_reusing(self.detections.valid()).await;
+        replace_retries_with_hints(&mut outcome.records);
+        outcome
     }
 
     /// The first entry of a hostname may need both types only because it names its zone. The user
@@ -101,14 +100,6 @@ impl PreparedEdit {
         let named = self.named.get(&record.account_rrset_key());
         record.has_automatic_types |= named.is_some_and(|named| named.has_automatic_types);
         record
-    }
-
-    /// The records about which `add` can ask.
-    fn added_records(&self) -> BTreeSet<AccountRrSetKey> {
-        let is_added = |(key, named): &(&AccountRrSetKey, &NamedRecord)| {
-            named.is_new_entry && !self.moved.contains_key(&key.key.name)
-        };
-        self.named.iter().filter(is_added).map(|(key, _)| key.clone()).collect()
     }
 
     /// Lets the provider judge new credentials and added names again. Its waiting times stay.

@@ -380,10 +380,9 @@ impl RunningDetections {
         for report in reports {
             let mut report = DetectionReport::clone(report);
             if let Some(finding) = &mut report.detour {
-                let is_held = verdict == VpnVerdict::Hold;
                 finding.decision =
-                    if is_held { DetourDecision::Hold } else { DetourDecision::Warn };
-                finding.is_new_vpn = verdict != VpnVerdict::Usual;
+                    if verdict.holds_back() { DetourDecision::Hold } else { DetourDecision::Warn };
+                finding.new_vpn = (verdict != VpnVerdict::Usual).then_some(verdict);
             }
             decided.insert(report.key(), Arc::new(report));
         }
@@ -417,5 +416,5 @@ impl RunningDetections {
 }
 
 fn is_through_new_vpn(report: &DetectionReport) -> bool {
-    report.detour.as_ref().is_some_and(|finding| finding.is_new_vpn)
+    report.detour.as_ref().is_some_and(|finding| finding.new_vpn.is_some())
 }

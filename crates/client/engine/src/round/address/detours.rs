@@ -7,6 +7,7 @@ use crate::round::address::review::ReviewSetup;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{AddressPart, Ballot};
 use dynflare_core::uplink::detour::{Detour, DetourDecision, PublishedMatch, RouteHistory};
+use dynflare_core::uplink::new_vpn::VpnVerdict;
 use dynflare_net::connection::local_address::is_in_local_network;
 use dynflare_source::AnswerDetails;
 use dynflare_source::interface::local_network::LocalNetwork;
@@ -69,7 +70,7 @@ impl ReviewSetup {
                 decision: DetourDecision::Hold,
                 published,
                 is_stable,
-                is_new_vpn: false,
+                new_vpn: None,
             });
         }
 
@@ -86,7 +87,8 @@ impl ReviewSetup {
                 (&detour, published),
                 history.has_published,
             );
-        Some(DetourFinding { detour, decision, published, is_stable, is_new_vpn })
+        let new_vpn = is_new_vpn.then_some(VpnVerdict::Hold);
+        Some(DetourFinding { detour, decision, published, is_stable, new_vpn })
     }
 
     /// The first VPN, of either family, that may be the reason why an address is absent.
@@ -204,7 +206,7 @@ pub(crate) fn note_route(routes: &mut RouteHistory, report: &DetectionReport, no
             let was_seen = report.has_second_address();
             routes.note_two_lines(&report.path(), (is_assumed, was_seen), now);
         }
-        Some(DetourFinding { detour, decision, published, is_stable: true, is_new_vpn: false }) => {
+        Some(DetourFinding { detour, decision, published, is_stable: true, new_vpn: None }) => {
             routes.note_detour(&report.path(), (detour, *published), *decision, now);
         }
         _ => {}

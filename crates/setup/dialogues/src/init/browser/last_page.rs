@@ -5,14 +5,15 @@ use crate::init::choices::{SetupChoices, StartMethod};
 use crate::init::finish::{self, SetupResult};
 use crate::manage;
 use crate::terminal::TerminalSession;
+use crate::terminal::review::PLANNING;
 use dynflare_command::exit::Exit;
 use dynflare_daemon::page::PageRoute;
 use dynflare_edit::EditError;
-use dynflare_edit::add::Addition;
-use dynflare_edit::plan::DnsEffect;
+use dynflare_edit::add::{AddAudience, Addition};
 use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::review::{Audience, Review, ReviewStep};
 use dynflare_forms::layout::{self, FormField, FormPage, choice};
-use dynflare_forms::{notification_fields, ttl_choice, zone_fields};
+use dynflare_forms::{notification_fields, review_fields, zone_fields};
 use dynflare_install::service::{self, ServiceInstallation};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::CommandReader;
@@ -24,20 +25,12 @@ use maud::{Markup, html};
 /// The answers so far.
 pub(crate) struct LastPage<'t> {
     /// `None` until the earlier pages are answered.
-    pub(crate) prepared: Option<PlannedNames>,
+    pub(crate) prepared: Option<Review>,
     /// The answer of `--generate`.
     pub(crate) start: Option<StartMethod>,
     pub(crate) overwrites: bool,
     pub(crate) starts_daemon: bool,
     pub(crate) terminal: &'t TerminalSession<'t>,
-}
-
-/// The names and their account, with what the first update will do.
-pub(crate) struct PlannedNames {
-    addition: Addition,
-    /// The change before the answers on this page.
-    edit: PreparedEdit,
-    planned: Result<DnsEffect, EditError>,
 }
 
 /// The response to a request, and whether the setup ends with it.
@@ -48,27 +41,39 @@ pub(super) enum SetupResponse {
 
 impl LastPage<'_> {
     /// Asks the provider what would change.
-    pub(super) async fn prepare(&mut self, mut addition: Addition) -> Result<(), EditError> {
-        let mut edit = addition.preview()?;
-        let planned = self.terminal.plan(&mut edit).await;
-        self.prepared = Some(PlannedNames { addition, edit, planned });
+    pub(super) async fn prepare(&mut self, addition: Addition) -> Result<(), EditError> {
+        // A script saves the last page in any case, so that is no consent to reveal an address.
+        let is_person = addition.audience == AddAudience::Person;
+        let audience = if is_person { Audience::Person } else { Audience::Confirmed };
+
+        let review = Review::of_addition(addition, audience);
+        self.prepared = Some(self.terminal.wait(PLANNING, review).await?);
         Ok(())
     }
 
     /// Shows the form, or saves its answers and installs the service.
-    pub(super) async fn answer(&self, page: &FormPage) -> SetupResponse {
-        let Some(prepared) = &self.prepared else {
+    pub(super) async fn answer(&mut self, page: &FormPage) -> SetupResponse {
+        let Some(review) = self.prepared.clone() else {
             return SetupResponse::Continue(layout::redirect(PageRoute::Add.address()));
         };
-        let questions = &prepared.addition.questions;
-        if !page.is_submitted || zone_fields::lacks_answer(questions, &page.form) {
-            return SetupResponse::Continue(self.render(page, prepared, &[]));
+        if !page.is_submitted {
+            return SetupResponse::Continue(self.render(page, &review, &[]));
         }
 
-        let mut result = match self.save(prepared, page).await {
+        let answers = review_fields::read_answers(&review, &page.form);
+        let saved = match review.clone().answer(answers).await {
+            Ok(ReviewStep::Agreed(agreed)) => self.save(agreed.into_edit(), page).await,
+            Ok(ReviewStep::Ask(next)) => {
+                let response = self.render(page, &next, &[]);
+                self.prepared = Some(*next);
+                return SetupResponse::Continue(response);
+            }
+            Err(error) => Err(error),
+        };
+        let mut result = match saved {
             Ok(result) => result,
             Err(error) => {
-                return SetupResponse::Continue(self.render(page, prepared, &error.problems()));
+                return SetupResponse::Continue(self.render(page, &review, &error.problems()));
             }
         };
 
@@ -81,19 +86,10 @@ impl LastPage<'_> {
 
     async fn save(
         &self,
-        PlannedNames { addition, edit: shown, planned }: &PlannedNames,
+        mut edit: PreparedEdit,
         page: &FormPage,
     ) -> Result<SetupResult, EditError> {
         let form = &page.form;
-        let mut edit =
-            addition.answer(zone_fields::read_answers(&addition.questions, form)).await?;
-        if let Ok(planned) = planned {
-            edit.save_consent(planned)?;
-        }
-        edit.limit_ttl_offer(&shown.long_ttls);
-        if form.has("shorten_ttl") {
-            edit.shorten_ttls()?;
-        }
         if !form.text("password").trim().is_empty() {
             manage::page::turn_on(&mut edit, form.text("password").trim())?;
         }
@@ -111,12 +107,7 @@ impl LastPage<'_> {
         finish::write(&choices, self.starts_daemon, self.terminal).await
     }
 
-    fn render(
-        &self,
-        page: &FormPage,
-        PlannedNames { addition, edit, planned }: &PlannedNames,
-        problems: &[Problem],
-    ) -> ServerResponse {
+    fn render(&self, page: &FormPage, review: &Review, problems: &[Problem]) -> ServerResponse {
         let offered = StartMethod::offered();
         let selected = page.form.get("start").map_or(offered[0].to_string(), str::to_owned);
         let hint = "a password turns on the web UI, where you can see the status and manage your \
@@ -124,18 +115,13 @@ impl LastPage<'_> {
 
         let fields = html! {
             h2 { "Changes to your records" }
-            (zone_fields::explanations(edit))
-            @match planned {
-                Ok(planned) => {
-                    (layout::preview(planned))
-                    // Their commands only work after saving, so the next page shows those.
-                    @for note in &edit.notes { (layout::note(note.advice())) }
-                    @for concern in &planned.concerns { (layout::concern(concern)) }
-                },
-                Err(error) => (page.problems(&error.problems())),
+            (review_fields::plan(review, page))
+            // Their commands only work after saving, so the next page shows those.
+            @if review.failure().is_none() {
+                @for note in &review.edit().notes { (layout::note(note.advice())) }
             }
-            (ttl_choice(edit, page))
-            (zone_fields::render(edit, Some(&addition.questions), page))
+            (review_fields::choices(review, page))
+            (review_fields::own_answer_field(review))
             p.quiet {
                 "Nothing has been changed yet. "
                 a href=(PageRoute::Add.address()) { "Correct the hostname or the credentials" }
@@ -163,7 +149,7 @@ impl LastPage<'_> {
                     }
                 }
             }
-            div.buttons { (zone_fields::submit_buttons(Some(&addition.questions), "Save")) }
+            div.buttons { (zone_fields::submit_buttons(review.zone_questions(), "Save")) }
         };
         page.respond("Check and save", problems, &page.form(&fields))
     }

@@ -41,10 +41,7 @@ impl NamePages {
         }
 
         let draft = self.draft.clone();
-        // Saving the last page is no consent of a script, because it does that in any case.
-        let is_unattended = !page.form.has(GUIDED_FIELD);
-        let options = AddOptions { is_unattended, ..self.options.clone() };
-        let answered = add::answer(draft, options, &page);
+        let answered = add::answer(draft, self.options.clone(), &page);
         let addition = match answered.await {
             Ok(addition) => addition,
             Err(question) => return question,

@@ -1,8 +1,8 @@
 //! A user types `vpn.example.org`, and all hostnames that lead to their home use Cloudflare's proxy.
 //! The new record would make the address public, which cannot be undone.
 //!
-//! A person is therefore asked whether the new hostname should use the proxy too, and the command
-//! of a script is refused. [`exposure`] finds these hostnames.
+//! A person is therefore asked whether the new hostname should use the proxy too. [`exposure`] finds
+//! these hostnames. The [review](crate::review) deals with those that stay direct.
 
 use crate::add::AddAudience;
 use crate::add::decision::{
@@ -10,37 +10,28 @@ use crate::add::decision::{
 };
 use crate::add::facts::{AddFacts, NewHostname, Objection, TypeRequest};
 use crate::add::questions::{AddAnswers, ProxyQuestion, ProxyReason};
-use crate::add::refusal::AddRefusal;
 use dynflare_core::address::is_local_address;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_core::record::zone::has_proxy;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// A LAN interface can also have a public IPv6 address. Cloudflare cannot proxy such a hostname, so
-/// it only gets its A record if IPv6 would reveal an address. For a person, that is also so if only
-/// IPv4 is behind the proxy.
-pub(super) fn limit_local_hostnames<'f>(
-    entries: &mut [DecidedEntry<'f>],
-    facts: &'f AddFacts,
+/// it only gets its A record if IPv6 would reveal an address. For a person, that is also so if the
+/// proxy only may hide this connection.
+pub(super) fn limit_local_hostnames(
+    entries: &mut [DecidedEntry<'_>],
+    facts: &AddFacts,
     audience: AddAudience,
 ) {
-    let revealing = exposure::find_revealing(entries, facts, audience);
-    // Another new hostname may also be about to put the IPv6 address behind the proxy.
-    let may_get_proxy = || {
-        let unsuitable = find_unsuitable(entries, facts);
-        exposure::find_doubtful(entries, facts).keys().any(|name| !unsuitable.contains(name))
-    };
     let is_connection_hidden = audience == AddAudience::Person
-        && (facts.hides_everywhere(&facts.addresses.current)
-            || !revealing.is_empty()
-            || may_get_proxy());
+        && (facts.visibility.may_hide(&facts.addresses.current)
+            || !exposure::find_revealing(entries, facts).is_empty());
 
     for entry in entries {
         let hostname = entry.hostname;
         let ipv4 = hostname.records.get(&RecordType::A);
-        let is_doubtful = (is_connection_hidden || revealing.contains_key(&hostname.name))
+        let is_doubtful = is_connection_hidden
             && ipv4.is_some_and(|record| record.desired.iter().copied().any(is_local_address))
             && facts.zone_of(hostname).is_some()
             && entry.may_reveal_address();
@@ -60,22 +51,18 @@ pub(super) fn ask<'f>(
     facts: &'f AddFacts,
     answers: Option<&AddAnswers>,
 ) {
-    let revealing = exposure::find_revealing(&decision.entries, facts, AddAudience::Person);
-    let unsuitable = find_unsuitable(&decision.entries, facts);
-    let mut reasons = BTreeMap::new();
-    if !facts.is_unattended {
-        reasons = exposure::find_doubtful(&decision.entries, facts);
+    let mut reasons = exposure::find_doubtful(&decision.entries, facts);
+    for name in exposure::find_revealing(&decision.entries, facts) {
+        reasons.insert(name, ProxyReason::HiddenAddress);
     }
-    reasons.extend(revealing.keys().map(|name| (*name, ProxyReason::HiddenAddress)));
+    for name in find_unsuitable(&decision.entries, facts) {
+        reasons.remove(name);
+    }
 
     // The proxy applies to a whole hostname, which can have one entry for each type.
     for entry in decision.entries.iter_mut().filter(|one| facts.can_have_proxy(one.hostname)) {
         let NewHostname { name, zone: Some(zone), .. } = entry.hostname else { continue };
         let Some(&reason) = reasons.get(name) else { continue };
-        if unsuitable.contains(name) {
-            entry.revealed = revealing.get(name).cloned();
-            continue;
-        }
 
         let is_declined = answers.is_some_and(|answers| answers.without_proxy.contains(name));
         entry.proxy = if is_declined { ProxyDecision::Declined } else { ProxyDecision::On };
@@ -119,38 +106,4 @@ pub(super) fn note_result(decision: &mut AddDecision<'_>) {
     let proxied = decision.entries.iter().filter(|entry| entry.proxy == ProxyDecision::On);
     let hostnames = proxied.map(|entry| entry.hostname).unique_by(|hostname| &hostname.name);
     decision.notes.extend(hostnames.map(AddNote::ProxyTurnedOn));
-}
-
-/// Marks the revealing hostnames of a script, which is not offered the proxy.
-pub(super) fn mark_revealing<'f>(decision: &mut AddDecision<'f>, facts: &'f AddFacts) {
-    let revealing = exposure::find_revealing(&decision.entries, facts, AddAudience::Script);
-    for entry in &mut decision.entries {
-        entry.revealed = revealing.get(&entry.hostname.name).cloned();
-    }
-}
-
-/// Fails if a hostname would reveal an address, and the user is not asked about that.
-pub(super) fn require_consent(
-    decision: &AddDecision<'_>,
-    facts: &AddFacts,
-    audience: AddAudience,
-) -> Result<(), AddRefusal> {
-    let mut refused: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for entry in &decision.entries {
-        if let Some(revealed) = &entry.revealed
-            && !is_asked_for_consent(entry.hostname, facts, audience)
-        {
-            refused.entry(revealed.clone()).or_default().push(entry.hostname.name.clone());
-        }
-    }
-    if refused.is_empty() { Ok(()) } else { Err(AddRefusal::RevealsAddress(refused)) }
-}
-
-/// A script that sends its answers in advance only expects the question about leaving a proxied
-/// wildcard. Any other one would get an answer that was meant for something else.
-fn is_asked_for_consent(hostname: &NewHostname, facts: &AddFacts, audience: AddAudience) -> bool {
-    let leaves_wildcard = facts.zone_of(hostname).is_some_and(|zone| {
-        zone.listing.zone.answer(&hostname.name).wildcard().is_some_and(has_proxy)
-    });
-    !facts.is_unattended && (audience == AddAudience::Person || leaves_wildcard)
 }

@@ -6,6 +6,7 @@ use crate::add::decision::{AddDecision, ProxyDecision};
 use crate::add::facts::{
     AddFacts, NewHostname, NewRecordFacts, RecordContent, TypeRequest, ZoneFacts,
 };
+use crate::address_visibility::AddressVisibility;
 use crate::file_edit::tests::draft;
 use crate::name_answer::ADDRESS_TYPES;
 use crate::own_addresses::OwnAddresses;
@@ -63,6 +64,7 @@ impl Home {
         let mut unlisted = search.now_or_never().expect("all addresses are known");
         unlisted.retain(|other| hostnames.iter().all(|typed| typed.name != other.name));
 
+        let visibility = AddressVisibility::of_zones(listings.iter().map(|one| &one.zone));
         let zones = listings.into_iter().map(ZoneFacts::from).collect();
         let mut facts = AddFacts {
             hostnames,
@@ -72,18 +74,12 @@ impl Home {
             allowed: ["203.0.113.0/24", "2001:db8::/32"]
                 .map(|block| block.parse().expect(block))
                 .into(),
+            visibility,
             nat: self.is_behind_cgnat.then(carrier_grade_nat),
             is_address_shared: self.is_behind_cgnat,
             ..AddFacts::default()
         };
         note_verdicts(&mut facts);
-        facts
-    }
-
-    /// The same for a script that is asked nothing. Its entries need their zones and types.
-    pub(super) fn unattended_facts(&self, typed: &str) -> AddFacts {
-        let mut facts = self.facts(typed);
-        facts.is_unattended = true;
         facts
     }
 

@@ -2,10 +2,10 @@
 
 use crate::add::AddAudience;
 use crate::add::decision::tests::home::Home;
+use crate::add::decision::tests::verdicts::needs_consent;
 use crate::add::decision::{AddDecision, AddNote, ProxyDecision, decide};
 use crate::add::facts::AddFacts;
 use crate::add::questions::{AddAnswers, OfferDefault};
-use crate::add::refusal::AddRefusal;
 use dynflare_core::random::Random;
 use dynflare_core::record::zone::{Exposure, PlannedAddresses};
 use dynflare_testkit::home_zones::{describe, full_name};
@@ -62,11 +62,10 @@ fn accepted_facts(ordinary: &OrdinaryHome, home: &Home) -> AddFacts {
     let facts = facts_for(&ordinary.typed, ordinary, home);
     match decide(&facts, AddAudience::Person, None).map(drop) {
         Ok(()) => facts,
-        Err(AddRefusal::Alias(refused)) => {
+        Err(refused) => {
             assert_eq!(refused.target.as_str(), full_name(ordinary.typed_target()));
             facts_for(ordinary.typed_target(), ordinary, home)
         }
-        Err(refusal) => panic!("{ordinary:?}: {refusal:?}"),
     }
 }
 
@@ -110,17 +109,14 @@ fn in_one_zone_a_script_is_refused_or_reveals_nothing_and_passes_the_first_updat
             continue;
         }
         let label = ordinary.typed_target();
-        let facts = home.unattended_facts(&typed_labels(label, &ordinary));
+        let facts = facts_for(label, &ordinary, &home);
 
-        let decision = match decide(&facts, AddAudience::Script, None) {
-            Ok(decision) => decision,
-            Err(refusal) => {
-                assert!(matches!(refusal, AddRefusal::RevealsAddress(_)), "{ordinary:?}");
-                assert_eq!(ordinary.values_of(label), "", "{ordinary:?}");
-                refused_homes += 1;
-                continue;
-            }
-        };
+        let decision = decide(&facts, AddAudience::Script, None).expect("accepted");
+        if needs_consent(&decision) {
+            assert_eq!(ordinary.values_of(label), "", "{ordinary:?}");
+            refused_homes += 1;
+            continue;
+        }
         assert_eq!(refused_by_update(&decision, &facts), BTreeSet::new(), "{ordinary:?}");
 
         // The proxy has not hidden the IPv6 address of a LAN hostname if the zone only has IPv4.

@@ -6,14 +6,13 @@
 
 use crate::add::AddAudience;
 use crate::add::decision::tests::home::Home;
-use crate::add::decision::tests::verdicts::note_verdicts;
+use crate::add::decision::tests::verdicts::{needs_consent, note_verdicts};
 use crate::add::decision::{AddNote, decide};
 use crate::add::facts::{AddFacts, TypeRequest};
 use crate::add::questions::{AddQuestions, OfferDefault};
-use crate::add::refusal::AddRefusal;
 use crate::unlisted_names::MAX_OFFERED;
 use dynflare_core::record::RecordType;
-use dynflare_testkit::home_zones::{describe, parse, value};
+use dynflare_testkit::home_zones::{describe, parse};
 use itertools::Itertools as _;
 
 const FOR_PEOPLE: &str = r"
@@ -90,10 +89,7 @@ fn check(table: &str, audience: AddAudience, connection: &Home) {
         let (zone, typed, expected_questions, expected_zone) =
             row.split('|').map(str::trim).collect_tuple().expect("four columns");
         let mut home = Home { records: parse(zone), ..*connection };
-        let facts = match audience {
-            AddAudience::Person => home.facts(typed),
-            AddAudience::Script => home.unattended_facts(typed),
-        };
+        let facts = home.facts(typed);
 
         let questions = decide(&facts, audience, None).expect(row).questions;
         assert_eq!(short_form(&questions), expected_questions, "{row}");
@@ -145,8 +141,7 @@ fn a_script_gets_exactly_the_hostnames_that_it_names() {
 fn an_alias_is_refused_unless_its_target_has_our_address() {
     for zone in ["@=VPS www=>@", "@=OLD4 www=>@", "www=>@"] {
         let facts = Home::new(zone).facts("www");
-        let refusal = decide(&facts, AddAudience::Person, None).err();
-        let Some(AddRefusal::Alias(refused)) = refusal else { panic!("{zone}: {refusal:?}") };
+        let refused = decide(&facts, AddAudience::Person, None).err().expect(zone);
         assert_eq!(refused.target.as_str(), "example.org");
     }
 }
@@ -196,28 +191,16 @@ fn a_script_is_refused_if_it_would_reveal_an_address() {
         ("@=4+,6+ vpn=4", "vpn", false),
         ("@=OLD4+ mail=OLD4", "@ vpn", false),
     ] {
-        let facts = Home::new(zone).unattended_facts(typed);
-        let refusal = decide(&facts, AddAudience::Script, None).err();
-        assert_eq!(matches!(refusal, Some(AddRefusal::RevealsAddress(_))), expected, "{zone}");
+        let facts = Home::new(zone).facts(typed);
+        let decision = decide(&facts, AddAudience::Script, None).expect("accepted");
+        assert_eq!(needs_consent(&decision), expected, "{zone}");
     }
 }
 
 #[test]
-fn a_script_with_answers_is_only_asked_about_leaving_a_proxied_wildcard() {
-    let facts = Home::new("*=4+").facts("vpn");
-    let decision = decide(&facts, AddAudience::Script, None).expect("accepted");
-    assert!(decision.entries[0].revealed.is_some());
-
-    let refusal = decide(&Home::new("@=4+").facts("vpn"), AddAudience::Script, None).err();
-    assert!(matches!(refusal, Some(AddRefusal::RevealsAddress(_))), "{refusal:?}");
-}
-
-#[test]
-fn a_configured_hostname_with_the_proxy_leads_to_a_question_unless_another_shows_the_address() {
-    for (direct, expected) in [("VPS", "proxy?"), ("4", "")] {
-        let mut facts = Home::new("").facts("new");
-        facts.configured.has_proxy = true;
-        facts.configured.direct.insert(value(direct).parse().expect("an address"));
+fn proxied_sites_of_another_domain_lead_to_a_question_unless_a_record_shows_the_address() {
+    for (zone, expected) in [("@.net=VPS+ a.net=VPS", "proxy?"), ("@.net=VPS+ a.net=4", "")] {
+        let facts = AddFacts { unlisted: Vec::new(), ..Home::new(zone).facts("new") };
 
         let questions = decide(&facts, AddAudience::Person, None).expect("accepted").questions;
         assert_eq!(short_form(&questions), expected);
@@ -232,8 +215,8 @@ fn a_hostname_that_shows_our_ipv4_address_gains_ipv6_without_a_question() {
         note_verdicts(&mut facts);
 
         let decision = decide(&facts, AddAudience::Person, None).expect("accepted");
-        let needs_consent = decision.entries[0].revealed.is_some();
-        assert_eq!((needs_consent, decision.questions.proxies.len()), (expected, 0), "{zone}");
+        assert_eq!(needs_consent(&decision), expected, "{zone}");
+        assert!(decision.questions.proxies.is_empty(), "{zone}");
     }
 }
 

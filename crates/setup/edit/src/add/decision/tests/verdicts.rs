@@ -1,5 +1,6 @@
 //! Gives the facts of a test the verdicts that a planned round would.
 
+use crate::add::decision::{AddDecision, DecidedEntry};
 use crate::add::facts::{AddFacts, NewHostname, Objection, TypeRequest};
 use dynflare_core::decision::admission::{
     Admission, AdmissionRefusal, HostAddress, HostnameFacts, HostnameRole, ListedVisibility,
@@ -20,6 +21,13 @@ pub(super) fn note_verdicts(facts: &mut AddFacts) {
             facts.hostnames[index].records.get_mut(&rtype).expect("planned").objection = objection;
         }
     }
+}
+
+/// Whether the review asks a person about a decided record, and refuses a script.
+pub(super) fn needs_consent(decision: &AddDecision<'_>) -> bool {
+    decision.entries.iter().flat_map(DecidedEntry::records).any(|record| {
+        matches!(record.objection, Some(Objection::RevealsAddress | Objection::LeavesWildcard))
+    })
 }
 
 fn objection(facts: &AddFacts, hostname: &NewHostname, rtype: RecordType) -> Option<Objection> {
@@ -68,15 +76,13 @@ fn objection(facts: &AddFacts, hostname: &NewHostname, rtype: RecordType) -> Opt
     };
 
     match admit(&hostname_facts, &proxy) {
-        Admission::Write(terms) => terms.revealed.map(Objection::LeavesWildcard),
+        Admission::Write(terms) => terms.revealed.map(|_| Objection::LeavesWildcard),
         Admission::Leave(left) if left.reason == LeftReason::HiddenAddress => {
             Some(Objection::HidesIpv6)
         }
         Admission::Leave(left) if left.wildcard.is_some() => Some(Objection::WildcardLacksVersion),
         Admission::Leave(_) => Some(Objection::OmitsVersion),
-        Admission::Refuse(AdmissionRefusal::RevealsAddress(revealed)) => {
-            Some(Objection::RevealsAddress(revealed))
-        }
+        Admission::Refuse(AdmissionRefusal::RevealsAddress(_)) => Some(Objection::RevealsAddress),
         _ => None,
     }
 }
