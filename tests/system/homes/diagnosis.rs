@@ -102,6 +102,36 @@ async fn the_port_check_agrees_with_visitors_for_each_kind_of_hostname() {
 }
 
 #[dynflare_testkit::test(multi_thread)]
+async fn the_port_check_only_misses_an_ipv6_record_that_an_update_would_create() {
+    let Some(home) = start_home() else { return };
+    let _server = listen(&home, "::");
+    let is_ipv6_broken = || {
+        let output = home.run(&["doctor", SERVICE, "--json"]);
+        let report: Value = serde_json::from_str(&output.stdout).expect("JSON");
+        let is_broken = report["families"][1]["first_broken"].is_string();
+        assert_eq!(output.code, i32::from(is_broken), "{report}");
+        is_broken
+    };
+
+    for is_proxied in [false, true] {
+        set_records(&home, [Some(true), None], is_proxied);
+        home.set_records(&[NAME]);
+        assert!(!is_ipv6_broken(), "proxied: {is_proxied}");
+    }
+
+    set_records(&home, [Some(true), None], false);
+    home.set_records(&["cloudflare:example.org:A+AAAA:home"]);
+    assert!(is_ipv6_broken());
+
+    for (rtype, address) in TYPES.into_iter().zip(home.network.addresses(&home.lab)) {
+        home.provider.add_record(FakeRecord::new(rtype, "*.example.org", &address.to_string()));
+    }
+    home.provider.publish(&home.lab);
+    home.set_records(&["*.example.org"]);
+    assert!(!is_ipv6_broken());
+}
+
+#[dynflare_testkit::test(multi_thread)]
 async fn the_diagnosis_names_the_repair_for_a_pause_a_hidden_proxy_a_tunnel_and_a_token() {
     let Some(home) = start_home() else { return };
     let _server = listen(&home, "0.0.0.0");

@@ -123,6 +123,16 @@ impl VisitorFacts {
         })
     }
 
+    /// Whether this machine has an address of this family, and the hostname has none.
+    pub(super) fn lacks_record(&self) -> bool {
+        let is_missing = if self.is_proxied() {
+            self.hidden_addresses().is_some_and(|addresses| addresses.is_empty())
+        } else {
+            !self.published.is_empty() && self.published.iter().all(Vec::is_empty)
+        };
+        is_missing && self.expected.addresses.as_ref().is_some_and(|own| !own.is_empty())
+    }
+
     /// The records of this type behind the proxy, if the provider has listed them.
     pub(super) fn hidden_records(&self, rtype: RecordType) -> Option<Vec<&Record>> {
         let ProviderAnswer::Records(records) = &self.provider else { return None };

@@ -79,6 +79,9 @@ impl Survey<'_> {
         // A slow provider must not use up the time for the ports.
         let asked = Instant::now();
         facts.provider = Box::pin(self.ask_provider(&facts)).await;
+        if Box::pin(self.is_rightly_missing(&facts)).await {
+            facts.record = None;
+        }
         let deadline = self.start + time_limit(self.settings, TOTAL_TIME) + asked.elapsed();
 
         let (port, proxied_zone) = tokio::join!(
@@ -108,6 +111,17 @@ impl Survey<'_> {
             let cause = "the provider did not answer in time";
             ProviderAnswer::Unreadable(Explanation::new(cause, "try again later"))
         })
+    }
+
+    /// Whether the hostname lacks this IP version on purpose, although its entry has it.
+    async fn is_rightly_missing(&self, facts: &VisitorFacts) -> bool {
+        let Some(record) = facts.record.as_ref().filter(|_| facts.lacks_record()) else {
+            return false;
+        };
+
+        let query = ProviderQuery { record, settings: self.settings, adapters: &self.adapters };
+        let verdict = query.is_left_out(&facts.key.name, self.coverage.state, &self.network);
+        timeout(time_limit(self.settings, TOTAL_TIME), verdict).await.unwrap_or(false)
     }
 
     async fn find_proxied_zone(

@@ -1,14 +1,20 @@
-//! Asks the provider what DNS cannot show: the addresses behind Cloudflare's proxy, and whether the
-//! credentials are the reason for an outdated record.
+//! Asks the provider what DNS cannot show: the addresses behind Cloudflare's proxy, whether the
+//! credentials are the reason for an outdated record, and whether a missing one is wanted at all.
 
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::Record;
+use dynflare_core::saved_state::SavedState;
 use dynflare_edit::lookup::{self, RecordPlace};
+use dynflare_engine::event::RecordOutcome;
+use dynflare_engine::round::RoundMode;
+use dynflare_engine::state::StateHandle;
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::hint::Hint;
+use dynflare_net::Network;
 use dynflare_report::fault_text::credential_hint;
+use dynflare_round_setup::RoundSetup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 
 /// What the provider says about a hostname.
@@ -57,6 +63,36 @@ impl ProviderQuery<'_> {
     pub(super) async fn test_access(&self) -> ProviderAnswer {
         let fault = lookup::find_read_fault(self.place()).await;
         fault.map_or(ProviderAnswer::Nothing, |fault| self.explain(&fault))
+    }
+
+    /// Whether update checks give `name` no record of this type. That is so if they
+    /// [leave it out](dynflare_core::decision::admission), or if the configured record is a correct
+    /// wildcard, which the hostname's own records must be hiding.
+    pub(super) async fn is_left_out(
+        &self,
+        name: &DomainName,
+        state: &SavedState,
+        network: &Network,
+    ) -> bool {
+        let key = self.record.account_rrset_key();
+        if state.left_name(&key).is_some() {
+            return true;
+        }
+
+        let setup = RoundSetup::with_adapters(network.clone(), self.settings, self.adapters);
+        let mut records = setup.records.to_vec();
+        records.retain(|one| one.account == key.account && one.template.key().name == key.key.name);
+        let state = StateHandle::new(state.clone(), None);
+        let mut round = setup.round(self.settings, records, state, RoundMode::Plan);
+        round.dns = None;
+
+        let events = round.run().await.records;
+        let mut own = events.iter().filter(|event| event.key == key.key);
+        own.any(|event| match event.outcome {
+            RecordOutcome::LeftAlone(_) => true,
+            RecordOutcome::Unchanged(_) => key.key.name != *name,
+            _ => false,
+        })
     }
 
     fn place(&self) -> RecordPlace {
