@@ -13,6 +13,8 @@ use rustls::client::{Resumption, WebPkiServerVerifier};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{CertificateError, CipherSuite, ClientConfig, InvalidMessage, RootCertStore};
+use std::fs::File;
+use std::io::BufReader;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -20,6 +22,7 @@ use tokio_rustls::TlsConnector;
 pub use tokio_rustls::client::TlsStream;
 pub use webpki_roots::TLS_SERVER_ROOTS as BUNDLED_ROOTS;
 
+mod bundle;
 mod server_verifier;
 use server_verifier::ServerVerifier;
 #[cfg(all(unix, not(target_os = "macos")))]
@@ -175,10 +178,7 @@ fn load(ca_files: &[PathBuf], key_exchange: KeyExchange) -> LoadResult {
     let mut configured = Vec::new();
     for path in ca_files {
         let to_error = |reason| NetError::CaFile { path: path.display().to_string(), reason };
-        for certificate in read_certificates(path).map_err(to_error)? {
-            roots.add(certificate.clone()).map_err(|error| to_error(error.to_string()))?;
-            configured.push(certificate);
-        }
+        configured.extend(add_ca_file(&mut roots, path).map_err(to_error)?);
     }
 
     let before = roots.len();
@@ -219,8 +219,35 @@ pub fn count_system_authorities() -> usize {
     roots.len()
 }
 
-/// Reads the certificates of a PEM file. The error is the end of a sentence.
-pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
+/// Checks that a CA file has a usable certificate. The error is the end of a sentence.
+pub fn check_ca_file(path: &Path) -> Result<(), String> {
+    add_ca_file(&mut RootCertStore::empty(), path).map(drop)
+}
+
+/// Adds the usable certificates of a CA file, and returns them. The error is the end of a sentence.
+fn add_ca_file(
+    roots: &mut RootCertStore,
+    path: &Path,
+) -> Result<Vec<CertificateDer<'static>>, String> {
+    let mut added = Vec::new();
+    let add = |certificate: CertificateDer<'static>| {
+        if roots.add(certificate.clone()).is_ok() {
+            added.push(certificate);
+        }
+    };
+    let read = File::open(path).and_then(|file| bundle::read_each(BufReader::new(file), add));
+    read.map_err(|error| os_error_text(&error))?;
+
+    if added.is_empty() {
+        // This finds the cause, unless the entries are valid PEM with other contents.
+        read_certificates(path)?;
+        return Err("it contains no valid certificate".to_owned());
+    }
+    Ok(added)
+}
+
+/// Reads all certificates of a PEM file. The error is the end of a sentence.
+pub(crate) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
     let text = std::fs::read(path).map_err(|error| os_error_text(&error))?;
     match CertificateDer::pem_slice_iter(&text).collect::<Result<Vec<_>, _>>() {
         Ok(certificates) if certificates.is_empty() => {

@@ -29,7 +29,7 @@ impl NamedFile {
     pub(crate) fn check(&self) -> Option<Diagnostic> {
         let Self { key, path, location } = self;
         if key == "ca_file" {
-            let reason = dynflare_net::connection::tls::read_certificates(path).err()?;
+            let reason = dynflare_net::connection::tls::check_ca_file(path).err()?;
             let message = format!("`{key}`: cannot use `{}`: {reason}", path.display());
             let hint = "use a PEM file with at least one certificate";
             return Some(Diagnostic::error(message, location).with_hint(hint));
