@@ -136,6 +136,12 @@ pub fn omitted_family(id: &str) -> OmittedFamily {
     OmittedFamily::new(scope, known.stored.resets_omitted_family)
 }
 
+/// The warning for an account without its own `base_url`, if the provider has no HTTPS.
+pub fn unencrypted_warning(id: &str) -> Option<String> {
+    let stored = &builtin(id)?.stored;
+    Some(format!("{}: {}", stored.name, stored.insecure.as_ref()?))
+}
+
 /// The harm to the A record of a name that only gets an IPv6 address. `None` if that record stays.
 pub fn ipv6_only_warning(id: &str, is_compared_with_dns: bool) -> Option<&'static str> {
     let stored = &builtin(id)?.stored;

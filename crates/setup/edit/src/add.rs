@@ -155,6 +155,7 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Additio
 
     let notes = inactive_zones::of_saved_accounts(&edit).await;
     edit.note_all(notes);
+    notes::warn_about_http(&mut edit);
 
     let mut addition = Addition::new(edit, options);
     if needs_facts(&addition.typed, options) {

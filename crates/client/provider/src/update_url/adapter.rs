@@ -160,11 +160,40 @@ impl UpdateUrlAdapter {
         let may_need_http =
             matches!(error, NetError::Tls { .. }) && self.definition.has_field("server");
 
+        let may_lack_https = matches!(
+            error,
+            NetError::Certificate { .. }
+                | NetError::Connect { .. }
+                | NetError::Refused { .. }
+                | NetError::TimedOut { .. }
+                | NetError::Tls { .. }
+        );
+
         let mut error = PushUpdateError::unanswered(error, RequestEffect::Write);
         if may_need_http {
             error.fault.hint = Some(HTTP_SERVER_HINT.to_owned());
         }
+        if may_lack_https {
+            self.add_http_hint(&mut error.fault);
+        }
         error
+    }
+
+    /// Names the provider's server for HTTP, if it only documents that one.
+    fn add_http_hint(&self, fault: &mut Fault) {
+        if let Some(server) = &self.definition.stored.digest_server
+            && server.starts_with("http://")
+            && self.account.base.is_none()
+        {
+            let step = format!(
+                "if HTTPS keeps failing, set `base_url = \"{server}\"` for this account, which \
+                 sends your password unencrypted"
+            );
+            fault.hint = Some(match fault.hint.take() {
+                Some(hint) => format!("{hint}; {step}"),
+                None => step,
+            });
+        }
     }
 
     fn read_reply(&self, response: &HttpResponse, call: &UpdateUrlCall) -> CallOutcome {
@@ -232,6 +261,10 @@ impl UpdateUrlAdapter {
             matches!(error.fault.class, FaultClass::Invalid | FaultClass::Unexpected);
         if is_unknown_server && addresses > 1 && may_be_the_cause && error.fault.hint.is_none() {
             error.fault.hint = Some(ONE_ADDRESS_HINT.to_owned());
+        }
+        // Another site may answer at the port for HTTPS.
+        if error.fault.class == FaultClass::Unexpected {
+            self.add_http_hint(&mut error.fault);
         }
         error
     }

@@ -61,7 +61,8 @@ pub(crate) struct StoredDefinition {
     #[serde(default)]
     pub(super) digest_without_wildcard: bool,
     /// The server that the digest of the settings contains instead of the one in `url`. Set it when
-    /// you move a released definition to another server, or each record is sent again.
+    /// you move a released definition to another server, or each record is sent again. If it uses
+    /// HTTP, a user for whom HTTPS fails learns how to return to it.
     pub(super) digest_server: Option<String>,
     pub(super) offline: Option<OfflineRequest>,
     /// Whether a release had an `offline` request, so that configurations may ask for deletions.

@@ -490,7 +490,7 @@ fn the_services_get_the_documented_requests() {
     assert_eq!(set("twodns", Family::V4, V4), "", "the service was shut down");
     for (id, url) in [
         ("enom", "https://reseller.enom.com/interface.asp"),
-        ("pubyun", "http://members.3322.net/dyndns/update"),
+        ("pubyun", "https://members.3322.org/dyndns/update"),
         ("ovh-dynhost", "https://dns.eu.ovhapis.com/nic/update"),
     ] {
         let text = ROWS.iter().find(|row| row.0 == id).expect("a row").1;

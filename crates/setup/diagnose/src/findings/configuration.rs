@@ -6,6 +6,8 @@ use dynflare_config::{Diagnostic, Origin, Settings};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
+use dynflare_provider::update_url::unencrypted_warning;
+use dynflare_provider::{AccountSettings, ProviderAccount};
 use dynflare_report::words::{group, pluralize};
 use itertools::Itertools;
 
@@ -45,6 +47,15 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
             _ => "remove it, or use it in a record".into(),
         };
         findings.push(Finding::note(Configuration, message).hint(hint));
+    }
+
+    for account in settings.accounts.values() {
+        if let AccountSettings::Fields(ProviderAccount { provider, base: None, .. }) = account
+            && let Some(warning) = unencrypted_warning(provider.id)
+        {
+            let finding = Finding::prominent_note(Configuration, warning);
+            findings.push(finding.hint("do not use this password anywhere else"));
+        }
     }
 
     if let Some(note) = settings.open_routes_note() {

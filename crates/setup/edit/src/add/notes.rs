@@ -18,8 +18,22 @@ use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::quote;
 use dynflare_provider::NEW_RECORD_TTL;
+use dynflare_provider::update_url::unencrypted_warning;
 use dynflare_report::words::join_some;
 use itertools::Itertools as _;
+
+/// Warns about the accounts of the new entries whose provider has no HTTPS.
+pub(super) fn warn_about_http(edit: &mut PreparedEdit) {
+    let new_entries = edit.named.iter().filter(|(_, named)| named.is_new_entry);
+    for account in new_entries.map(|(key, _)| &key.account).unique() {
+        if edit.draft.account_setting(account, "base_url").is_none()
+            && let Some(info) = edit.draft.provider_of(account)
+            && let Some(warning) = unencrypted_warning(info.id)
+        {
+            edit.warnings.push(Problem::warning(warning));
+        }
+    }
+}
 
 /// Adds them to the edit. The user sees the warnings before the change, and the notes afterwards.
 pub(super) fn add(decision: &AddDecision<'_>, edit: &mut PreparedEdit) -> Result<(), EditError> {
