@@ -9,7 +9,7 @@ use std::os::unix::net::UnixStream;
 const GUIDE: &str = include_str!("../../../../docs/guide/services.md");
 
 /// The folder of the socket in the guide.
-const FOLDER: &str = "/run/caddy-api";
+const FOLDER: &str = "/var/lib/caddy-api";
 
 /// The response to a request such as `GET /config/`.
 fn response(socket: &str, request: &str) -> String {
