@@ -88,7 +88,9 @@ main() {
 	# The user has not stopped a service that has failed.
 	if "$new" --json service status > /dev/null 2>&1 || systemctl --quiet is-failed dynflare.service 2> /dev/null; then
 		# This copies the binary, and restores the previous one if the service does not start.
-		"$new" service install || fail "cannot upgrade the service to $version" 'see the messages above'
+		# It also fails after a successful upgrade if a record cannot be updated, which the user has then read.
+		"$new" service install || { cmp -s "$new" $directory/dynflare && "$new" --json service status > /dev/null; } ||
+			fail "cannot upgrade the service to $version" 'see the messages above'
 		echo "upgraded the service to $version"
 	else
 		[ -e $directory/dynflare ] || next='; to set it up, run: dynflare init'

@@ -7,7 +7,6 @@ services:
     network_mode: host
     read_only: true
     cap_drop: [ALL]
-    security_opt: ["no-new-privileges:true"]
     # Repeats the image's health check, which Podman would otherwise ignore.
     healthcheck:
       test: [CMD, /usr/bin/dynflare, status, --check]

@@ -181,10 +181,10 @@ pub enum CliCommand {
 pub enum NotifyCommand {
     /// Add a notification target, and send a test message to it
     #[cfg(feature = "setup")]
-    #[command(after_help = "Example:\n  sudo dynflare notify add ntfy://A-SECRET-TOPIC")]
+    #[command(after_help = "Example:\n  sudo dynflare notify add")]
     Add {
-        /// Where to send notifications. If the URL is secret, leave it out and Dynflare will ask
-        /// for it, because other users of this machine can see command-line arguments
+        /// Where to send notifications, such as `ntfy://TOPIC`. Most URLs are secret, so leave this
+        /// out and Dynflare will ask for it: sudo logs arguments, and other users can see them
         url: Option<String>,
     },
     /// List the notification targets

@@ -130,6 +130,13 @@ pub(super) fn run_daemon(
 ) -> Exit {
     let CommandContext { invocation, environment, .. } = *context;
 
+    let client_variables = config::client_variables(environment, &invocation.arguments);
+    let has_client_variables = client_variables.is_some();
+    let converted = client_variables.and_then(|variables| variables.conversion.ok());
+    if converted.is_some_and(|converted| converted.runs_once) {
+        return run_round(RoundCommand::Update, update::Args::default(), context);
+    }
+
     // The new program would not know of a signal that a handler has received.
     #[cfg(unix)]
     if let Some(user) = &arguments.user
@@ -139,7 +146,11 @@ pub(super) fn run_daemon(
     }
     install_early_handlers();
 
-    container_start::warn(&invocation.arguments, environment, plain);
+    // The note about another client's variables already names `PUID` and `PGID`.
+    if !has_client_variables {
+        container_start::warn_about_ids(environment, plain);
+    }
+    container_start::warn_about_volume(&invocation.arguments, environment, plain);
     if let Some(exit) = setup::prepare_first_start(invocation, environment, plain) {
         return exit;
     }

@@ -12,21 +12,26 @@ use std::fs::File;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-pub(super) fn warn(arguments: &ConfigArguments, environment: &Environment, output: &Output) {
-    let Some(container) = Installation::current().container() else { return };
-    let warn = |text: &str, hint: &str| output.problem(&Problem::warning(text).with_hint(hint));
-
-    if let Some((text, hint)) = container.ignored_ids(|name| environment.get(name)) {
-        warn(&text, &hint);
+pub(super) fn warn_about_ids(environment: &Environment, output: &Output) {
+    if let Some(container) = Installation::current().container()
+        && let Some((text, hint)) = container.ignored_ids(|name| environment.get(name))
+    {
+        output.problem(&Problem::warning(text).with_hint(hint));
     }
+}
 
-    if let Some(directory) = config::state_dir(environment, arguments).0.value
+pub(super) fn warn_about_volume(
+    arguments: &ConfigArguments,
+    environment: &Environment,
+    output: &Output,
+) {
+    if let Some(container) = Installation::current().container()
+        && let Some(directory) = config::state_dir(environment, arguments).0.value
         && let Some(path) = denied_path(&directory)
     {
-        warn(
-            &format!("Dynflare cannot use its state directory {}", directory.display()),
-            &container.access_hint(&path, &shell::quote_path(&directory)),
-        );
+        let text = format!("Dynflare cannot use its state directory {}", directory.display());
+        let hint = container.access_hint(&path, &shell::quote_path(&directory));
+        output.problem(&Problem::warning(text).with_hint(hint));
     }
 }
 

@@ -122,7 +122,7 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
 /// The error if this user has no targets. Those of the system service need `sudo`.
 fn no_targets_error(service_hint: Option<String>) -> Diagnostic {
     let instruction = if cfg!(feature = "setup") {
-        "add one with `dynflare notify add ntfy://TOPIC`"
+        "add one with `dynflare notify add`, which asks for a URL such as ntfy://TOPIC"
     } else {
         "add a table such as `[notify.ntfy]` with `topic = \"…\"` to the configuration file"
     };

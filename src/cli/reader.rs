@@ -2,7 +2,7 @@
 
 use crate::cli::general_options::COMMAND_OPTIONS;
 use dynflare_command::reader_files;
-use dynflare_config::{ConfigArguments, Environment};
+use dynflare_config::{ConfigArguments, Environment, client_variables};
 use dynflare_messages::shell::{CommandPrivileges, CommandReader, FileOption, ProgramNames};
 use std::ffi::OsString;
 
@@ -14,7 +14,12 @@ pub(super) fn describe(
     environment: &Environment,
 ) {
     let privileges = CommandPrivileges::detect(|name| environment.get(name));
-    CommandReader { privileges, program, ..for_command(running) }.make_current();
+    // The advice of an import is about its new file.
+    let variables =
+        if running == "import" { None } else { client_variables(environment, arguments) };
+    let replaced_client = variables.map(|variables| variables.client);
+
+    CommandReader { privileges, program, replaced_client, ..for_command(running) }.make_current();
     reader_files::use_arguments(arguments, environment);
 }
 

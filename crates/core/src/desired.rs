@@ -104,6 +104,8 @@ pub enum DriftPolicy {
     Leave,
     /// It is corrected (`enforce = true`).
     Correct,
+    /// It is kept without a note, because the setting is only meant for new records.
+    Ignore,
 }
 
 /// Whether an existing record that Dynflare does not manage may be taken over.
@@ -242,6 +244,11 @@ impl RecordTemplate {
         self.attributes = attributes;
         self.on_drift = on_drift;
         Ok(self)
+    }
+
+    /// Sets what happens to an existing record whose attributes differ.
+    pub fn set_drift_policy(&mut self, on_drift: DriftPolicy) {
+        self.on_drift = on_drift;
     }
 
     /// Sets whether the hostname gets the proxy if it is new (`proxied=new`).

@@ -57,7 +57,7 @@ struct Ids {
 /// value of an environment variable.
 pub fn detect<'e>(variable: impl Fn(&str) -> Option<&'e str>) {
     CONTAINER.get_or_init(|| {
-        let mark = variable(CONTAINER_VARIABLE).filter(|value| *value != "false")?;
+        let mark = mark(&variable)?;
 
         // The sandbox hides the mapping of the IDs and the mounts later.
         let ids = Ids::of_process()?;
@@ -74,6 +74,11 @@ pub fn detect<'e>(variable: impl Fn(&str) -> Option<&'e str>) {
         }
         Some(ContainerUser { ids, engine, platform })
     });
+}
+
+/// The value with which our image marks its containers. `None` outside of them.
+pub fn mark<'e>(variable: impl Fn(&str) -> Option<&'e str>) -> Option<&'e str> {
+    variable(CONTAINER_VARIABLE).filter(|value| *value != "false")
 }
 
 fn describe_for_host(engine: ContainerEngine, is_podman: bool) -> HostCommands {

@@ -45,7 +45,7 @@ pub use file::{
     MAX_SIZE as MAX_CONFIG_SIZE, default_config_paths, path_for_daemon, read_config_bytes,
     read_config_text,
 };
-pub use file::{belongs_to_other_client, converted_text};
+pub use file::{belongs_to_other_client, client_variables, converted_text};
 pub use installed::cluster::{ClusterSettings, SERVICE_ACCOUNT, cluster};
 #[cfg(unix)]
 pub use installed::config_owner::{

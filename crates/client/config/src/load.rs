@@ -219,13 +219,15 @@ pub fn page_password(environment: &Environment, arguments: &ConfigArguments) -> 
     Some(password.value)
 }
 
-/// The layer of the configuration file.
+/// The layer of the configuration file, or of the other client's variables that take its place.
 fn read_file(environment: &Environment, arguments: &ConfigArguments) -> Layers {
     let mut layers = Layers::default();
     if let Some(file) = file::find(arguments.file(), environment) {
         environment.opened_files.lock().note(&file.path);
         file::read_part(&file, environment, &mut layers, |text| text);
         layers.file = Some(file.path);
+    } else if let Some(variables) = file::client_variables(environment, arguments) {
+        file::add_client_variables(variables, &mut layers);
     }
     layers
 }

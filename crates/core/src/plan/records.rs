@@ -122,6 +122,7 @@ fn update(
     let drift = desired.attributes.drift_from(&current);
     let mut attributes = match desired.on_drift {
         DriftPolicy::Correct => drift,
+        DriftPolicy::Ignore => RecordAttributes::default(),
         DriftPolicy::Leave => {
             if !drift.is_empty() {
                 plan.notes.push(PlanNote::Drift {

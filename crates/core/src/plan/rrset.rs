@@ -143,8 +143,10 @@ fn ttl(plan: &mut RrSetPlan, observed: &RrSet, desired: &DesiredRrSet) -> u32 {
     if expected == current || desired.values.is_empty() {
         return current;
     }
-    if desired.on_drift == DriftPolicy::Correct {
-        return expected;
+    match desired.on_drift {
+        DriftPolicy::Correct => return expected,
+        DriftPolicy::Ignore => return current,
+        DriftPolicy::Leave => {}
     }
 
     let with_ttl = |ttl| RecordAttributes { ttl: Some(ttl), ..RecordAttributes::default() };

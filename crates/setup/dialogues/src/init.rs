@@ -24,6 +24,7 @@ use dynflare_command::output::Output;
 use dynflare_config::{self as config, Environment, Installation, SERVICE_CONFIG};
 use dynflare_edit::EditError;
 use dynflare_edit::add::AddOptions;
+use dynflare_edit::draft::variables::replaced_client_error;
 use dynflare_edit::draft::{ConfigDraft, default_path, has_records_variable};
 use dynflare_edit::entries::{parse_address_types, split_records};
 use dynflare_edit::prepared::PreparedEdit;
@@ -349,6 +350,9 @@ fn chosen_path(terminal: &TerminalSession<'_>) -> Option<PathBuf> {
 fn new_draft(terminal: &TerminalSession<'_>) -> Result<ConfigDraft, EditError> {
     let arguments = &terminal.invocation.arguments;
     credentials::reject_arguments(arguments)?;
+    if let Some(variables) = config::client_variables(terminal.environment, arguments) {
+        return Err(replaced_client_error(variables.client));
+    }
 
     let path = chosen_path(terminal).unwrap_or_else(|| default_path(terminal.environment));
     let mut draft = ConfigDraft::new(path, &terminal.environment.without_accounts(), arguments);

@@ -219,6 +219,7 @@ async fn prepare(
     let edit = match command {
         EditCommand::Add(add) => prepare_addition(draft, add, answers, terminal).await?,
         EditCommand::Set(set) => {
+            draft.check_no_replaced_client()?;
             let dropped = if set.keep_records {
                 RemovalKind::KeepRecords
             } else {
@@ -313,7 +314,7 @@ pub(crate) async fn add_notifications(
 /// The concerns were printed as warnings before the change, so only JSON repeats them.
 fn print_result(
     edit: &PreparedEdit,
-    TaskResult { lines, notes, .. }: &TaskResult,
+    TaskResult { lines, notes, has_changed_config, has_changed_dns }: &TaskResult,
     concerns: &[NameConcern],
     end: &str,
     terminal: &TerminalSession<'_>,
@@ -331,7 +332,7 @@ fn print_result(
     match output.format {
         OutputFormat::Json => output.json(&json!({
             "file": draft.path.display().to_string(), "records": draft.file.records(),
-            "changes": lines,
+            "changed": *has_changed_config || *has_changed_dns, "changes": lines,
             "result": end, "notes": all_notes, "exit": Exit::Success.code(),
         })),
         OutputFormat::Text => {

@@ -12,6 +12,7 @@ use dynflare_config::{
     Installation, MAX_CONFIG_SIZE, SecretsToRead, Settings, default_config_paths,
 };
 use dynflare_core::quantity::format_size;
+use dynflare_messages::shell::ReplacedClient;
 use dynflare_net::secret::Secret;
 use dynflare_net::text::encoding::decode_text;
 use dynflare_provider::registry::{AdapterKind, ProviderInfo};
@@ -57,8 +58,10 @@ pub struct ConfigDraft {
     initial_text: String,
     /// The variable that has the records, which the file then does not have.
     records_variable: Option<&'static str>,
-    /// Whether the text is converted from the file of another client, and so cannot change.
+    /// Whether the text is converted from the settings of another client, and so cannot change.
     is_converted: bool,
+    /// The client whose variables the text is converted from.
+    replaced_client: Option<ReplacedClient>,
     /// Loading takes long for a large file, and runs the programs of secrets.
     last_loaded: Arc<Mutex<Option<CachedSettings>>>,
 }
@@ -134,6 +137,9 @@ impl ConfigDraft {
             draft.file = converted.map_or_else(|| draft.parse_previous(), Ok)?;
         }
 
+        if let Some(variables) = config::client_variables(environment, arguments) {
+            draft.use_client_variables(variables)?;
+        }
         draft.take_records_from_variables(environment);
         draft.initial_text = draft.file.to_string();
 
@@ -174,6 +180,10 @@ impl ConfigDraft {
     }
 
     fn other_client_error(&self) -> EditError {
+        if let Some(client) = self.replaced_client {
+            return variables::replaced_client_error(client);
+        }
+
         let cause = "it is the configuration of another client";
         EditError::usage(
             &self.cannot_change(),
@@ -318,6 +328,10 @@ impl ConfigDraft {
         &self,
         secrets: SecretsToRead,
     ) -> Result<(Settings, Vec<ConfigNotice>), Vec<Diagnostic>> {
+        if self.replaced_client.is_some() {
+            return config::load(&self.environment, &self.arguments, secrets);
+        }
+
         let variable = |name: &str| format!("{VARIABLE_PREFIX}{name}");
         let text = self.text_with_references(|name| format!("env:{}", variable(name)));
         if text.len() as u64 > MAX_CONFIG_SIZE {

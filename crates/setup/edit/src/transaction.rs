@@ -58,6 +58,8 @@ pub struct TaskResult {
     pub notes: Vec<Hint>,
     /// Whether it has changed a file, or has removed a name that only the saved state had.
     pub has_changed_config: bool,
+    /// Whether it has changed or deleted a record.
+    pub has_changed_dns: bool,
 }
 
 impl TaskResult {
@@ -415,6 +417,7 @@ impl<'t> Transaction<'t> {
     async fn finish(mut self) -> TaskResult {
         self.result.has_changed_config =
             self.edit.draft.has_changes() || self.edit.removes_records();
+        self.result.has_changed_dns = !self.dns_changes.is_empty();
         for path in self.edit.draft.abandoned_secrets() {
             // A user of the page may have no access to the files.
             let step = if self.edit.draft.is_for_browser {

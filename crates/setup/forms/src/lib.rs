@@ -297,8 +297,8 @@ impl PageTasks for BrowserTasks {
         let has_chosen_address = self.has_chosen_address.load(Ordering::Relaxed);
         let is_public = check_publishable(request.peer.ip().to_canonical()).is_ok();
         if is_public && !has_chosen_address {
-            let text = "the web UI only accepts connections from the local network; to allow \
-                 others, set `listen` to an IP address and a port";
+            let text = "the web UI only accepts connections from the local network; from \
+                 elsewhere, use an SSH tunnel, or a reverse proxy with HTTPS";
             return RoutingOutcome::Answer(ServerResponse::text(403, text).into());
         }
 

@@ -1,16 +1,19 @@
 //! Remarks about what changes because Dynflare runs in another network than the old client.
 //!
 //! Docker's own networks have no IPv6 by default. A client in such a network only keeps A records,
-//! even if its settings also ask for AAAA. Dynflare runs in the host's network and adds them, so
+//! even if its settings also ask for AAAA. Dynflare runs in the host's network and may add them, so
 //! visitors then try an address that the router's firewall may block. The import cannot see the
 //! zone, so it keeps both types, and says how to turn IPv6 off.
 //!
 //! Such a container also has its own interfaces, so `eth0` there is not the host's `eth0`.
 
-use crate::draft::{AddressSource, ClientNetwork, Families, ImportDraft, ImportPurpose};
+use crate::draft::{
+    AddressSource, ClientNetwork, DraftRecord, Families, ImportDraft, ImportPurpose,
+};
 use crate::finding::ImportRemark;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
+use dynflare_provider::registry::AdapterKind;
 use itertools::Itertools as _;
 
 /// How many records and sources the draft had before those of a client were added.
@@ -54,20 +57,22 @@ impl ImportDraft {
         let has_either_remark = matches!(self.tool, Tool::DdnsUpdater | Tool::Inadyn);
 
         let records = self.records[start.records..].iter();
-        let records = records.map(|record| (record.families, record.label.clone())).collect_vec();
+        let records = records.cloned().collect_vec();
         // A client without any A record had IPv6, unless its container shows otherwise.
-        let may_lack_ipv6 = is_known || records.iter().any(|(families, _)| families.v4());
+        let may_lack_ipv6 = is_known || records.iter().any(|record| record.families.v4());
 
-        for (families, label) in records {
-            match families {
+        for record in records {
+            let label = &record.label;
+            match record.families {
                 Families::Both if !has_either_remark => {
                     let remark =
                         if is_known { ImportRemark::Caution } else { ImportRemark::Changed };
-                    self.report(remark, &label, self.added_ipv6_reason(cause));
+                    let reason = self.added_ipv6_reason(cause, self.keeps_existing_types(&record));
+                    self.report(remark, label, reason);
                 }
                 Families::V6 if may_lack_ipv6 => {
                     let reason = format!("{cause}, so Dynflare may add this AAAA record");
-                    self.report_changed(&label, reason);
+                    self.report_changed(label, reason);
                 }
                 Families::Both | Families::V4 | Families::V6 => {}
             }
@@ -86,13 +91,28 @@ impl ImportDraft {
         }
     }
 
-    /// Reports a setting with which the other client only updates one of the two types.
+    /// Reports a setting with which the other client only updates one of the two types of the last
+    /// record.
     pub(crate) fn report_either_type(&mut self, label: &NamedScalar) {
         let cause = format!("{} updates either A or AAAA", self.tool.name());
-        self.report(ImportRemark::Caution, label, self.added_ipv6_reason(&cause));
+        let keeps_types = self.records.last().is_some_and(|last| self.keeps_existing_types(last));
+        self.report(ImportRemark::Caution, label, self.added_ipv6_reason(&cause, keeps_types));
     }
 
-    fn added_ipv6_reason(&self, cause: &str) -> String {
+    /// Whether a hostname that only has an A record gets no AAAA record. That needs a provider that
+    /// can list its records.
+    fn keeps_existing_types(&self, record: &DraftRecord) -> bool {
+        let provider = self.accounts[record.account].provider;
+        provider.adapter != AdapterKind::Push && record.is_name_only(provider)
+    }
+
+    fn added_ipv6_reason(&self, cause: &str, keeps_existing_types: bool) -> String {
+        let effect = if keeps_existing_types {
+            "if this machine has IPv6, Dynflare also updates an existing AAAA record, and gives \
+             one to a new hostname"
+        } else {
+            "Dynflare updates both A and AAAA records if this machine has IPv6"
+        };
         let step = match self.tool {
             Tool::DdnsUpdater => "set `ip_version` to `ipv4`",
             Tool::Duckdns => "set `UPDATE_IP=ipv4`",
@@ -105,11 +125,8 @@ impl ImportDraft {
             ImportPurpose::NewFile => {
                 " and import it again, or use the command `set` with `type=A` for each hostname"
             }
-            ImportPurpose::DirectUse => "",
+            ImportPurpose::DirectUse | ImportPurpose::Switch => "",
         };
-        format!(
-            "{cause}, but Dynflare updates both A and AAAA records if this machine has IPv6; to \
-             keep IPv4 only, {step} in this file{next_step}"
-        )
+        format!("{cause}, but {effect}; to keep IPv4 only, {step} in this file{next_step}")
     }
 }

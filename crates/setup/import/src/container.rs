@@ -17,9 +17,10 @@ use crate::ledger::simplified;
 use crate::place::ImportPlace;
 use crate::substitution::{KnownVariables, escaped, value_of_expanded};
 use crate::tool::{Tool, mentions_dynamic_dns};
-use crate::tree::{NamedScalar, NodeEntry};
+use crate::tree::{NamedScalar, Node, NodeEntry};
 use crate::value::leading_name;
-use crate::zone;
+use crate::{switch, zone};
+use image::is_own_image;
 pub(crate) use image::tool_of_image;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -246,6 +247,7 @@ impl Container {
             self.resolve_path(draft, variable);
         }
         for entry in self.others {
+            draft.forbids_new_privileges |= settings::forbids_new_privileges(&entry);
             draft.ledger.note_unread(entry);
         }
 
@@ -283,6 +285,15 @@ impl Container {
             None if self.image.text.contains('/') => &self.image.text,
             None => "…",
         }
+    }
+
+    /// Whether it has Dynflare's image, or builds that. Its variables can still be another client's.
+    fn has_own_image(&self) -> bool {
+        let builds_it = |entry: &NodeEntry| {
+            let file = entry.node.find("dockerfile").and_then(Node::scalar).unwrap_or_default();
+            entry.key == "build" && file.ends_with("etc/container/Containerfile")
+        };
+        is_own_image(&self.image.text) || self.others.iter().any(builds_it)
     }
 
     fn may_be_client(&self) -> bool {
@@ -343,13 +354,18 @@ pub(crate) fn clients(
     for mut container in containers {
         let of_image = tool_of_image(&container.image.text);
         let may_be_named = from.is_some() && (container.may_be_client() || !has_likely_client);
-        if of_image.is_none() && !container.is_native && !may_be_named {
+        let has_own_image = container.has_own_image();
+        if of_image.is_none() && !container.is_native && !may_be_named && !has_own_image {
             others.push(container);
             continue;
         }
 
         let variables = container.read_environment(draft)?;
-        let of_variables = Tool::of_variables(&variables);
+        let of_variables = if has_own_image {
+            switch::replaced_tool(&variables)
+        } else {
+            Tool::of_variables(&variables)
+        };
         let of_user = if is_only_container || of_variables.is_some() { from } else { None };
         match of_image.or(of_user).or(of_variables) {
             Some(tool) => clients.push(container.into_client(draft, tool, variables)),

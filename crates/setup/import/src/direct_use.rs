@@ -57,7 +57,7 @@ pub(crate) fn convert_urls(urls: &str) -> Result<Vec<ConvertedTarget>, String> {
 }
 
 /// The differences from the other client that the user must know.
-fn differences(imported: &ImportedConfig) -> impl Iterator<Item = ConfigNotice> {
+pub(crate) fn differences(imported: &ImportedConfig) -> impl Iterator<Item = ConfigNotice> {
     let notices = imported.findings.iter().filter_map(finding_notice);
     notices.unique_by(|notice| notice.message().to_owned())
 }
@@ -252,11 +252,9 @@ impl<'f> OtherFile<'f> {
         let document = imported.configuration(&SecretPlacement::Inline);
 
         let mut lines = Vec::new();
-        let mut start = 0;
-        for (line, origin) in document.split_inclusive('\n').zip(&imported.origins) {
+        for (start, origin) in imported.line_origins(&document) {
             // Only the lines of this file can be shown, not those of a file that it refers to.
             lines.push((start, self.line(if origin.file == 0 { origin.line } else { 1 })));
-            start += line.len();
         }
 
         let mut notices = vec![self.notice(imported)];

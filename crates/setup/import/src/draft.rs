@@ -6,6 +6,8 @@ use crate::files::InputFiles;
 use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark};
 use crate::ledger::{KnownSettings, Ledger};
 use crate::place::ImportPlace;
+use crate::provider::{address_types, finds_zones};
+use crate::script::ScriptReading;
 use crate::target::DraftTarget;
 use crate::toml_text::{TomlValues, assignment};
 use crate::tool::Tool;
@@ -106,6 +108,21 @@ impl DraftRecord {
         self.options.iter().find(|(other, _)| *other == key).map(|(_, value)| value.as_str())
     }
 
+    /// Whether its name is enough in the configuration: it has all address types of the provider,
+    /// and the provider finds its zone.
+    pub(crate) fn is_name_only(&self, provider: &ProviderInfo) -> bool {
+        // A zone between the name and its zone would be found instead.
+        let is_in_zone =
+            self.zone == "auto" || !self.name.contains('.') && self.option("zone_id").is_none();
+        let has_all_types = address_types(provider) == [self.families.v4(), self.families.v6()];
+
+        self.full_name().contains('.')
+            && has_all_types
+            && is_in_zone
+            && finds_zones(provider)
+            && !provider.needs_account_per_record()
+    }
+
     /// The absolute name.
     pub(crate) fn full_name(&self) -> String {
         match (self.zone.as_str(), self.name.as_str()) {
@@ -194,6 +211,9 @@ pub(crate) enum ImportPurpose {
     NewFile,
     /// The configuration of this run, as with `--config`.
     DirectUse,
+    /// The configuration of a container that has the other client's variables. The options of its
+    /// records only apply to those that Dynflare creates.
+    Switch,
 }
 
 /// The intermediate result of an import.
@@ -216,6 +236,10 @@ pub(crate) struct ImportDraft {
     pub(crate) tools: Vec<Vec<Tool>>,
     /// Whether one of the files is a Compose file.
     pub(crate) has_compose_file: bool,
+    /// Whether the other client's container has the option `no-new-privileges`.
+    pub(crate) forbids_new_privileges: bool,
+    /// How the conditions in scripts are decided.
+    pub(crate) scripts: ScriptReading,
     /// The value of the variable `TZ` for the other client.
     pub(crate) time_zone: Option<String>,
     /// The networks of the programs' containers, whose settings can be in another file. If a program

@@ -4,7 +4,7 @@
 //! its own rules (`docs/reference/rules.md`, "Options of records"), and only `proxied=new` is
 //! limited to new hostnames.
 
-use crate::draft::ImportDraft;
+use crate::draft::{ImportDraft, ImportPurpose};
 use crate::finding::ImportRemark::{Caution, Changed};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
@@ -42,7 +42,11 @@ impl ImportDraft {
     ) {
         // Dynflare runs the commands of the original by the same rules. A write-only provider has
         // no existing records to compare.
-        if self.tool == Tool::Dynflare || provider.adapter == AdapterKind::Push {
+        // After a switch, the options leave existing records alone.
+        if self.tool == Tool::Dynflare
+            || provider.adapter == AdapterKind::Push
+            || self.purpose == ImportPurpose::Switch
+        {
             return;
         }
 

@@ -8,6 +8,7 @@
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod client_network;
+mod conditions;
 mod container;
 mod direct_use;
 mod draft;
@@ -36,6 +37,7 @@ mod shell;
 mod shoutrrr;
 mod source;
 mod substitution;
+mod switch;
 mod target;
 mod text;
 mod time;
@@ -55,12 +57,15 @@ pub use place::ImportPlace;
 pub use render::{ExtractedSecret, ImportedConfig, SecretPlacement};
 pub use tool::Tool;
 
-use draft::ImportPurpose;
+use draft::{ImportDraft, ImportPurpose};
 use dynflare_config::converters::Converters;
 
-/// Lets the configuration read the files of other clients, and notification URLs.
-pub const CONVERTERS: Converters =
-    Converters { file: direct_use::convert_file, notification_urls: direct_use::convert_urls };
+/// Lets the configuration read the files and variables of other clients, and notification URLs.
+pub const CONVERTERS: Converters = Converters {
+    file: direct_use::convert_file,
+    variables: switch::convert_variables,
+    notification_urls: direct_use::convert_urls,
+};
 
 /// Options of the user.
 #[derive(Debug, Default)]
@@ -87,15 +92,36 @@ fn convert(
     options: &ImportOptions,
     purpose: ImportPurpose,
 ) -> Result<ImportedConfig, (usize, ImportError)> {
-    let input = files::InputFiles::new(files, options.opens_files)?;
-    let mut draft = draft::ImportDraft::new(purpose, options.zones.clone(), input);
-    if let Err(mut error) = readers::read_files(&mut draft, options.from) {
-        if let Some(place) = error.place
-            && place.file != draft.file
-        {
-            error.other_file = Some(draft.files.list[place.file].path.clone());
-        }
-        return Err((draft.file, error));
+    let draft = read(files, options, purpose, None)?;
+    if let Some(script) = draft.scripts.file {
+        let read_variant = |variant| read(files, options, purpose, Some(variant)).ok();
+        conditions::check(script, read_variant)
+            .map_err(|(file, error)| (file, with_file(error, file, &draft)))?;
     }
     Ok(render::render_draft(draft))
+}
+
+/// Reads all files, with this [variant](script::ScriptReading::variant) of their scripts.
+fn read(
+    files: &[ImportFile],
+    options: &ImportOptions,
+    purpose: ImportPurpose,
+    variant: Option<usize>,
+) -> Result<ImportDraft, (usize, ImportError)> {
+    let input = files::InputFiles::new(files, options.opens_files)?;
+    let mut draft = ImportDraft::new(purpose, options.zones.clone(), input);
+    draft.scripts.variant = variant;
+
+    match readers::read_files(&mut draft, options.from) {
+        Ok(()) => Ok(draft),
+        Err(error) => Err((draft.file, with_file(error, draft.file, &draft))),
+    }
+}
+
+/// Adds the file that contains the error, if that is not the one with this index.
+fn with_file(mut error: ImportError, file: usize, draft: &ImportDraft) -> ImportError {
+    if let Some(place) = error.place.filter(|place| place.file != file) {
+        error.other_file = draft.files.list.get(place.file).map(|other| other.path.clone());
+    }
+    error
 }

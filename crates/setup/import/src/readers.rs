@@ -22,7 +22,7 @@ mod timothymiller;
 mod update_url;
 
 use crate::container::{self, ClientContainer};
-use crate::draft::{ClientNetwork, DraftSetting, ImportDraft};
+use crate::draft::{ClientNetwork, DraftSetting, ImportDraft, ImportPurpose};
 use crate::env::{self, EnvFileSyntax};
 use crate::error::ImportError;
 use crate::finding::ImportRemark;
@@ -127,7 +127,10 @@ fn read_current_file(
         ImportFileKind::Settings(tool) => read_settings(draft, tool, &text)?,
         ImportFileKind::Variables(tool) => {
             let mut known = KnownVariables::of_shell();
-            let contents = env::parse(&text, start, EnvFileSyntax::Unknown, &mut known)?;
+            let mut contents = env::parse(&text, start, EnvFileSyntax::Unknown, &mut known)?;
+            if recognition::is_script(&text) {
+                draft.scripts.vary(&text, start, &mut contents.variables);
+            }
             draft.report_all(contents.remarks());
             let variables = draft.ledger.variables(start, contents.variables);
             read_variables(draft, tool, &variables, ClientNetwork::Unknown)?;
@@ -210,7 +213,7 @@ fn set_common_settings(draft: &mut ImportDraft, of_containers: &[Vec<DraftSettin
 }
 
 /// Reads the variables of a program.
-fn read_variables(
+pub(crate) fn read_variables(
     draft: &mut ImportDraft,
     tool: Tool,
     variables: &SettingTable,
@@ -237,7 +240,9 @@ fn read_variables(
     };
 
     draft.report_network(network, start);
-    draft.close_ledger(&[known, COMMON_VARIABLES], tool.name())
+    // After a switch, variables such as `TZ` still apply to the container.
+    let common = if draft.purpose == ImportPurpose::Switch { &[] } else { COMMON_VARIABLES };
+    draft.close_ledger(&[known, common], tool.name())
 }
 
 /// The value of `TZ` without the quotes that a list in a Compose file keeps. `None` if it has

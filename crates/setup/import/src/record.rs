@@ -1,6 +1,6 @@
 //! Adds records to the draft, with everything that their provider supports.
 
-use crate::draft::{DraftRecord, DraftValue, Families, ImportDraft};
+use crate::draft::{DraftRecord, DraftValue, Families, ImportDraft, ImportPurpose};
 use crate::finding::ImportRemark;
 use crate::provider::{account_fields, finds_zones};
 use crate::tool::Tool;
@@ -372,7 +372,9 @@ impl ImportDraft {
             "proxied" if provider.supports(AttributeKind::Proxied) => {
                 let is_on = scalar.as_bool().ok_or("expected true or false")?;
                 // favonia's program keeps the proxy status of existing records.
-                let is_only_for_new = is_on && self.tool == Tool::Favonia;
+                let keeps_existing =
+                    self.tool == Tool::Favonia || self.purpose == ImportPurpose::Switch;
+                let is_only_for_new = is_on && keeps_existing;
                 Ok(Some(if is_only_for_new { "new".to_owned() } else { is_on.to_string() }))
             }
             "proxied" if scalar.as_bool() == Some(false) => Ok(None),

@@ -7,7 +7,6 @@ use crate::finding::{
 use crate::numbering::NameCounts;
 use crate::place::ImportPlace;
 use crate::pool::ImportedPool;
-use crate::provider::{address_types, finds_zones};
 use crate::source::{PLACEHOLDER, PLACEHOLDER_EXAMPLE};
 use crate::toml_text::{TomlValues, assignment, quoted};
 use crate::tool::Tool;
@@ -26,6 +25,8 @@ pub struct ImportedConfig {
     pub tools: Vec<Vec<Tool>>,
     /// Whether one of the files is a Compose file.
     pub has_compose_file: bool,
+    /// Whether the other client's container has the option `no-new-privileges`.
+    pub forbids_new_privileges: bool,
     /// The value of the variable `TZ` for the other client.
     pub time_zone: Option<String>,
     /// The secrets, in the order in which the configuration uses them.
@@ -98,6 +99,12 @@ impl ImportedConfig {
             let _ = writeln!(text, "{line}{}", value.unwrap_or_default());
         }
         text
+    }
+
+    /// The offset of each line in the text of the configuration, with its origin.
+    pub(crate) fn line_origins(&self, text: &str) -> impl Iterator<Item = (usize, ImportPlace)> {
+        let starts = std::iter::once(0).chain(text.match_indices('\n').map(|(end, _)| end + 1));
+        starts.zip(self.origins.iter().copied())
     }
 
     /// The configuration with its secrets, and with examples for the sources that the user must
@@ -208,6 +215,7 @@ fn config_without_lines(draft: &mut ImportDraft) -> ImportedConfig {
     ImportedConfig {
         tools: draft.tools.clone(),
         has_compose_file: draft.has_compose_file,
+        forbids_new_privileges: draft.forbids_new_privileges,
         time_zone: draft.time_zone.take(),
         findings,
         records: draft.records.len(),
@@ -334,6 +342,7 @@ impl Writer<'_> {
             self.line("records = [] # no record could be imported");
             return;
         }
+        self.origin = self.draft.records[0].label.place;
         self.line("records = [");
         for record in &self.draft.records {
             let mut text = self.record_text(record, names);
@@ -348,24 +357,13 @@ impl Writer<'_> {
         self.line("]");
     }
 
-    /// The notation of a record without its options. A name is enough if it has all address types
-    /// of the provider, and if the provider finds its zone.
+    /// The notation of a record without its options.
     fn record_text(&self, record: &DraftRecord, accounts: &BTreeMap<usize, String>) -> String {
         let account = &accounts[&record.account];
         let provider = self.draft.accounts[record.account].provider;
 
-        // A zone between the name and its zone would be found instead.
-        let is_in_zone = record.zone == "auto"
-            || !record.name.contains('.') && record.option("zone_id").is_none();
-        let has_all_types = address_types(provider) == [record.families.v4(), record.families.v6()];
-
-        let name = record.full_name();
-        if name.contains('.')
-            && has_all_types
-            && is_in_zone
-            && finds_zones(provider)
-            && !provider.needs_account_per_record()
-        {
+        if record.is_name_only(provider) {
+            let name = record.full_name();
             return if accounts.len() == 1 { name } else { format!("{account}:{name}") };
         }
         format!("{account}:{}:{}:{}", record.zone, record.families.types(), record.name)

@@ -1,31 +1,58 @@
 //! Finds the commands of a script or a crontab, with the values of its variables.
 
+mod blocks;
+mod expansion;
+
 use crate::draft::ImportDraft;
 use crate::place::ImportPlace;
-use crate::shell::{self, ShellWord, is_operator};
-use crate::substitution::{KnownVariables, value_of_expanded};
+use crate::shell::{self, ShellWord};
+use crate::substitution::KnownVariables;
 use crate::tool::mentions_dynamic_dns;
-use crate::tree::NamedScalar;
-use crate::value::{DraftValue, is_name};
+use crate::tree::{NamedScalar, NodeEntry};
+use crate::value::is_name;
+pub(crate) use blocks::{COMMAND_PREFIXES, ScriptFunction, is_pattern};
+use expansion::is_keyword;
+pub(crate) use expansion::{REGEX_MATCH, Script};
 
-/// The deepest nesting of `$(…)` in which commands are found.
-const MAX_DEPTH: usize = 4;
+/// How the conditions in the scripts of an import are decided, and what this has shown.
+#[derive(Default)]
+pub(crate) struct ScriptReading {
+    /// How many of the conditional assignments that replace the value of a variable outlast their
+    /// branch. With `None`, all conditions count as true.
+    pub(crate) variant: Option<usize>,
+    /// The index of a file that is a script.
+    pub(crate) file: Option<usize>,
+    /// The highest variant that can have another result.
+    pub(crate) last_variant: usize,
+}
 
-/// The words that can precede assignments.
-const KEYWORDS: &[&str] =
-    &["declare", "do", "else", "env", "export", "local", "readonly", "set", "SET", "sudo", "then"];
+impl ScriptReading {
+    /// Expands a script that begins at `start`.
+    pub(crate) fn expand(
+        &mut self,
+        text: &str,
+        start: ImportPlace,
+        known: KnownVariables,
+    ) -> Script {
+        let lines = shell::lines(&without_cron_escapes(text), start);
+        let script = expansion::expand(lines, known, self.variant);
 
-/// The lines of a script that begins at `start`, with expanded words. The commands in `$(…)` follow
-/// the line that contains them.
-pub(crate) fn expanded_lines(
-    text: &str,
-    start: ImportPlace,
-    mut known: KnownVariables,
-) -> Vec<Vec<ShellWord>> {
-    let mut lines = Vec::new();
-    known.has_commands = true;
-    expand_lines(&without_cron_escapes(text), start, 0, &mut known, &mut lines);
-    lines
+        self.file = Some(start.file);
+        self.last_variant = self.last_variant.max(script.replacements);
+        script
+    }
+
+    /// Gives the variables that a script passes to a client the values of the current variant.
+    pub(crate) fn vary(&mut self, text: &str, start: ImportPlace, variables: &mut [NodeEntry]) {
+        let known = self.expand(text, start, KnownVariables::default()).variables;
+        if self.variant.is_none() {
+            return;
+        }
+
+        for variable in variables {
+            variable.node.value = known.value(&format!("${}", variable.key)).into();
+        }
+    }
 }
 
 /// The text as the shell gets it: cron replaces `\%` in a command, also in quotes (crontab(5)).
@@ -39,74 +66,6 @@ pub(crate) fn without_cron_escapes(text: &str) -> String {
 fn is_cron_job(line: &str) -> bool {
     let is_time = |field: &str| field.chars().all(|c| c.is_ascii_digit() || "*/,-~".contains(c));
     line.trim_start().starts_with('@') || line.split_whitespace().take(2).all(is_time)
-}
-
-fn expand_lines(
-    text: &str,
-    start: ImportPlace,
-    depth: usize,
-    known: &mut KnownVariables,
-    lines: &mut Vec<Vec<ShellWord>>,
-) {
-    for mut words in shell::lines(text, start) {
-        let inner_commands: Vec<ShellWord> = words.iter().filter_map(inner_command).collect();
-        expand_words(&mut words, known);
-        lines.push(words);
-
-        if depth < MAX_DEPTH {
-            for command in inner_commands {
-                expand_lines(&command.text, command.place, depth + 1, known, lines);
-            }
-        }
-    }
-}
-
-/// The command between `$(` and `)` in a word.
-fn inner_command(word: &ShellWord) -> Option<ShellWord> {
-    let (_, rest) = word.text.split_once("$(")?;
-    let (command, _) = rest.rsplit_once(')')?;
-    Some(ShellWord { text: command.to_owned(), place: word.place })
-}
-
-/// Expands the words of a line, and notes the variables that it sets.
-fn expand_words(words: &mut [ShellWord], known: &mut KnownVariables) {
-    let mut can_assign = true;
-    let mut is_env_value = false;
-    for word in words {
-        // `docker run -e NAME` passes on the variable with this name.
-        if is_env_value && is_name(&word.text) {
-            word.text = format!("{0}=${0}", word.text);
-        }
-        word.text = known.expand(&without_windows_syntax(&word.text));
-
-        if can_assign && let Some((name, value)) = assignment(word) {
-            note_assignment(known, name, value);
-        } else {
-            can_assign = is_operator(word) || is_keyword(word);
-        }
-        is_env_value = matches!(word.text.as_str(), "-e" | "--env");
-    }
-}
-
-fn note_assignment(known: &mut KnownVariables, name: &str, value: &str) {
-    // The output of a command is unknown, except for the contents of a file.
-    let is_output =
-        value.contains("$(") && matches!(value_of_expanded(value), DraftValue::Absent(_));
-    let expanded = if is_output { format!("${{{name}}}") } else { value.to_owned() };
-    known.insert(name, expanded);
-}
-
-fn is_keyword(word: &ShellWord) -> bool {
-    KEYWORDS.contains(&word.text.as_str())
-}
-
-/// Converts `$env:NAME` of PowerShell, and a value `%NAME%` of the Windows command prompt.
-fn without_windows_syntax(word: &str) -> String {
-    let word = word.strip_prefix("$env:").filter(|rest| rest.contains('=')).unwrap_or(word);
-    match word.strip_suffix('%').and_then(|word| word.split_once("=%")) {
-        Some((key, name)) if is_name(name) => format!("{key}=${name}"),
-        _ => word.replace("$env:", "$"),
-    }
 }
 
 /// Splits `NAME=value`.

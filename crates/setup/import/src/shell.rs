@@ -3,8 +3,11 @@
 use crate::place::ImportPlace;
 use crate::tree::NamedScalar;
 
-/// The word for `;`, `|`, `||` and `&&`. No file contains this character.
-const OPERATOR: &str = "\0";
+/// The words for the operators between commands. No file contains their first character.
+pub(crate) const SEQUENCE: &str = "\0;";
+pub(crate) const PIPE: &str = "\0|";
+/// `&&` and `||`.
+pub(crate) const CONDITION: &str = "\0?";
 
 /// A word of a command.
 #[derive(Clone)]
@@ -41,9 +44,13 @@ pub(crate) fn lines(text: &str, start: ImportPlace) -> Vec<Vec<ShellWord>> {
             }
             // A single `&` is more often a part of a URL without quotes.
             (';' | '|' | '&', None) if c != '&' || characters.peek() == Some(&'&') => {
-                characters.next_if_eq(&c);
+                let operator = match (c, characters.next_if_eq(&c)) {
+                    (';', _) => SEQUENCE,
+                    (_, None) => PIPE,
+                    (_, Some(_)) => CONDITION,
+                };
                 words.extend(word.take());
-                words.push(ShellWord { text: OPERATOR.to_owned(), place });
+                words.push(ShellWord { text: operator.to_owned(), place });
             }
             ('\\', None | Some('"')) => match characters.next() {
                 Some('$') => append(&mut word, "$$"),
@@ -115,7 +122,7 @@ fn substituted_command(characters: &mut impl Iterator<Item = char>) -> String {
 
 /// Whether a word separates two commands.
 pub(crate) fn is_operator(word: &ShellWord) -> bool {
-    word.text == OPERATOR
+    [SEQUENCE, PIPE, CONDITION].contains(&word.text.as_str())
 }
 
 /// The commands in a line.

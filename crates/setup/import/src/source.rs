@@ -5,7 +5,9 @@
 //! own sources (an interface, a command, a file, a private server) are kept and used alone, as
 //! before. `pool` assigns them to the records.
 
-use crate::draft::{AddressSource, DraftValue, Families, ImportDraft, ImportedSource};
+use crate::draft::{
+    AddressSource, DraftValue, Families, ImportDraft, ImportPurpose, ImportedSource,
+};
 use crate::finding::ImportRemark;
 use crate::ledger::SettingTable;
 use crate::numbering::numbered;
@@ -230,11 +232,21 @@ impl ImportDraft {
         scalar: &NamedScalar,
     ) {
         let placeholder = self.placeholder(text);
+        // A file that is used directly has no placeholder.
+        let step = if self.purpose == ImportPurpose::NewFile {
+            format!(
+                "replace `{placeholder}` with `command:/PATH/OF/A/SCRIPT` for a script that prints \
+                 that address, or with a source such as `interface:tailscale0`; to publish your \
+                 public IP address instead, delete that table and the hostname's option `source=`"
+            )
+        } else {
+            "if it should send this machine's public IP address, let the script only get it with \
+             `$(curl https://api.ipify.org)`"
+                .to_owned()
+        };
         let reason = format!(
-            "this request does not get its address from a known IP lookup service, so it may send \
-             a private one: replace `{placeholder}` with the source of that address, such as \
-             `interface:tailscale0` or `command:/PATH/OF/A/SCRIPT`; to publish your public IP \
-             address instead, delete that table and the hostname's option `source=`"
+            "this request does not get its address from a known IP lookup service over the usual \
+             route, so it may send another one than Dynflare detects: {step}"
         );
         self.report(ImportRemark::Missing, scalar, reason);
         self.add_source(families, AddressSource::Unknown(placeholder), scalar);

@@ -51,7 +51,8 @@ impl KnownVariables {
         self.values.insert(name.to_owned(), expanded);
     }
 
-    fn get(&self, name: &str) -> Option<&String> {
+    /// The expanded value of a variable.
+    pub(crate) fn get(&self, name: &str) -> Option<&String> {
         self.outer.as_ref().and_then(|outer| outer.get(name)).or_else(|| self.values.get(name))
     }
 

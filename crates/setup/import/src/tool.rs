@@ -16,16 +16,6 @@ pub(crate) fn mentions_dynamic_dns(text: &str) -> bool {
     DYNAMIC_DNS_WORDS.split_whitespace().any(|word| text.contains(word))
 }
 
-/// Both programs named cloudflare-ddns have the same variables, except for these.
-fn is_of_timothymiller(variable: &NodeEntry) -> bool {
-    let text = variable.node.scalar().unwrap_or_default();
-    match variable.key.as_str() {
-        "IP4_PROVIDER" | "IP6_PROVIDER" => text.starts_with("literal:") || text == "ipify",
-        "UPDATE_CRON" => text.starts_with("@every"),
-        key => key == "REJECT_CLOUDFLARE_IPS",
-    }
-}
-
 /// A program whose files can be imported.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, Hash, EnumString, IntoStaticStr, VariantArray,
@@ -136,12 +126,9 @@ impl Tool {
             Some(Self::DdnsUpdater)
         } else if has_any("DDNS_IPV4 DDNS_IPV6 DDNS_TOKEN") {
             Some(Self::Ddns)
-        } else if has_any("DOMAINS IP4_DOMAINS IP6_DOMAINS CLOUDFLARE_API_TOKEN CF_API_TOKEN") {
-            Some(if variables.iter().any(is_of_timothymiller) {
-                Self::Timothymiller
-            } else {
-                Self::Favonia
-            })
+        } else if has_any("DOMAINS IP4_DOMAINS IP6_DOMAINS WAF_LISTS") {
+            // Both programs named cloudflare-ddns have the same variables, except for this one.
+            Some(if has_any("REJECT_CLOUDFLARE_IPS") { Self::Timothymiller } else { Self::Favonia })
         } else if has_any("SUBDOMAINS") && has_any("TOKEN FILE__TOKEN") {
             Some(Self::Duckdns)
         } else {

@@ -189,7 +189,7 @@ fn warn_about_missing_variables(environment: &Environment, output: &Output) {
             "cron does not get the environment variables of your shell: {}",
             names.join(", ")
         );
-        let hint = "write their values into the configuration, or above the line in the crontab";
+        let hint = "write their values into the configuration, and refer to a secret with `file:`";
         output.problem(&Problem::warning(title).with_hint(hint));
     }
 }

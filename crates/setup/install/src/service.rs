@@ -7,6 +7,7 @@ mod configuration;
 pub mod daemon;
 #[cfg(unix)]
 mod files;
+mod first_check;
 mod from_setup;
 #[cfg(unix)]
 mod init_system;
@@ -44,10 +45,8 @@ use std::path::{Path, PathBuf};
 #[derive(clap::Subcommand, Debug, PartialEq, Eq)]
 pub enum ServiceCommand {
     /// Install or upgrade the service, and start or restart it
-    #[command(
-        after_help = "Examples:\n  sudo dynflare service install\n  sudo CLOUDFLARE_API_TOKEN=… \
-                      dynflare service install home.example.org"
-    )]
+    #[command(after_help = "Examples:\n  sudo dynflare service install\n  sudo \
+                      CLOUDFLARE_API_TOKEN_FILE=token.txt dynflare service install home.example.org")]
     Install {
         /// Hostnames to update, such as home.example.org [default: those in the configuration]
         #[arg(value_name = "NAME")]
@@ -55,6 +54,10 @@ pub enum ServiceCommand {
         /// Do not ask before changing the IP address of an existing record
         #[arg(short, long)]
         yes: bool,
+        /// Only fail if the service is not installed; `init` runs this, and undoes its own changes
+        /// after a failure
+        #[arg(long, hide = true)]
+        from_setup: bool,
     },
     /// Stop and remove the service, but keep its configuration and data
     Uninstall {

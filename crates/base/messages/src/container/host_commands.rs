@@ -18,8 +18,7 @@ const WORK_FOLDER: &str = "/work";
 
 /// What a new container with the daemon needs in addition to the configuration.
 const DAEMON_OPTIONS: &str = "--detach --name dynflare --restart unless-stopped --read-only \
-                              --cap-drop ALL --security-opt no-new-privileges:true --volume \
-                              dynflare:/var/lib/dynflare";
+                              --cap-drop ALL --volume dynflare:/var/lib/dynflare";
 
 /// The commands that make no sense in a container, or that start a further daemon.
 const UNCHANGED_COMMANDS: [&str; 3] = ["completions", "run", "service"];
@@ -34,6 +33,11 @@ pub struct DaemonContainer {
     pub secret_files: Vec<PathBuf>,
     /// The value for the variable `TZ`.
     pub time_zone: Option<String>,
+    /// Whether it runs as root. Without `DAC_OVERRIDE`, root cannot read the secrets of other users.
+    pub is_root: bool,
+    /// Whether it gets `no-new-privileges`. Docker from Ubuntu's snap starts no container with that
+    /// option, so it is only kept where it is known to work.
+    pub forbids_new_privileges: bool,
 }
 
 impl DaemonContainer {
@@ -132,6 +136,12 @@ impl HostCommands {
         let mut options = self.container_options(&daemon.mounts(folder));
         let variables = daemon.variables().into_iter();
         options.extend(variables.map(|(name, value)| format!(" --env {name}={}", quote(&value))));
+        if daemon.is_root || self.is_rootless {
+            options.push_str(" --cap-add DAC_OVERRIDE");
+        }
+        if daemon.forbids_new_privileges {
+            options.push_str(" --security-opt no-new-privileges:true");
+        }
         format!("{program} run {DAEMON_OPTIONS} {options} {NAME}")
     }
 
@@ -157,6 +167,14 @@ impl HostCommands {
         }
         variables.extend(self.variables().map(|name| format!("\n      {name}: ${{{name}}}")));
 
+        let mut rights = String::new();
+        if daemon.is_root {
+            rights.push_str("\n    cap_add: [DAC_OVERRIDE]");
+        }
+        if daemon.forbids_new_privileges {
+            rights.push_str("\n    security_opt: ['no-new-privileges:true']");
+        }
+
         Some(format!(
             "services:
   {NAME}:
@@ -166,8 +184,7 @@ impl HostCommands {
     restart: unless-stopped
     network_mode: host
     read_only: true
-    cap_drop: [ALL]
-    security_opt: ['no-new-privileges:true']
+    cap_drop: [ALL]{rights}
     user: '{user}'
     working_dir: {folder}
     environment:{variables}

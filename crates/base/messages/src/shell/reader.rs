@@ -3,7 +3,7 @@
 use crate::container;
 use crate::shell::code_spans::code_spans;
 use crate::shell::program::NAME;
-use crate::shell::{CommandPrivileges, ProgramNames};
+use crate::shell::{CommandPrivileges, ProgramNames, ReplacedClient};
 use itertools::Itertools;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -23,6 +23,9 @@ pub struct CommandReader {
     pub config: FileOption,
     /// `--state-dir`.
     pub state_dir: FileOption,
+    /// The client whose variables they change instead of a configuration.
+    #[serde(default)]
+    pub replaced_client: Option<ReplacedClient>,
 }
 
 /// An option that selects the files of a command.
@@ -60,7 +63,10 @@ impl CommandReader {
         if cfg!(windows) {
             return self.adapt_code_spans(&self.with_administrator_hints(message));
         }
-        self.adapt_code_spans(message)
+        match self.replaced_client {
+            Some(client) => self.adapt_code_spans(&client.translate(message)),
+            None => self.adapt_code_spans(message),
+        }
     }
 
     /// Tells a reader on Windows which commands need an administrator, because they lose their
@@ -225,6 +231,7 @@ mod tests {
                 program: ProgramNames::default(),
                 config: option("/c"),
                 state_dir: option("/s"),
+                replaced_client: None,
             };
             check(&reader, written, expected);
         }

@@ -140,7 +140,7 @@ fn variable_reference(
     field: &AccountField,
     account: &mut AccountReader<'_, '_>,
 ) -> Option<SecretReference> {
-    if !account.is_built_in() {
+    if !account.is_built_in() || account.reader.layers.replaced_client.is_some() {
         return None;
     }
 

@@ -62,34 +62,34 @@ fn unreadable_position_in_line(text: &str, position: usize) -> Option<usize> {
     Some(line_start + line.find(UNREADABLE)?)
 }
 
-/// The file from which a document was read.
-pub(super) struct DocumentSource {
-    pub(super) text: Arc<ConfigText>,
-    /// Only for a file that was converted to TOML: the offset of each line in the document, and the
-    /// range in the file from which the line was created.
-    pub(super) converted_lines: Vec<(usize, Range<usize>)>,
+/// Where a document comes from.
+pub(super) enum DocumentSource {
+    /// The document is this text.
+    Own(Arc<ConfigText>),
+    /// It was converted to TOML. Contains the offset of each line in the document, beginning with
+    /// 0, and the location from which the line was created.
+    Converted(Vec<(usize, ConfigLocation)>),
 }
 
 impl DocumentSource {
     pub(super) fn new(name: &str, text: &str) -> Self {
         let input = ConfigInput::File(name.into());
-        let text = ConfigText::hiding(input, text, mask::hidden_ranges(text));
-        Self { text, converted_lines: Vec::new() }
+        Self::Own(ConfigText::hiding(input, text, mask::hidden_ranges(text)))
     }
 
     /// The location of a range of the document.
     fn location(&self, range: Range<usize>) -> ConfigLocation {
-        let line = self.converted_lines.partition_point(|(start, _)| *start <= range.start);
-        let range = line.checked_sub(1).map_or(range, |line| self.converted_lines[line].1.clone());
-        ConfigLocation::indivisible(&self.text, range)
+        self.literal_location(range).into_indivisible()
     }
 
     /// The location of a range that contains a value literally.
     fn literal_location(&self, range: Range<usize>) -> ConfigLocation {
-        if self.converted_lines.is_empty() {
-            ConfigLocation::new(&self.text, range)
-        } else {
-            self.location(range)
+        match self {
+            Self::Own(text) => ConfigLocation::new(text, range),
+            Self::Converted(lines) => {
+                let next_line = lines.partition_point(|(start, _)| *start <= range.start);
+                lines[next_line - 1].1.clone().into_indivisible()
+            }
         }
     }
 }

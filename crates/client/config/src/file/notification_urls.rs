@@ -7,7 +7,7 @@ use crate::notify::skipped_notice;
 use crate::values::diagnostic::Diagnostic;
 use crate::values::environment::Environment;
 use crate::values::numbered_names::unused_name;
-use crate::values::origin::{ConfigLocation, ConfigText, MASK};
+use crate::values::origin::{ConfigLocation, ConfigText};
 use crate::values::pasted;
 
 /// Converts the URLs to tables. With `skips_unreadable`, URLs that cannot be read are no error.
@@ -57,6 +57,6 @@ pub(crate) fn add_notification_tables(
 
 /// The source of a document that was created from a secret value.
 fn masked_source(location: &ConfigLocation) -> DocumentSource {
-    let text = ConfigText::new(location.config_text().input.clone(), MASK);
-    DocumentSource { text, converted_lines: vec![(0, 0..MASK.len())] }
+    let masked = ConfigText::secret_location(location.config_text().input.clone());
+    DocumentSource::Converted(vec![(0, masked)])
 }

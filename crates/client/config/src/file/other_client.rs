@@ -24,7 +24,8 @@ pub(crate) fn parse_file(
         FileConversion::Converted(file) => {
             layers.is_converted = true;
             layers.diagnostics.extend(file.notices);
-            let source = DocumentSource { text: file.original, converted_lines: file.lines };
+            let locate = |(start, range)| (start, ConfigLocation::new(&file.original, range));
+            let source = DocumentSource::Converted(file.lines.into_iter().map(locate).collect());
             let first_secret = parse_document(&file.document, &source, layers);
             return if file.has_secret { first_secret } else { None };
         }

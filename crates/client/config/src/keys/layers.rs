@@ -8,6 +8,7 @@ use crate::values::diagnostic::Diagnostic;
 use crate::values::origin::ConfigLocation;
 use crate::values::table::ConfigTable;
 use crate::values::value::LocatedValue;
+use dynflare_messages::shell::ReplacedClient;
 use dynflare_provider::registry::{self, ProviderInfo};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -22,6 +23,9 @@ pub(crate) struct Layers {
     pub(crate) file: Option<PathBuf>,
     /// Whether the file belongs to another client, so that no command can change it.
     pub(crate) is_converted: bool,
+    /// The client whose variables take the place of the file. Only its credentials are used,
+    /// because an `env_file` that several containers share can have others.
+    pub(crate) replaced_client: Option<ReplacedClient>,
     /// Whether the file has a syntax error, so that its values may be incomplete.
     pub(crate) has_syntax_error: bool,
     /// Whether the file has an unknown key or table that may contain the credentials of an account.

@@ -27,7 +27,7 @@ use crate::{
     installed::default_paths, load::leftover_variables, notify, records::record_policy,
     records::uplinks, settings::effective, settings::schedule, sources,
 };
-use dynflare_core::desired::OwnerMark;
+use dynflare_core::desired::{DriftPolicy, OwnerMark};
 use dynflare_core::quorum::QuorumRules;
 use dynflare_net::secret::Secret;
 use dynflare_source::router::events::RouterEventMode;
@@ -121,7 +121,14 @@ impl<'a> ConfigReader<'a> {
         let examples = records.split_off(configured_count);
         let domains = self.discovery_domains(examples, general.max_deletions.value);
         let discovery = discovery.map(|discovery| DiscoverySettings { domains, ..discovery });
-        ipv6_remedies::add(&mut records);
+        ipv6_remedies::add(&mut records, layers.replaced_client);
+
+        // The other client's `PROXIED`, `TTL` and `RECORD_COMMENT` only apply to new records.
+        if layers.replaced_client.is_some() {
+            for record in &mut records {
+                record.template.set_drift_policy(DriftPolicy::Ignore);
+            }
+        }
 
         // All secrets are read by now, so these lists are complete.
         let loaded_files = environment.opened_files.lock().clone();

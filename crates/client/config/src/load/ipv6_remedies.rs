@@ -8,11 +8,12 @@ use crate::values::origin::Origin;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_messages::record::Ipv6Remedy;
+use dynflare_messages::shell::ReplacedClient;
 use std::collections::BTreeMap;
 
 /// Sets the remedy of the AAAA records that have one.
-pub(super) fn add(records: &mut [RecordSettings]) {
-    let found = change_of_variable(records).unwrap_or_else(|| joining_of_entries(records));
+pub(super) fn add(records: &mut [RecordSettings], client: Option<ReplacedClient>) {
+    let found = change_of_variable(records, client).unwrap_or_else(|| joining_of_entries(records));
     for position in found.positions {
         records[position].ipv6_remedy = Some(found.remedy.clone());
     }
@@ -24,7 +25,10 @@ struct SharedRemedy {
     positions: Vec<usize>,
 }
 
-fn change_of_variable(records: &[RecordSettings]) -> Option<SharedRemedy> {
+fn change_of_variable(
+    records: &[RecordSettings],
+    client: Option<ReplacedClient>,
+) -> Option<SharedRemedy> {
     let positions = positions_of(records, |record| {
         record.location.is_variable() && record.family_requirement != FamilyRequirement::Required
     });
@@ -32,7 +36,9 @@ fn change_of_variable(records: &[RecordSettings]) -> Option<SharedRemedy> {
     let Origin::Variable(variable) = first.location.origin() else { return None };
 
     let entry = first.with_only_type(RecordType::A);
-    let step = if records.iter().all(|record| record.text == first.text) {
+    let step = if let Some(client) = client {
+        client.type_step("A")
+    } else if records.iter().all(|record| record.text == first.text) {
         format!("set `{variable}={entry}`")
     } else {
         format!("write each hostname in {variable} like `{entry}`")

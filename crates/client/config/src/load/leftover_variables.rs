@@ -1,5 +1,5 @@
-//! The variables of other clients' containers. They remain when a user only changes the name of the
-//! image, and have no effect on Dynflare.
+//! The variables of other clients' containers. They remain when a user changes the name of the
+//! image, and have no effect once Dynflare has hostnames of its own.
 
 use crate::accounts::all_credential_variables;
 use crate::keys::layers::Layers;
@@ -72,6 +72,10 @@ pub(crate) fn replacement(name: &str) -> Option<&'static str> {
 /// A note for each of these variables that is set, unless the configuration refers to it with
 /// `env:`.
 pub(crate) fn notices(environment: &Environment, layers: &Layers) -> Vec<ConfigNotice> {
+    if layers.replaced_client.is_some() {
+        return Vec::new();
+    }
+
     let mut names = set_variables(VARIABLES, environment);
     // ddns-updater has all its records in this variable.
     let has_updater_config =

@@ -88,7 +88,9 @@ fn read_secret_references(environment: &Environment, layers: &mut Layers) {
     };
 
     for (account, key) in accounts::variable_keys() {
-        if let Some(reference) = find(key.variables, key.noun) {
+        if layers.replaced_client.is_none()
+            && let Some(reference) = find(key.variables, key.noun)
+        {
             layers.credentials.entry(account).or_default().environment.insert(key.name, reference);
         }
     }
@@ -247,6 +249,22 @@ impl Environment {
             .collect()
     }
 
+    /// The names of all variables that contain a credential, or the path of one.
+    pub fn credential_variables(&self) -> Vec<&str> {
+        let credentials = credential_variables();
+        self.names().filter(|name| is_credential(name, &credentials)).collect()
+    }
+
+    /// The names of the variables that contain a secret, and have a form with `_FILE`.
+    pub fn secret_variables(&self) -> Vec<&str> {
+        let mut names = self.credential_variables();
+        names.retain(|name| !name.ends_with("_FILE"));
+
+        let others = [NOTIFICATION_URLS, PAGE_PASSWORD_VARIABLES[0]];
+        names.extend(others.into_iter().filter(|name| self.get(name).is_some()));
+        names
+    }
+
     /// Whether the variable for `--debug` is on. Loading the configuration reports an invalid
     /// value.
     #[doc(hidden)]
@@ -273,8 +291,8 @@ impl Environment {
             errors.iter_mut().filter_map(|error| error.problem.explanation.hint.as_mut());
         if let Some(hint) = hints.find(|hint| hint.split(is_separator).any(is_variable)) {
             *hint = std::mem::take(hint).and(
-                "`sudo` removes environment variables, so write them after it: `sudo NAME=VALUE \
-                 dynflare …`",
+                "`sudo` removes environment variables, and logs those that you write after it, so \
+                 save a secret in a file, and name that: `sudo NAME_FILE=PATH dynflare …`",
             );
         }
     }

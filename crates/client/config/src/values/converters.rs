@@ -2,7 +2,9 @@
 //! so that this crate does not need the importers.
 
 use crate::values::diagnostic::{ConfigNotice, Diagnostic};
-use crate::values::origin::ConfigText;
+use crate::values::environment::Environment;
+use crate::values::origin::{ConfigLocation, ConfigText};
+use dynflare_messages::shell::ReplacedClient;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -11,6 +13,8 @@ use std::sync::Arc;
 pub struct Converters {
     /// Converts the file with this name and text.
     pub file: fn(name: &str, text: &str) -> FileConversion,
+    /// Converts the variables of another client's container. `None` if they select no client.
+    pub variables: fn(environment: &Environment) -> Option<ClientVariables>,
     /// Converts a list of notification URLs. The error contains no secrets.
     pub notification_urls: fn(urls: &str) -> Result<Vec<ConvertedTarget>, String>,
 }
@@ -35,6 +39,26 @@ pub struct ConvertedFile {
     pub lines: Vec<(usize, Range<usize>)>,
     /// Whether the original contains a secret.
     pub has_secret: bool,
+    /// What the user must know.
+    pub notices: Vec<ConfigNotice>,
+}
+
+/// The variables of a container whose image has been replaced with Dynflare's.
+pub struct ClientVariables {
+    /// The client to which they belong.
+    pub client: ReplacedClient,
+    /// Their meaning, or why they cannot be used.
+    pub conversion: Result<ConvertedVariables, Vec<Diagnostic>>,
+}
+
+/// The variables of another client in Dynflare's format.
+pub struct ConvertedVariables {
+    /// The configuration with its secrets.
+    pub document: String,
+    /// For each line of the document, its start, and the variable that it comes from.
+    pub lines: Vec<(usize, ConfigLocation)>,
+    /// Whether the client updates the records once, and exits.
+    pub runs_once: bool,
     /// What the user must know.
     pub notices: Vec<ConfigNotice>,
 }

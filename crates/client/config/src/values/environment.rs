@@ -99,6 +99,12 @@ impl Environment {
         environment
     }
 
+    /// The names of the variables that have a value.
+    #[doc(hidden)]
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.values.keys().map(String::as_str).filter(|name| self.get(name).is_some())
+    }
+
     /// Adds a variable.
     #[must_use]
     pub fn with(mut self, name: &str, value: &str) -> Self {

@@ -186,6 +186,8 @@ fn print_container_start(
         // Docker would create a folder in place of a missing file.
         secret_files: secrets.into_iter().filter(|file| file.is_file()).collect(),
         time_zone: imported.time_zone.clone(),
+        is_root: dynflare_config::is_root(),
+        forbids_new_privileges: imported.forbids_new_privileges,
     };
 
     let steps = format!("run `{}`; then stop the other client", host.start_command(&daemon));
@@ -219,7 +221,9 @@ fn print_failure(
     print_report(imported, arguments, output);
 
     output.error(&format!("\nerror: {}, so no file was written", failure_cause(imported)));
-    if imported.records > 0 && arguments.output.is_some() {
+    if imported.records == 0 {
+        output.hint("enter the hostnames with `dynflare init`");
+    } else if arguments.output.is_some() {
         output.hint(
             "correct the other client's file, or print the result without `--output` and correct \
              that",

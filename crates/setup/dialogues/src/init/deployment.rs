@@ -9,6 +9,7 @@ use dynflare_command::output_file::FileToWrite;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_install::generate::steps::{self, DeploymentContent};
 use dynflare_install::generate::{self, DeploymentKind, EXAMPLE_SECRET};
+use dynflare_messages::shell::{CommandReader, quote_path};
 use itertools::Itertools as _;
 use std::path::Path;
 
@@ -44,7 +45,22 @@ pub(super) fn generate_files(
             files.push(FileToWrite::usual(folder.join(name), customize(kind, &text, &names, path)));
         }
     }
-    (files, steps::next_steps(kind, &folder, path, DeploymentContent::Complete(&names)))
+
+    let mut steps = steps::next_steps(kind, &folder, path, DeploymentContent::Complete(&names));
+    if let Some(line) = cron_line(&files) {
+        let update = format!("dynflare update --config {}", quote_path(path));
+        let update = CommandReader::current().command_line(&update);
+        steps.extend([" It is:\n  ", &line, "\nTo update the records now, run:\n  ", &update]);
+    }
+
+    // The user may have agreed to a change, and must not think that it has been made.
+    (files, format!("Your IP address is only published once Dynflare runs.\n{steps}"))
+}
+
+/// The job in the generated crontab, if there is one.
+fn cron_line(files: &[FileToWrite]) -> Option<String> {
+    let crontab = files.iter().find(|file| file.path.ends_with("crontab"))?.text();
+    crontab.lines().find(|line| !line.starts_with('#')).map(str::to_owned)
 }
 
 /// Replaces the example secret and the example path in a generated file.

@@ -75,8 +75,9 @@ fn find_request(
         return Ok(None);
     }
 
-    let has_records =
-        has_records_variable(environment) || has_records_argument(&invocation.arguments);
+    let has_records = has_records_variable(environment)
+        || has_records_argument(&invocation.arguments)
+        || config::client_variables(environment, &invocation.arguments).is_some();
     let selected = SelectedConfig::find(invocation, environment).map(|selected| selected.path);
     let paths =
         selected.clone().map_or_else(|| default_config_paths(environment), |path| vec![path]);

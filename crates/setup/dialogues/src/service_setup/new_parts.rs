@@ -245,8 +245,9 @@ fn find_source(
         let hint = if cfg!(windows) {
             "run `dynflare init`, which also installs the service"
         } else {
-            "run `dynflare init`, which also installs the service, or give the hostname to update: \
-             `sudo CLOUDFLARE_API_TOKEN=… dynflare service install home.example.org`"
+            "run `dynflare init`, which also installs the service, or give the hostname and a file \
+             with your token: `sudo CLOUDFLARE_API_TOKEN_FILE=token.txt dynflare service install \
+             home.example.org`"
         };
         vec![
             Diagnostic::without_location("there is no configuration for the service")

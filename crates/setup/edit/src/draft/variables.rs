@@ -7,6 +7,8 @@ use crate::EditError;
 use crate::config_keys::is_reference;
 use crate::draft::ConfigDraft;
 use dynflare_config::ConfigEditor;
+use dynflare_config::converters::ClientVariables;
+use dynflare_messages::shell::ReplacedClient;
 use dynflare_provider::registry::{AccountField, FieldVisibility, ProviderInfo};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
@@ -21,7 +23,41 @@ fn variable_of(field: &AccountField, info: &ProviderInfo) -> Option<String> {
     field.variables(info.id).into_iter().next()
 }
 
+/// The refusal of a change in a container with the variables of another client. A new file would
+/// replace these variables at the next start, and their hostnames would no longer be updated.
+pub fn replaced_client_error(client: ReplacedClient) -> EditError {
+    let hint = format!(
+        "change {} or the other variables in your Compose file; to use the web UI and the commands \
+         instead, {}",
+        client.hostname_variable(),
+        ReplacedClient::IMPORT_STEP
+    );
+    EditError::failed(
+        "cannot change the configuration",
+        &format!("Dynflare is configured with the environment variables of {client}"),
+        Some(&hint),
+    )
+}
+
 impl ConfigDraft {
+    /// Makes the variables of another client the text, which then cannot change.
+    pub(super) fn use_client_variables(
+        &mut self,
+        ClientVariables { client, conversion }: ClientVariables,
+    ) -> Result<(), EditError> {
+        let document = conversion.map_err(EditError::Invalid)?.document;
+        self.file = ConfigEditor::parse(&document).expect("invariant: a conversion writes TOML");
+        self.records_variable = Some(client.hostname_variable());
+        self.is_converted = true;
+        self.replaced_client = Some(client);
+        Ok(())
+    }
+
+    /// Fails if the configuration consists of the variables of another client.
+    pub fn check_no_replaced_client(&self) -> Result<(), EditError> {
+        self.replaced_client.map_or(Ok(()), |client| Err(replaced_client_error(client)))
+    }
+
     /// Whether a variable has the records, and there is no file.
     pub fn has_only_variables(&self) -> bool {
         self.records_variable.is_some() && self.is_new()

@@ -29,6 +29,12 @@ pub(crate) fn tool_of_image(image: &str) -> Option<Tool> {
     })
 }
 
+/// Whether this is Dynflare's image, with any registry and tag.
+pub(super) fn is_own_image(image: &str) -> bool {
+    let last = image.trim().rsplit('/').next().unwrap_or_default();
+    last.split([':', '@']).next() == Some("dynflare")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

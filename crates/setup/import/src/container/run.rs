@@ -4,7 +4,6 @@ use crate::container::settings::FLAGS;
 use crate::container::{Container, tool_of_image};
 use crate::draft::ImportDraft;
 use crate::place::ImportPlace;
-use crate::script::expanded_lines;
 use crate::shell::{self, ShellWord, base_name};
 use crate::substitution::KnownVariables;
 use crate::text::has_word;
@@ -46,7 +45,7 @@ pub(super) fn read(
     known: KnownVariables,
 ) -> Vec<Container> {
     let mut containers = Vec::new();
-    for line in expanded_lines(script, start, known) {
+    for line in draft.scripts.expand(script, start, known).lines {
         for words in shell::commands(&line) {
             if let Some(arguments) = run_arguments(words) {
                 let image = NamedScalar::new("image", words[0].place, "");

@@ -2,7 +2,8 @@
 //! Podman's units, and on the command lines of Docker and Podman.
 
 use crate::finding::ImportRemark::{Lost, None, Uncertain};
-use crate::ledger::KnownSettings;
+use crate::ledger::{KnownSettings, simplified};
+use crate::tree::{Node, NodeEntry};
 
 /// The options of `docker run` and `podman run` that have no value.
 pub(super) const FLAGS: &str = "-d -i -P -q -t --detach --env-host --init --interactive \
@@ -43,3 +44,14 @@ pub(super) const KNOWN: KnownSettings = &[
         "",
     ),
 ];
+
+/// Whether a setting turns on `no-new-privileges`.
+pub(super) fn forbids_new_privileges(setting: &NodeEntry) -> bool {
+    let wanted: &[&str] = match simplified(&setting.key).as_str() {
+        "nonewprivileges" => &["true", "yes"],
+        "securityopt" => &["no-new-privileges", "no-new-privileges:true", "no-new-privileges=true"],
+        _ => return false,
+    };
+    let mut values = setting.node.items().iter().filter_map(Node::scalar);
+    values.any(|value| wanted.contains(&value.as_str()))
+}

@@ -1,7 +1,7 @@
 //! Reads the variables of favonia's cloudflare-ddns, and those of timothymiller's, which are mostly
 //! the same.
 
-use crate::draft::{AddressSource, DraftEntry, Families, ImportDraft};
+use crate::draft::{AddressSource, DraftEntry, Families, ImportDraft, ImportPurpose};
 use crate::finding::ImportRemark::{Caution, Ignored, Lost, Needless};
 use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
 use crate::readers::expression;
@@ -22,7 +22,23 @@ const KNOWN: KnownSettings = &[
     ),
     ("CF_ACCOUNT_ID CLOUDFLARE_ACCOUNT_ID", Needless, "Dynflare finds the zones by their names"),
     ("CF_DDNS_*", Needless, "the import fills in its value where `config.json` uses it"),
+    ("DELETE_ON_FAILURE=false", Needless, "a record stays if no address is found"),
+    (
+        "DELETE_ON_FAILURE",
+        Lost,
+        "Dynflare never deletes a record because the IP lookup services do not answer",
+    ),
     ("EMOJI", Needless, "messages contain no emoji"),
+    (
+        "IP4_DETECTION_FILTER=keep-all IP6_DETECTION_FILTER=keep-all",
+        Needless,
+        "it does not limit the addresses",
+    ),
+    (
+        "IP4_DETECTION_FILTER IP6_DETECTION_FILTER",
+        Lost,
+        "filters are not supported; to refuse addresses, list their networks in `deny`",
+    ),
     (
         "IP4_DEFAULT_PREFIX_LEN IP6_DEFAULT_PREFIX_LEN",
         Needless,
@@ -121,7 +137,7 @@ fn add_records(
 ) {
     let has_v4 = read_family(draft, variables, "IP4", Families::V4);
     let has_v6 = read_family(draft, variables, "IP6", Families::V6);
-    let proxied_condition = variables.scalar("PROXIED");
+    let proxied_condition = proxied_setting(draft, variables);
     let common_options = given_options([
         ("ttl", variables.scalar("TTL")),
         ("comment", variables.scalar("RECORD_COMMENT")),
@@ -132,7 +148,7 @@ fn add_records(
         let enabled = Families::from_switches(has_v4 && families.v4(), has_v6 && families.v6());
         let Some(families) = enabled else {
             let reason = "this IP version is disabled, so these hostnames are not imported";
-            draft.report_lost(list, reason);
+            draft.report_ignored(list, reason);
             continue;
         };
 
@@ -153,6 +169,19 @@ fn add_records(
             add_with_host_ids(draft, variables, account, record, host_ids);
         }
     }
+}
+
+/// `PROXIED`. Without it, the safe default applies, which refuses a new direct record next to
+/// proxied ones. But with `DELETE_ON_STOP`, the old client deletes its direct records when the user
+/// switches, and they must come back.
+pub(super) fn proxied_setting(
+    draft: &ImportDraft,
+    variables: &SettingTable,
+) -> Option<NamedScalar> {
+    if variables.has("PROXIED") || draft.purpose != ImportPurpose::Switch {
+        return variables.scalar("PROXIED");
+    }
+    variables.enabled("DELETE_ON_STOP").map(|label| label.with_text("false"))
 }
 
 /// Reads the address source of a family. Returns whether the family is enabled.

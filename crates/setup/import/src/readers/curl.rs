@@ -1,6 +1,9 @@
 //! Reads scripts and crontabs that update an address with `curl` or `wget`.
 
 mod lookups;
+mod parameters;
+mod service_lists;
+mod silent_commands;
 
 use crate::draft::{AddressSource, Families, ImportDraft};
 use crate::error::{ImportError, check_readable};
@@ -10,7 +13,7 @@ use crate::place::ImportPlace;
 use crate::readers::reasons::CERTIFICATES;
 use crate::readers::update_url::{self, UpdateUrl};
 use crate::record::{ImportedRecord, ImportedZone};
-use crate::script::expanded_lines;
+use crate::script::ScriptReading;
 use crate::shell::{self, ShellWord, base_name};
 use crate::substitution::{KnownVariables, value_of_expanded};
 use crate::text::{has_word, split_pair};
@@ -176,6 +179,11 @@ fn is_public(url: &str) -> bool {
     matches!(source::classify_url(url), AddressSource::Public(_))
 }
 
+/// Whether a URL belongs to an IP lookup service. Cloudflare's API is none.
+fn is_lookup_service(url: &UpdateUrl) -> bool {
+    url.host != CLOUDFLARE && is_public(&url.host)
+}
+
 /// The commands of a line, each with its request if it has one.
 fn requests(line: &[ShellWord]) -> impl Iterator<Item = (&[ShellWord], Option<Request>)> {
     let previous = std::iter::once([].as_slice()).chain(shell::commands(line));
@@ -189,17 +197,18 @@ pub(crate) fn is_script(text: &str) -> bool {
     if !text.contains("curl") && !text.contains("wget") {
         return false;
     }
-    let lines = expanded_lines(text, ImportPlace::default(), KnownVariables::default());
-    let mut commands = lines.iter().flat_map(|line| requests(line));
+    let script =
+        ScriptReading::default().expand(text, ImportPlace::default(), KnownVariables::default());
+    let mut commands = script.lines.iter().flat_map(|line| requests(line));
     commands.any(|(_, request)| request.is_some_and(|request| request.has_update()))
 }
 
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
-    let lines = expanded_lines(text, draft.start(), KnownVariables::default());
-    let lookups = Lookups::of(&lines);
+    let script = draft.scripts.expand(text, draft.start(), KnownVariables::default());
+    let lookups = Lookups::of(&script);
 
-    for line in &lines {
+    for line in &script.lines {
         for word in line {
             check_readable(&word.text, word.place)?;
         }
@@ -256,7 +265,7 @@ fn add_request(draft: &mut ImportDraft, label: &NamedScalar, request: Request, l
                 label,
                 &url,
                 families,
-                |text| lookups.is_public(text),
+                |text| lookups.is_public(text, label.place),
                 credentials,
             );
         }
@@ -289,7 +298,7 @@ fn add_cloudflare_record(
     let keys = draft.ledger.table_of(&node, "");
 
     if keys.credential("content").is_some() {
-        let is_public = lookups.is_public(&address);
+        let is_public = lookups.is_public(&address, label.place);
         update_url::add_address(draft, label, &address, Families::Both, is_public);
     }
 

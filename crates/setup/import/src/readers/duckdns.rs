@@ -25,6 +25,7 @@ const FAMILIES: &[(&str, Families)] =
 /// Reads the variables of one container.
 pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) -> KnownSettings {
     let token = variables.credential_or_named_file("TOKEN", "FILE__TOKEN");
+    let token = token.or_else(|| variables.credential_or_file("TOKEN"));
     let families = variables.choice("UPDATE_IP", FAMILIES);
     let names = match variables.scalar("SUBDOMAINS") {
         Some(names) if !variables.has("FILE__SUBDOMAINS") => names,

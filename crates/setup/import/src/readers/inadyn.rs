@@ -128,16 +128,17 @@ fn read_section(
     for host in [keys.list("hostname"), keys.list("alias")].concat() {
         let Some(account) = account(draft, keys, &title.with_text(&word), &host) else { continue };
         let name = host.with_text(host.text.trim_start_matches("@."));
-        let families = if families == Families::Both {
-            usable_families(draft, account, globals)
-        } else {
-            families
-        };
+        let families =
+            if families == Families::Both { usable_families(draft, account) } else { families };
         let record =
             ImportedRecord { name, zone: zone.clone(), families, options: options.clone() };
         match &wildcard {
             Some(label) => add_with_wildcard(draft, account, record, &word, label),
             None => draft.add_host(account, record),
+        }
+
+        if families == Families::Both {
+            draft.report_either_type(&globals.label("allow-ipv6"));
         }
     }
 }
@@ -265,11 +266,8 @@ fn families(
 
 /// The families of a section that can use either. `allow-ipv6` only permits IPv6, so nothing is
 /// lost if a provider lacks it.
-fn usable_families(draft: &mut ImportDraft, account: usize, globals: &SettingTable) -> Families {
+fn usable_families(draft: &ImportDraft, account: usize) -> Families {
     let [has_v4, has_v6] = address_types(draft.accounts[account].provider);
-    if has_v4 && has_v6 {
-        draft.report_either_type(&globals.label("allow-ipv6"));
-    }
     Families::from_switches(has_v4, has_v6).unwrap_or(Families::Both)
 }
 

@@ -3,6 +3,7 @@
 use crate::draft::{Families, ImportDraft};
 use crate::finding::ImportRemark::{Ignored, Lost, Needless};
 use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
+use crate::readers::cloudflare::proxied_setting;
 use crate::record::{ImportedRecord, ImportedZone, given_options};
 use crate::tree::NamedScalar;
 use crate::{mapping, source};
@@ -30,7 +31,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
     let credentials = credentials(variables);
     let families = variables.choice("RRTYPE", &[("A", Families::V4), ("AAAA", Families::V6)]);
     let options = given_options([
-        ("proxied", variables.scalar("PROXIED")),
+        ("proxied", proxied_setting(draft, variables)),
         ("on_stop", variables.enabled("DELETE_ON_STOP").map(|label| label.with_text("delete"))),
     ]);
     let zone = zone(variables);

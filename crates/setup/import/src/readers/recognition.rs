@@ -32,13 +32,15 @@ pub(super) enum ImportFileKind {
     Included,
 }
 
+const NIX_FILES: &str = "Nix files";
+
 /// Files that describe how a client is installed, and that Dynflare cannot read: what they are, and
 /// how one of their lines begins.
 const UNSUPPORTED: &[(&str, &[&str])] = &[
     ("Kubernetes manifests or Helm charts", &["apiVersion:", "\"apiVersion\"", "{{-"]),
     ("the values of Helm charts", &["controllers:", "replicaCount:", "repository:", "pullPolicy:"]),
     (
-        "Nix files",
+        NIX_FILES,
         &[
             "services.",
             "systemd.services",
@@ -173,6 +175,9 @@ fn recognise(file: &InputFile, start: ImportPlace) -> Result<ImportFileKind, Imp
         };
     }
 
+    if file.path.extension().is_some_and(|extension| extension == "nix") {
+        return Err(unsupported(NIX_FILES));
+    }
     let is_compose = text.lines().any(|line| line.starts_with("services:"));
     if !is_compose && !is_env_file {
         check_supported(text)?;
@@ -187,6 +192,7 @@ fn recognise(file: &InputFile, start: ImportPlace) -> Result<ImportFileKind, Imp
             Ok(document) => tool_by_keys(&document),
             // A script can start with a test such as `[[ … ]]`, or with a group in braces.
             Err(_) if curl::is_script(text) => Some(Tool::Curl),
+            Err(_) if text.lines().any(is_nix_attribute) => return Err(unsupported(NIX_FILES)),
             Err(error) => return Err(error),
         };
         return tool.map(ImportFileKind::Settings).ok_or_else(|| unrecognized("this JSON"));
@@ -210,13 +216,21 @@ fn recognise(file: &InputFile, start: ImportPlace) -> Result<ImportFileKind, Imp
 fn check_supported(text: &str) -> Result<(), ImportError> {
     for (kind, starts) in UNSUPPORTED {
         if starts.iter().any(|start| has_line_start(text, start)) {
-            let hint = "import the client's own configuration file, or a file with its variables \
-                        as lines of NAME=value; or enter the hostnames with `dynflare init`";
-            let message = format!("Dynflare cannot read {kind}");
-            return Err(ImportError::about_file(message).with_hint(hint));
+            return Err(unsupported(kind));
         }
     }
     Ok(())
+}
+
+fn unsupported(kind: &str) -> ImportError {
+    let hint = "import the client's own configuration file, or a file with its variables as lines \
+                of NAME=value; or enter the hostnames with `dynflare init`";
+    ImportError::about_file(format!("Dynflare cannot read {kind}")).with_hint(hint)
+}
+
+/// Whether a line has the form `name = value;`, which JSON does not have.
+fn is_nix_attribute(line: &str) -> bool {
+    line.contains(" = ") && line.trim_end().ends_with(';')
 }
 
 /// Whether a line begins with this prefix, after its indentation and the dash of a list item.
@@ -287,12 +301,14 @@ fn unrecognized(description: &str) -> ImportError {
     let words = Tool::ALL.iter().map(|tool| tool.word()).join(", ");
     let error =
         ImportError::about_file(format!("it is unclear which client {description} belongs to"))
-            .with_hint(format!("name the client with --from: {words}"));
+            .with_hint(format!(
+                "enter the hostnames with `dynflare init`, or name the client with --from: {words}"
+            ));
     ImportError { is_unknown_client: true, ..error }
 }
 
 /// Whether the text names its interpreter, or defines a function of the shell.
-fn is_script(text: &str) -> bool {
+pub(super) fn is_script(text: &str) -> bool {
     let defines_function = |line: &str| {
         let line = text_before(line, '#').trim_end();
         line.strip_suffix('{').is_some_and(|head| head.trim_end().ends_with("()"))

@@ -31,18 +31,24 @@ pub(super) fn run(
 ) -> Exit {
     let is_reading = matches!(command, ServiceCommand::Status | ServiceCommand::Logs { .. });
     if !is_reading && invocation.steps == StepMode::Apply && !is_root() {
-        let command = sudo_command(command, invocation, environment);
-        return output.fail(
-            &Problem::error(format!("only root can do this; run `{command}`")),
-            Exit::Failed,
-        );
+        let line = sudo_command(command, invocation, environment);
+        let mut problem = Problem::error(format!("only root can do this; run `{line}`"));
+        let has_secrets =
+            !environment.secret_variables().is_empty() || invocation.arguments.has_credentials();
+        if has_secrets && matches!(command, ServiceCommand::Install { .. }) {
+            problem = problem.with_hint(
+                "replace PATH with a file that contains the secret, because `sudo` would write the \
+                 secret itself to the system log",
+            );
+        }
+        return output.fail(&problem, Exit::Failed);
     }
 
     match command {
-        ServiceCommand::Install { yes, .. } => {
+        ServiceCommand::Install { yes, from_setup, .. } => {
             match install(init_system, || change_config(*yes), invocation, environment, output) {
-                Ok(()) => Exit::Success,
-                Err(exit) => exit,
+                Ok(_) if *from_setup => Exit::Success,
+                Ok(exit) | Err(exit) => exit,
             }
         }
         ServiceCommand::Repair => {
@@ -66,14 +72,14 @@ pub(super) fn run(
     }
 }
 
-/// The error is the exit code after a reported failure.
+/// Returns the exit code for the first check. The error is the one after a failed installation.
 fn install(
     init_system: &'static InitSystem,
     change_config: impl FnOnce() -> Result<ConfigChange, Exit>,
     invocation: &Invocation,
     environment: &Environment,
     output: &Output,
-) -> Result<(), Exit> {
+) -> Result<Exit, Exit> {
     // A restored configuration can only be checked by the user that may have written it.
     if invocation.steps == StepMode::Apply
         && dynflare_config::is_handed_over()
@@ -92,8 +98,7 @@ fn install(
         install::run(init_system, draft, StartPolicy::Enable, marker, invocation, output)?;
     reader_files::use_service(environment);
 
-    installed.print_with_records(change, init_system.state_dir(), invocation, output);
-    Ok(())
+    Ok(installed.print_with_records(change, init_system.state_dir(), invocation, output))
 }
 
 /// The same command with `sudo`.
@@ -112,21 +117,26 @@ fn sudo_command(
     }
 }
 
-/// `sudo … service install` with the same arguments. Variables are named, but their values are not
-/// shown.
+/// `sudo … service install` with the same arguments. `sudo` logs the values of the variables that it
+/// passes on, so a file takes the place of each secret.
 fn sudo_install_command(invocation: &Invocation, environment: &Environment) -> String {
+    let mut secrets = environment.secret_variables();
+    let mut variables = environment.setting_variables();
+    // The service does not use the proxy's variable, which can contain a password.
+    variables.retain(|name| !secrets.contains(name) && *name != "DYNFLARE_PROXY");
+    if invocation.arguments.has_credentials() && secrets.is_empty() {
+        secrets.push("CLOUDFLARE_API_TOKEN");
+    }
+
     let mut words = vec!["sudo".to_owned()];
-    let variables = environment.setting_variables();
     if !variables.is_empty() {
         words.push(format!("--preserve-env={}", variables.join(",")));
     }
+    words.extend(secrets.iter().map(|name| format!("{name}_FILE=PATH")));
     words.push("dynflare service install".to_owned());
 
     let arguments = &invocation.arguments;
     words.extend(arguments.words().iter().map(|word| shell::quote(word)));
-    if arguments.has_credentials() {
-        words.push("--cloudflare-api-token …".to_owned());
-    }
     if let Some(path) = arguments.file() {
         words.push(format!("--config {}", shell::quote_path(&absolute_path(path))));
     }

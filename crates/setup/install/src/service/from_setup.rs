@@ -54,7 +54,9 @@ fn as_root(arguments: &[&str]) -> RootCommand {
 
 fn install_command(config: &NewServiceConfig) -> RootCommand {
     let path = absolute_path(&config.path).display().to_string();
-    as_root(&["service", "install", "--yes", "--config", &path])
+    let mut install = as_root(&["service", "install", "--yes", "--config", &path]);
+    install.command.arg("--from-setup");
+    install
 }
 
 /// The command line that also deletes the obsolete files, for the user.

@@ -100,13 +100,19 @@ pub(super) fn run(
         plan.config.notes.push(format!("{}; {}", other.message(), other.hint()));
     }
 
-    let steps = match invocation.steps {
-        StepMode::Show => plan.steps(),
-        StepMode::Apply => {
-            plan.apply_or_restore(config_lock, output)?.iter().map(InstallStep::to_string).collect()
-        }
-    };
-    Ok(InstallReport { steps, notes: plan.config.notes })
+    if invocation.steps == StepMode::Show {
+        let steps = plan.steps();
+        return Ok(InstallReport { steps, notes: plan.config.notes, has_changed: false });
+    }
+
+    let is_newly_enabled = policy == StartPolicy::Enable
+        && init_system.is_enabled.is_some_and(|command| !succeeds(command));
+    let done = plan.apply_or_restore(config_lock, output)?;
+    Ok(InstallReport {
+        steps: done.iter().map(InstallStep::to_string).collect(),
+        notes: plan.config.notes,
+        has_changed: is_newly_enabled || !done.iter().all(InstallStep::is_restart),
+    })
 }
 
 impl InstallPlan {

@@ -1,7 +1,8 @@
 //! What the commands of `dynflare service` print, which is the same on every system.
 
 use crate::service::ConfigChange;
-use crate::service::daemon::{self, daemon_status, wait_until, with_service_rights};
+use crate::service::daemon::{self, with_service_rights};
+use crate::service::first_check::FirstCheck;
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
@@ -10,13 +11,9 @@ use dynflare_command::runtime::block_on;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
 use dynflare_config::{Environment, SERVICE_CONFIG, Setting, is_root};
+use dynflare_messages::problem::Problem;
 use serde_json::json;
 use std::path::Path;
-use std::time::Duration;
-
-/// How long to wait for the first check after the start. A check may take longer if a provider is
-/// slow.
-const FIRST_CHECK_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// What an installation has done, or would do.
 #[derive(Default)]
@@ -24,11 +21,13 @@ pub(super) struct InstallReport {
     pub(super) steps: Vec<String>,
     /// What the user should know.
     pub(super) notes: Vec<String>,
+    /// Whether it has done more than to restart a running service.
+    pub(super) has_changed: bool,
 }
 
 impl InstallReport {
     pub(super) fn print(&self, output: &Output) {
-        let Self { steps, notes } = self;
+        let Self { steps, notes, .. } = self;
         match output.format {
             OutputFormat::Json => {
                 output.json(&json!({ "steps": steps, "notes": notes, "exit": 0 }));
@@ -45,46 +44,55 @@ impl InstallReport {
     }
 
     /// Prints the result of `service install`, and the records after the service's first check.
+    /// Returns the exit code for that check.
     pub(super) fn print_with_records(
         self,
         change: ConfigChange,
         state_dir: &Path,
         invocation: &Invocation,
         output: &Output,
-    ) {
+    ) -> Exit {
+        let is_applied = invocation.steps == StepMode::Apply;
         let mut steps = self.steps;
-        if output.detail.is_brief()
-            && output.format == OutputFormat::Text
-            && invocation.steps == StepMode::Apply
-        {
+        if output.detail.is_brief() && output.format == OutputFormat::Text && is_applied {
             steps =
                 vec![format!("the service uses {SERVICE_CONFIG}, and also starts with the system")];
         }
         let report = Self {
+            has_changed: self.has_changed || is_applied && !change.steps.is_empty(),
             steps: [change.steps, steps].concat(),
             notes: [change.notes, self.notes].concat(),
         };
-        report.print(output);
 
-        match (output.format, invocation.steps) {
-            (OutputFormat::Json, _) => {}
-            (OutputFormat::Text, StepMode::Show) => output.line("nothing was changed"),
-            (OutputFormat::Text, StepMode::Apply) => {
-                // The status shows whether the check is still in progress, or the daemon has ended
-                // again.
-                wait_until(FIRST_CHECK_TIMEOUT, || {
-                    daemon_status(state_dir).is_none_or(|status| has_first_result(&status))
-                });
-                show_records(state_dir, output);
-            }
+        if output.format == OutputFormat::Json {
+            let check =
+                if is_applied { FirstCheck::wait(state_dir) } else { FirstCheck::default() };
+            output.json(&json!({
+                "steps": report.steps,
+                "notes": report.notes,
+                "changed": report.has_changed || check.has_changed_records(),
+                "records": check.records(),
+                "exit": check.exit().code(),
+            }));
+            return check.exit();
         }
-    }
-}
 
-/// Whether the first check has ended. A slow provider answers after that.
-fn has_first_result(status: &serde_json::Value) -> bool {
-    let mut records = status["records"].as_array().into_iter().flatten();
-    !status["round"].is_null() && records.all(|record| record["unanswered"].is_null())
+        report.print(output);
+        if !is_applied {
+            output.line("nothing was changed");
+            return Exit::Success;
+        }
+
+        // The status shows whether the check is still in progress, or the daemon has ended again.
+        let exit = FirstCheck::wait(state_dir).exit();
+        show_records(state_dir, output);
+        if exit != Exit::Success {
+            output.problem(&Problem::error(
+                "the service is installed and running, but cannot update all records",
+            ));
+        }
+        exit
+    }
 }
 
 /// What the init system knows about the service.

@@ -26,6 +26,13 @@ pub(super) enum InstallStep {
     Deleted(&'static str),
 }
 
+impl InstallStep {
+    /// Whether it has only restarted the service, which every installation does.
+    pub(super) fn is_restart(&self) -> bool {
+        matches!(self, Self::Enabled { was_running: true } | Self::Restarted)
+    }
+}
+
 /// What earlier installations have left. `service uninstall` would delete that, too.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum EarlierFiles {

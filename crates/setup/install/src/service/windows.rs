@@ -44,7 +44,7 @@ pub(super) fn run(
 
     let state_dir = Path::new(SERVICE_STATE_DIR);
     match command {
-        ServiceCommand::Install { yes, .. } => {
+        ServiceCommand::Install { yes, from_setup, .. } => {
             if let Err(problem) = check_can_install(environment) {
                 return fail(problem.with_line("nothing was changed"));
             }
@@ -52,8 +52,8 @@ pub(super) fn run(
             let installed = change_config(*yes).and_then(|change| {
                 let report = install::run(change.draft.as_ref(), invocation, output)?;
                 reader_files::use_service(environment);
-                report.print_with_records(change, state_dir, invocation, output);
-                Ok(Exit::Success)
+                let exit = report.print_with_records(change, state_dir, invocation, output);
+                Ok(if *from_setup { Exit::Success } else { exit })
             });
             installed.unwrap_or_else(|exit| exit)
         }

@@ -1,7 +1,7 @@
 //! What the name servers have returned in the daemon's regular checks. An answer that is both
 //! unexpected and new makes the daemon read the record at its provider.
 
-use dynflare_core::desired::DesiredRrSet;
+use dynflare_core::desired::{DesiredRrSet, DriftPolicy};
 use dynflare_core::record::{AccountRrSetKey, RrSet};
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use parking_lot::Mutex;
@@ -93,12 +93,13 @@ impl ExpectedAnswer<'_> {
 
         // A TTL of 1 stands for the provider's choice.
         let ttl = self.desired.attributes.ttl.filter(|ttl| *ttl > 1);
+        let is_ttl_free = ttl.is_none() || self.desired.on_drift == DriftPolicy::Ignore;
         let mut others = answer
             .values
             .iter()
             .filter(|value| !is_desired(value) && self.desired.could_replace(value));
         answer.contains_all(&self.desired.values)
-            && (ttl.is_none() || ttl == answer.ttl)
+            && (is_ttl_free || ttl == answer.ttl)
             && others.all(|value| self.unmanaged.contains(value))
     }
 }

@@ -61,7 +61,11 @@ pub(super) fn run(
     })?;
 
     let steps = plan.steps(invocation.steps);
+    let mut has_changed = false;
     if invocation.steps == StepMode::Apply {
+        has_changed = plan.program.is_some()
+            || !plan.config_files().is_empty()
+            || !config::is_service_running();
         plan.apply_or_restore(output)?;
         Installation::detect();
 
@@ -69,7 +73,7 @@ pub(super) fn run(
         notes.clear();
         check_config(None, &mut notes).map_err(|errors| report_errors(&errors, output.format))?;
     }
-    Ok(InstallReport { steps, notes })
+    Ok(InstallReport { steps, notes, has_changed })
 }
 
 /// Loads the configuration as the service will, and notes what the user should know about it.

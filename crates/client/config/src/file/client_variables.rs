@@ -1,0 +1,51 @@
+//! Uses the variables of another client in place of a configuration file.
+//!
+//! The user has a Compose service of favonia/cloudflare-ddns with `DOMAINS` and a token, and only
+//! replaces its image. The converter that the program has passed in reads these variables as an
+//! import would. Every other way to name a hostname has priority, so that a forgotten `DOMAINS`
+//! does not change a container that works.
+
+use crate::discovery;
+use crate::file::document::{DocumentSource, parse_document};
+use crate::file::find;
+use crate::keys::layers::Layers;
+use crate::load::arguments::ConfigArguments;
+use crate::values::converters::ClientVariables;
+use crate::values::environment::Environment;
+use dynflare_messages::container;
+
+/// The variables of another client, if they are the configuration.
+pub fn client_variables(
+    environment: &Environment,
+    arguments: &ConfigArguments,
+) -> Option<ClientVariables> {
+    container::mark(|name| environment.get(name))?;
+
+    let is_set = |name: &str| environment.get(name).is_some();
+    let has_own_hostnames = is_set("RECORDS")
+        || is_set("DYNFLARE_RECORDS")
+        || discovery::variables().any(|name| is_set(&name))
+        || arguments.values().any(|(key, _)| key == "records");
+    if has_own_hostnames || find(arguments.file(), environment).is_some() {
+        return None;
+    }
+    (environment.converters?.variables)(environment)
+}
+
+/// Adds these variables as the lowest layer.
+pub(crate) fn add_client_variables(variables: ClientVariables, layers: &mut Layers) {
+    layers.replaced_client = Some(variables.client);
+
+    match variables.conversion {
+        Ok(converted) => {
+            layers.diagnostics.extend(converted.notices);
+            let source = DocumentSource::Converted(converted.lines);
+            parse_document(&converted.document, &source, layers);
+        }
+        Err(errors) => {
+            layers.diagnostics.extend(errors);
+            // The values without the rejected variables must not be used.
+            layers.has_syntax_error = true;
+        }
+    }
+}

@@ -1,0 +1,246 @@
+//! Reads the variables of a container in which the user has only replaced another client's image
+//! with Dynflare's.
+//!
+//! The readers are those of `dynflare import`. Unlike a file, the environment also has variables
+//! for other programs, for example from a shared `env_file`, so an unknown one is no error. A known
+//! one is, if Dynflare would write other records without it.
+
+use crate::direct_use::differences;
+use crate::draft::{ClientNetwork, DraftValue, ImportDraft, ImportPurpose};
+use crate::files::InputFiles;
+use crate::place::ImportPlace;
+use crate::tree::NodeEntry;
+use crate::value::is_name;
+use crate::{
+    ImportError, ImportFile, ImportFindingKind, ImportedConfig, SecretPlacement, Tool, readers,
+    render,
+};
+use dynflare_config::converters::{ClientVariables, ConvertedVariables};
+use dynflare_config::origin::{ConfigInput, ConfigLocation, ConfigText};
+use dynflare_config::{ConfigNotice, Diagnostic, Environment};
+use dynflare_messages::shell::ReplacedClient;
+use itertools::Itertools as _;
+
+/// The variables that select a client: one with hostnames, and one with a credential.
+struct Selection {
+    client: ReplacedClient,
+    tool: Tool,
+    hostnames: &'static [&'static str],
+    credentials: &'static [&'static str],
+}
+
+const SELECTIONS: [Selection; 3] = [
+    Selection {
+        client: ReplacedClient::Favonia,
+        tool: Tool::Favonia,
+        hostnames: &["DOMAINS", "IP4_DOMAINS", "IP6_DOMAINS"],
+        credentials: &["CLOUDFLARE_API_TOKEN", "CF_API_TOKEN"],
+    },
+    Selection {
+        client: ReplacedClient::Oznu,
+        tool: Tool::Oznu,
+        hostnames: &["ZONE"],
+        credentials: &["API_KEY"],
+    },
+    Selection {
+        client: ReplacedClient::Duckdns,
+        tool: Tool::Duckdns,
+        hostnames: &["SUBDOMAINS"],
+        credentials: &["TOKEN"],
+    },
+];
+
+/// The variables that the images of these clients read, and that have no effect in ours.
+const IMAGE_VARIABLES: [&str; 2] = ["PGID", "PUID"];
+
+/// The values of `UPDATE_CRON` for a single run. The last two are its former names.
+const SINGLE_RUN: [&str; 3] = ["@once", "@disabled", "@nevermore"];
+
+/// Converts the variables. `None` if they select no client.
+pub(crate) fn convert_variables(environment: &Environment) -> Option<ClientVariables> {
+    let names = environment.names().filter(|name| is_name(name)).collect_vec();
+    let selected = selections(&names);
+    let first = selected.first()?;
+
+    let conversion =
+        if selected.len() == 1 { first.convert(&names, environment) } else { ambiguous(&selected) };
+    Some(ClientVariables { client: first.client, conversion })
+}
+
+/// The client whose variables a container with Dynflare's image uses.
+pub(crate) fn replaced_tool(variables: &[NodeEntry]) -> Option<Tool> {
+    let set = variables.iter().filter(|variable| !variable.node.is_empty());
+    let names = set.map(|variable| variable.key.as_str()).collect_vec();
+
+    let has_own_settings = |name: &&str| {
+        matches!(*name, "DYNFLARE_CONFIG" | "DYNFLARE_RECORDS" | "RECORDS")
+            || name.starts_with("DYNFLARE_DISCOVERY_")
+    };
+    match selections(&names)[..] {
+        [selection] if !names.iter().any(has_own_settings) => Some(selection.tool),
+        _ => None,
+    }
+}
+
+/// The clients that the variables with these names select.
+fn selections(names: &[&str]) -> Vec<&'static Selection> {
+    let has_any = |wanted: &[&str]| names.iter().any(|name| wanted.contains(&without_file(name)));
+    let is_selected = |one: &&Selection| has_any(one.hostnames) && has_any(one.credentials);
+    SELECTIONS.iter().filter(is_selected).collect()
+}
+
+/// `TOKEN` for the variables with the path of its file, `TOKEN_FILE` and `FILE__TOKEN`.
+fn without_file(name: &str) -> &str {
+    name.strip_suffix("_FILE").or_else(|| name.strip_prefix("FILE__")).unwrap_or(name)
+}
+
+fn ambiguous(selected: &[&Selection]) -> Result<ConvertedVariables, Vec<Diagnostic>> {
+    let describe = |one: &&Selection| format!("{} ({})", one.client, one.hostnames[0]);
+    let message = format!(
+        "this container has the environment variables of several clients: {}",
+        selected.iter().map(describe).join(" and ")
+    );
+    let hint = format!("keep those of one client, or {}", ReplacedClient::IMPORT_STEP);
+    Err(vec![Diagnostic::without_location(message).with_hint(hint)])
+}
+
+impl Selection {
+    fn convert(
+        &self,
+        names: &[&str],
+        environment: &Environment,
+    ) -> Result<ConvertedVariables, Vec<Diagnostic>> {
+        let refusal = |name: &&str| Some(refusal(name, self.unsupported_reason(name)?));
+        refuse(names.iter().filter_map(refusal).collect())?;
+
+        let imported = self
+            .import(names, environment)
+            .map_err(|error| vec![Diagnostic::without_location(error.message)])?;
+        refuse(lost_settings(&imported))?;
+
+        let locations =
+            imported.files.iter().map(|name| self.location(name, environment)).collect_vec();
+        let document = imported.configuration(&SecretPlacement::Inline);
+        let lines = imported.line_origins(&document);
+        let lines = lines.map(|(start, origin)| (start, locations[origin.file].clone())).collect();
+
+        let mut notices = vec![self.notice(&imported, environment)];
+        notices.extend(differences(&imported));
+
+        let schedule = environment.setting("UPDATE_CRON").unwrap_or_default().trim();
+        let runs_once = self.tool == Tool::Favonia && SINGLE_RUN.contains(&schedule);
+        Ok(ConvertedVariables { document, lines, runs_once, notices })
+    }
+
+    /// Whether the variable is one of those with the client's hostnames.
+    fn has_hostnames(&self, name: &str) -> bool {
+        self.hostnames.contains(&name) || name == self.client.hostname_variable()
+    }
+
+    /// Why a variable cannot be used, if that does not depend on its value.
+    fn unsupported_reason(&self, name: &str) -> Option<&'static str> {
+        let without_number = name.trim_end_matches(|c: char| c.is_ascii_digit()).strip_suffix('_');
+
+        if without_number.is_some_and(|base| self.has_hostnames(base)) {
+            Some("numbered groups of hostnames are not supported")
+        } else if without_file(name) != name && self.has_hostnames(without_file(name)) {
+            Some("hostnames from files are not supported")
+        } else if self.tool == Tool::Oznu && name == "CUSTOM_LOOKUP_CMD" {
+            Some("Dynflare's image has no shell and no other programs")
+        } else {
+            None
+        }
+    }
+
+    /// Each variable counts as a file, so that every place has the name of its variable.
+    fn import(
+        &self,
+        names: &[&str],
+        environment: &Environment,
+    ) -> Result<ImportedConfig, ImportError> {
+        // Lines without an origin belong to the first file.
+        let names = names.iter().sorted_by_key(|name| !self.has_hostnames(name));
+
+        let mut files = Vec::new();
+        let mut entries = Vec::new();
+        for (index, name) in names.enumerate() {
+            let value = if self.credentials.contains(name) {
+                DraftValue::Reference(format!("env:{name}"))
+            } else {
+                DraftValue::Literal(environment.setting(name).unwrap_or_default().to_owned())
+            };
+            entries.push(NodeEntry::new(name, ImportPlace::start_of(index), value));
+            files.push(ImportFile { path: name.into(), bytes: Vec::new() });
+        }
+
+        let files = InputFiles::new(&files, false).map_err(|(_, error)| error)?;
+        let mut draft = ImportDraft::new(ImportPurpose::Switch, Vec::new(), files);
+        let variables = draft.ledger.variables(draft.start(), entries);
+        // Dynflare runs in the network of the old client, so that changes nothing.
+        readers::read_variables(&mut draft, self.tool, &variables, ClientNetwork::Host)?;
+        Ok(render::render_draft(draft))
+    }
+
+    /// Errors only show hostnames, because most other values can contain a secret.
+    fn location(&self, name: &str, environment: &Environment) -> ConfigLocation {
+        let input = ConfigInput::Variable(name.into());
+        match environment.setting(name) {
+            Some(text) if self.has_hostnames(name) => ConfigLocation::of_text(input, text),
+            _ => ConfigText::secret_location(input),
+        }
+    }
+
+    /// The note that names the client, its ignored variables, and the import.
+    fn notice(&self, imported: &ImportedConfig, environment: &Environment) -> ConfigNotice {
+        let mut ignored = Vec::new();
+        for finding in &imported.findings {
+            if !matches!(finding.kind, ImportFindingKind::Changed | ImportFindingKind::Unknown) {
+                ignored.push(finding.key());
+            }
+        }
+        ignored.extend(environment.names().filter(|name| IMAGE_VARIABLES.contains(name)));
+
+        let is_used = |name: &&str| self.credentials.contains(&without_file(name));
+        ignored
+            .extend(environment.credential_variables().into_iter().filter(|name| !is_used(name)));
+
+        let mut message = format!("using the environment variables of {}", self.client);
+        if !ignored.is_empty() {
+            message.extend([", and ignoring ", &ignored.iter().sorted().dedup().join(", ")]);
+        }
+        let hint = format!(
+            "to change your hostnames in the web UI or with commands, {}",
+            ReplacedClient::IMPORT_STEP
+        );
+        ConfigNotice::new_note(message, None).with_hint(hint).before_changes()
+    }
+}
+
+/// The errors for the client's variables that affect the records, and have not been converted.
+fn lost_settings(imported: &ImportedConfig) -> Vec<Diagnostic> {
+    let findings = imported.findings.iter();
+    let lost = findings
+        .filter(|finding| finding.affects_records && finding.kind != ImportFindingKind::Unknown);
+    let mut errors = lost.map(|finding| refusal(&finding.setting, &finding.reason)).collect_vec();
+
+    if errors.is_empty() && imported.records == 0 {
+        errors.push(refusal(&imported.files[0], "it contains no hostname that can be updated"));
+    }
+    errors
+}
+
+fn refusal(variable: &str, reason: &str) -> Diagnostic {
+    Diagnostic::without_location(format!("cannot use ${variable}: {reason}"))
+}
+
+/// Fails if there are errors. The last one names the import.
+fn refuse(mut errors: Vec<Diagnostic>) -> Result<(), Vec<Diagnostic>> {
+    let Some(last) = errors.pop() else { return Ok(()) };
+
+    let hint = format!(
+        "change these environment variables, or {}, and complete the result",
+        ReplacedClient::IMPORT_STEP
+    );
+    errors.push(last.with_hint(hint));
+    Err(errors)
+}
