@@ -6,6 +6,7 @@ mod guides;
 mod imports;
 #[cfg(target_os = "linux")]
 mod isolation;
+mod logged_secrets;
 mod mentions;
 mod packages;
 mod requirements;

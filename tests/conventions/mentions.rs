@@ -14,7 +14,7 @@ use std::sync::LazyLock;
 
 /// The pages of the manual, the issue forms, the definitions of providers, and each string of the
 /// program, with the path of their file.
-static TEXTS: LazyLock<Vec<(String, String)>> = LazyLock::new(read_texts);
+pub(crate) static TEXTS: LazyLock<Vec<(String, String)>> = LazyLock::new(read_texts);
 
 fn read_texts() -> Vec<(String, String)> {
     let mut texts = files("docs", "md");
@@ -103,7 +103,7 @@ fn has_option(command: &Command, name: &str) -> bool {
         || command.get_subcommands().any(|subcommand| has_option(subcommand, name))
 }
 
-fn program() -> Command {
+pub(crate) fn program() -> Command {
     let mut program = clap_command();
     program.build();
     program

@@ -1,3 +1,5 @@
-//! `dynflare import`, compared with the real clients whose files it reads.
+//! The settings of other clients: compared with the real clients, and after a change of the image.
 
 mod peers;
+#[cfg(target_os = "linux")]
+mod replaced_image;

@@ -12,6 +12,7 @@ mod installation;
 mod lifetime;
 mod own_server_guide;
 mod packages;
+mod playbook;
 mod quick_start;
 mod replaced_config;
 mod reverse_proxy;

@@ -7,3 +7,5 @@ mod nameservers;
 mod proxies;
 mod push;
 mod record_policies;
+#[cfg(target_os = "linux")]
+mod unencrypted;

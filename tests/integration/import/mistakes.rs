@@ -36,8 +36,9 @@ fn names_the_file_and_line_of_an_import_error() {
             "novel.txt",
             b"It was a dark and stormy night.\n",
             "error: cannot import `novel.txt`: it is unclear which client this file belongs to\n  \
-             hint: name the client with --from: curl, ddclient, newfuture, ddns-go, ddns-updater, \
-             dness, duckdns, dynflare, favonia, godns, inadyn, openwrt, oznu, timothymiller\n",
+             hint: enter the hostnames with `dynflare init`, or name the client with --from: curl, \
+             ddclient, newfuture, ddns-go, ddns-updater, dness, duckdns, dynflare, favonia, godns, \
+             inadyn, openwrt, oznu, timothymiller\n",
         ),
     ];
     for (name, octets, expected) in cases {

@@ -43,6 +43,7 @@ fn the_new_container_is_confined_and_only_sees_its_own_files() {
     folder.file("token", "test-token");
     let file = COMPOSE_FILE
         .replace("TOKEN=test-token", "TOKEN_FILE=/run/secrets/token, TZ=Europe/Berlin")
+        + "    security_opt: [no-new-privileges:true]\n"
         + "    secrets: [token]\nsecrets: {token: {file: ./token}}\n";
     let printed = import_in_container(&folder, &file, "dynflare-config/dynflare.toml");
 
@@ -55,13 +56,22 @@ fn the_new_container_is_confined_and_only_sees_its_own_files() {
         "\n    security_opt: ['no-new-privileges:true']\n",
         "\n      TZ: 'Europe/Berlin'\n",
         &format!("\n    volumes:\n      - '.{config}'\n      - '.{token}'\n      - dynflare:/"),
-        " --read-only --cap-drop ALL --security-opt no-new-privileges:true ",
+        " --read-only --cap-drop ALL ",
         &format!(" --volume \"$PWD\"{config} --volume \"$PWD\"{token} --workdir "),
-        " --env TZ=Europe/Berlin dynflare`",
+        " --env TZ=Europe/Berlin ",
+        " --security-opt no-new-privileges:true dynflare`",
     ] {
         assert!(start.contains(expected), "{expected}: {printed}");
     }
     assert_eq!(start.matches("$PWD").count(), 2, "{printed}");
+}
+
+#[test]
+fn the_new_container_only_gets_the_options_that_it_needs() {
+    let printed = import_in_container(&Folder::new(), COMPOSE_FILE, "dynflare.toml");
+
+    assert!(!printed.contains("no-new-privileges"), "{printed}");
+    assert_eq!(printed.contains("cap_add: [DAC_OVERRIDE]"), printed.contains("user: '0:"));
 }
 
 #[test]

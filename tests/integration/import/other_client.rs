@@ -2,6 +2,7 @@
 
 use crate::support::lab::Lab;
 use crate::support::program::dynflare;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::tls::CertificateAuthority;
@@ -144,4 +145,18 @@ async fn rejected_credentials_in_the_file_of_another_client_are_replaced_by_hand
     assert!(ran.stderr.contains("hint: replace the credentials; Dynflare reads "), "{ran:?}");
     assert!(ran.stderr.contains(&format!("line 5 of `{config}`")), "{ran:?}");
     assert!(!ran.stderr.contains("dynflare login"), "{ran:?}");
+}
+
+#[test]
+fn the_edit_for_a_script_with_another_lookup_makes_it_usable() {
+    let folder = Folder::new();
+    let request = "curl \"https://www.duckdns.org/update?domains=home&token=t&ip=$IP\"";
+    let check = |lookup: &str| {
+        let script = folder.file("update.sh", &format!("IP={lookup}\n{request}\n"));
+        dynflare(["check", "--config"]).arg(script).run_blocking()
+    };
+
+    let refusal = check("$(docker exec gluetun wget -qO- ifconfig.me)").exits(2).stderr;
+    let edit = refusal.split('`').find(|code| code.starts_with("$(")).expect(&refusal);
+    check(edit).exits(0);
 }

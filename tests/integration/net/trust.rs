@@ -4,6 +4,7 @@ use crate::support::http_client::{client, get, network};
 use dynflare_core::fault::FaultClass;
 use dynflare_net::error::ServerCertificateError;
 use dynflare_net::{NetError, Network, NetworkSettings, RequestEffect};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{Handler, TestHttpServer, handler, reply};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 
@@ -120,4 +121,24 @@ async fn names_an_unusable_ca_file() {
         assert_eq!(error.into_fault(RequestEffect::Write).class, FaultClass::Invalid);
     }
     std::fs::remove_file(&empty).expect("the file exists");
+}
+
+#[dynflare_testkit::test]
+async fn skips_the_broken_certificates_of_a_ca_file() {
+    let authority = CertificateAuthority::new();
+    let server = TestHttpServer::https(&authority.loopback(), ok()).await;
+    let folder = Folder::new();
+    let send = async |text: &str| {
+        let ca_files = vec![folder.file("bundle.pem", text)];
+        let network = Network::new(NetworkSettings { ca_files, ..NetworkSettings::default() });
+        client(&network, server.base()).send(get("/")).await
+    };
+
+    for content in ["bm8gY2VydGlmaWNhdGU=", "no Base64!"] {
+        let broken = format!("-----BEGIN CERTIFICATE-----\n{content}\n-----END CERTIFICATE-----\n");
+        send(&format!("{broken}{}", authority.pem())).await.expect("the issuer is trusted");
+
+        let error = send(&broken).await.expect_err("no certificate is left");
+        assert!(error.to_string().starts_with("cannot use the CA file"), "{error}");
+    }
 }

@@ -166,10 +166,13 @@ async fn generated_service_files_refer_to_the_new_configuration() {
 async fn the_generated_crontab_line_updates_the_record() {
     let lab = world().await;
     let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
-    init(&lab, &[&ALL[..], &["--type", "A", "--generate", "cron"]].concat(), &token).await.exits(0);
+    let arguments = [&ALL[..], &["--type", "A", "--generate", "cron"]].concat();
+    let shown = init(&lab, &arguments, &token).await.exits(0).text();
     let crontab = fs::read_to_string(lab.folder.path().join("new/dynflare-cron/crontab"))
         .expect("the file was written");
     let line = crontab.lines().last().expect("a command");
+    assert!(shown.contains(line) && shown.contains("only published once Dynflare runs"), "{shown}");
+
     let command = line.splitn(6, ' ').nth(5).expect("five fields and a command");
     let shell = TestCommand::new("/bin/sh").args(["-c", command]);
     shell.env("STATE_DIRECTORY", lab.folder.path().join("state")).run().await.exits(0);

@@ -2,6 +2,7 @@
 //! `Containerfile`, and uses its default sources and Cloudflare's address.
 
 mod pasted_commands;
+mod replaced_image;
 mod reverse_proxies;
 
 use crate::support::program::BINARY;
@@ -13,18 +14,21 @@ use dynflare_testkit::lab::{
     LabBind, LabHost, LabTopology, LabUnbound, NetworkLab, PublicServices,
 };
 use dynflare_testkit::requirements::{all_user_ids, installed};
-use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
+use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity, TestCertificate};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 const GUIDE: &str = include_str!("../../../docs/guide/containers.md");
 const SERVICES_GUIDE: &str = include_str!("../../../docs/guide/services.md");
+const MIGRATION_GUIDE: &str = include_str!("../../../docs/guide/migrate.md");
 const README: &str = include_str!("../../../README.md");
 const GENERATED: &str = include_str!("../../../etc/container/compose.yaml");
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 const API: (&str, &str) = ("api.cloudflare.com", "198.51.100.20");
+const DUCKDNS: (&str, &str) = ("www.duckdns.org", "198.51.100.40");
+const WEBHOOK: &str = "198.51.100.30";
 const PASSWORD_LINE: &str = "      DYNFLARE_PAGE_PASSWORD: \"\"\n";
 
 /// The address of the home machine in its network.
@@ -63,6 +67,8 @@ fn with_variables() -> String {
 struct Host {
     docker: DockerEngine,
     cloudflare: FakeCloudflare,
+    /// The certificate of all servers.
+    identity: TestCertificate,
     _servers: (PublicServices, LabUnbound, TestHttpServer),
     lab: NetworkLab,
 }
@@ -79,7 +85,7 @@ impl Host {
         lab.set_wan([11, 22, 33, 44].into());
         lab.ip(LabHost::HOME, "route del ::/0");
         lab.resolver(LabHost::HOME, LabBind::RESOLVER);
-        lab.hosts(LabHost::HOME, &[API]);
+        lab.hosts(LabHost::HOME, &[API, DUCKDNS]);
 
         let cloudflare = FakeCloudflare::new();
         cloudflare.add_token(TOKEN, FakePermissions::all());
@@ -88,15 +94,17 @@ impl Host {
         let names =
             SOURCES.iter().filter_map(|source| source.v4?.split('/').nth(2)?.rsplit('#').next());
         let authority = CertificateAuthority::new();
-        let identity = authority
-            .issue(&names.chain([API.0]).collect::<Vec<_>>(), CertificateValidity::Current);
+        let identity = authority.issue(
+            &names.chain([API.0, DUCKDNS.0]).collect::<Vec<_>>(),
+            CertificateValidity::Current,
+        );
         let listener = lab.listen(LabHost::INTERNET, &format!("{}:443", API.1));
         let api = TestHttpServer::https_on(listener, &identity, cloudflare.handler());
         let servers = (PublicServices::start(&lab, &identity), LabUnbound::start(&lab)?, api);
 
         let docker = DockerEngine::start(&lab)?;
         build_image(&docker, authority.file());
-        Some(Self { docker, cloudflare, _servers: servers, lab })
+        Some(Self { docker, cloudflare, identity, _servers: servers, lab })
     }
 
     /// Stands in for `git clone`, and for the download of Rust's image.

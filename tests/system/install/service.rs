@@ -455,8 +455,10 @@ fn other_users_get_the_command_with_sudo() {
     let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
     let user = ["setpriv", "--reuid", "1000", "--clear-groups", "/opt/dynflare", "service"];
     let ran = system.run(&[&token], &[&user[..], &["install", "home.example.org"]].concat());
-    let expected = "error: only root can do this; run `sudo --preserve-env=CLOUDFLARE_API_TOKEN \
-                    /opt/dynflare service install home.example.org`\n";
+    let expected = "error: only root can do this; run `sudo CLOUDFLARE_API_TOKEN_FILE=PATH \
+                    /opt/dynflare service install home.example.org`\n  hint: replace PATH with a \
+                    file that contains the secret, because `sudo` would write the secret itself to \
+                    the system log\n";
     assert_eq!((ran.code, ran.stderr), (1, expected.to_owned()));
     let ran = system.run(&[], &[&user[..], &["uninstall", "--purge"]].concat());
     assert!(

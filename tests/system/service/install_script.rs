@@ -128,6 +128,12 @@ async fn the_script_installs_the_program_and_upgrades_a_running_service() {
     assert!(shown.ends_with(&format!("upgraded the service to dynflare {version}\n")), "{shown}");
     assert_eq!(fixture.ending_of_service(), "two");
 
+    // An upgrade also succeeds while the provider rejects the token.
+    fixture.world.cloudflare.remove_token(ServiceNetwork::TOKEN);
+    fixture.release(&program, "old");
+    fixture.install().expect("the upgrade succeeds");
+    assert_eq!(fixture.ending_of_service(), "old");
+
     // The service does not start with this version.
     let refusal =
         format!("[Service]\nExecStartPre=sh -c '! tail -c 3 {INSTALLED} | grep -q bad'\n");
@@ -135,7 +141,7 @@ async fn the_script_installs_the_program_and_upgrades_a_running_service() {
     fixture.release(&program, "bad");
     let error = fixture.install().expect_err("the upgrade fails");
     assert!(error.contains("error: cannot upgrade the service"), "{error}");
-    assert_eq!(fixture.ending_of_service(), "two", "the previous version runs again");
+    assert_eq!(fixture.ending_of_service(), "old", "the previous version runs again");
 
     machine.run_checked(&["systemctl", "stop", UNIT]);
     assert_eq!(fixture.install(), Ok(format!("installed dynflare {version} in /usr/local/bin\n")));

@@ -21,7 +21,7 @@ use std::time::Duration;
 const GUIDE: &str = include_str!("../../../docs/guide/start.md");
 
 /// The default settings refuse the address that the guide shows. No packet leaves the lab.
-const ADDRESS: &str = "11.22.33.44";
+pub(super) const ADDRESS: &str = "11.22.33.44";
 const SHOWN_ADDRESS: &str = "203.0.113.7";
 
 const API: &str = "198.51.100.40";
@@ -34,6 +34,10 @@ const PAM_RULES: &str = "auth required pam_permit.so\n\
                          account required pam_permit.so\n\
                          session required pam_permit.so\n";
 
+/// Runs the command after it as the user.
+pub(super) const AS_USER: &str =
+    "HOME=/home/ada TERM=dumb setpriv --reuid ada --regid ada --init-groups";
+
 /// The answers of the guide.
 const ANSWERS: [[&str; 2]; 5] = [
     ["Update the record there? [Y/n]: ", ""],
@@ -44,15 +48,15 @@ const ANSWERS: [[&str; 2]; 5] = [
 ];
 
 /// A new machine in a home without IPv6, whose domain is at Cloudflare. Its user may use `sudo`.
-struct NewHome {
-    machine: SystemdMachine,
-    cloudflare: FakeCloudflare,
+pub(super) struct NewHome {
+    pub(super) machine: SystemdMachine,
+    pub(super) cloudflare: FakeCloudflare,
     _servers: (PublicServices, LabUnbound, TestProcess, TestHttpServer),
     _lab: Arc<NetworkLab>,
 }
 
 impl NewHome {
-    fn start() -> Option<Self> {
+    pub(super) fn start() -> Option<Self> {
         let lab = Arc::new(NetworkLab::new(LabTopology::Plain)?);
         let (bind, machine) = (LabBind::start(&lab)?, MachineBuilder::new()?);
         if !installed(&["dnsmasq", "/usr/bin/python3", "setpriv", "sudo"]) {
@@ -103,9 +107,8 @@ impl NewHome {
     /// What a command of the user shows at a terminal, if it gets these answers.
     fn talk(&self, command: &str, answers: &[[&str; 2]], exit_code: u8) -> String {
         self.machine.write("root/answers", &json!(answers).to_string());
-        let as_user = "HOME=/home/ada TERM=dumb setpriv --reuid ada --regid ada --init-groups";
         let program = format!("python3 /opt/conversation.py \"$(cat /root/answers)\" {command}");
-        let output = succeed(&self.machine, &format!("cd /home/ada && {as_user} {program}"));
+        let output = succeed(&self.machine, &format!("cd /home/ada && {AS_USER} {program}"));
 
         let output: Value = serde_json::from_str(&output).expect("JSON");
         assert_eq!(output["code"], exit_code, "{output}");
@@ -213,11 +216,11 @@ fn add_name_with_long_ttl(home: &NewHome) {
 }
 
 #[dynflare_testkit::test(multi_thread)]
-async fn the_service_gets_the_privacy_of_a_variable() {
+async fn the_service_gets_the_privacy_and_the_token_file_of_the_variables() {
     let Some(home) = NewHome::start() else { return };
 
-    let variables =
-        format!("DYNFLARE_PRIVACY=provider-only CLOUDFLARE_API_TOKEN={}", ServiceNetwork::TOKEN);
+    home.machine.write("home/ada/token.txt", ServiceNetwork::TOKEN);
+    let variables = "DYNFLARE_PRIVACY=provider-only CLOUDFLARE_API_TOKEN_FILE=token.txt";
     let shown =
         home.talk(&format!("sudo {variables} dynflare service install home.example.org"), &[], 0);
     assert!(!shown.contains("does not use"), "{shown}");

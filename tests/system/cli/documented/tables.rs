@@ -203,10 +203,10 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
     ),
     (
         "",
-        "CLOUDFLARE_API_TOKEN=… dynflare service install",
+        "CLOUDFLARE_API_TOKEN_FILE=token.txt dynflare service install",
         "it changes the system",
-        "tests/system/install/service.rs",
-        "\"install\", \"home.example.org\"",
+        "tests/system/service/quick_start.rs",
+        "CLOUDFLARE_API_TOKEN_FILE=token.txt",
     ),
     (
         "",

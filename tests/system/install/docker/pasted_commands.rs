@@ -1,7 +1,10 @@
 //! A user copies a command from the log, a notification or the page, and pastes it on the host,
 //! where Dynflare is not installed. The container is not called `dynflare`.
 
-use super::{API, GUIDE, HOME, Host, TOKEN, block, recommended, span, with_variables};
+use super::{
+    API, GUIDE, HOME, Host, MIGRATION_GUIDE, TOKEN, WEBHOOK, block, recommended, span,
+    with_variables,
+};
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord};
 use dynflare_testkit::harness::wait_for_blocking;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
@@ -10,10 +13,7 @@ use dynflare_testkit::length::length;
 use regex_lite::Regex;
 use std::sync::{Arc, Mutex};
 
-const MIGRATION_GUIDE: &str = include_str!("../../../../docs/guide/migrate.md");
-
 const CONTAINER: &str = "my-dynflare-1";
-const WEBHOOK: &str = "198.51.100.30";
 const ADDRESS: &str = "11.22.33.44";
 
 fn renamed(file: &str) -> String {
@@ -154,8 +154,9 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
     let Some(host) = Host::new() else { return };
     let file = "services:
   cloudflare-ddns:
-    image: favonia/cloudflare-ddns:1
+    image: dynflare
     network_mode: host
+    security_opt: [no-new-privileges:true]
     secrets: [token]
     environment:
       - CLOUDFLARE_API_TOKEN_FILE=/run/secrets/token
@@ -168,14 +169,14 @@ secrets:
     host.docker.write("token", TOKEN);
     host.docker.write("docker-compose.yml", file);
 
-    // Swapping the image leads to the same command as the guide.
-    let swapped = format!(
-        "docker run --rm --env CLOUDFLARE_API_TOKEN={TOKEN} --env DOMAINS=home.example.org dynflare"
-    );
-    let advice = copy(&host.docker.shell(&swapped).1, "import");
+    // After the image has been replaced, a change leads to the same command as the guide.
+    let change = "docker compose run --rm cloudflare-ddns add nas.example.org";
+    let advice = copy(&host.docker.shell(change).1, "import");
     let command = block(MIGRATION_GUIDE, "import docker-compose.yml").replace(" \\\n ", "");
     assert_eq!(advice.replace("FILE", "docker-compose.yml"), command.trim());
 
+    // The new container runs as root, and must read the token of another user, if there is one.
+    host.docker.shell("chmod 600 token; chown 1000 token");
     let imported = host.paste(&command, "");
     assert!(!imported.contains("service install"), "{imported}");
     assert!(host.paste(&copy(&imported, "dynflare check"), "").contains("is valid"));

@@ -56,8 +56,8 @@ impl ConfigReader<'_> {
         let is_in_file = record.location.file().is_some();
         let mut names: BTreeSet<&str> = self.layers.providers.keys().map(String::as_str).collect();
         // A file with accounts must mean the same everywhere, whichever variables other programs
-        // need.
-        if names.is_empty() || !is_in_file {
+        // need. So must the variables of another client.
+        if names.is_empty() || !is_in_file && self.layers.replaced_client.is_none() {
             let from_variables = self.accounts_from_variables();
             // Credentials next to a name on the command line are meant for it, whichever accounts
             // the file has.

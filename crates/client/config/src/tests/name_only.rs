@@ -72,8 +72,8 @@ fn a_name_without_credentials_results_in_one_error_with_the_next_step() {
     // The variable may be set, but not for a command that runs with `sudo`.
     let with_sudo = [("RECORDS", "home.example.org"), ("SUDO_USER", "ada")];
     let (_, hint) = records(with_sudo).expect_err("no token");
-    let expected = "; `sudo` removes environment variables, so write them after it: `sudo \
-                    NAME=VALUE dynflare …`";
+    let expected = "; `sudo` removes environment variables, and logs those that you write after \
+                    it, so save a secret in a file, and name that: `sudo NAME_FILE=PATH dynflare …`";
     assert!(hint.ends_with(expected), "{hint}");
     let errors = from_world([("RECORDS", "home.example.org")]).expect_err("no token");
     assert_eq!(errors[0].to_string().lines().count(), 2);

@@ -136,15 +136,22 @@ fn added_wildcards_do_not_change_the_saved_digests() {
 }
 
 #[test]
-fn the_new_server_of_enom_does_not_change_the_saved_digests() {
-    let text = ROWS.iter().find(|row| row.0 == "enom").expect("a row").1;
-    let released = text
-        .replace("reseller.enom.com", "dynamic.name-services.com")
-        .replace("digest_server =", "#");
+fn a_new_server_does_not_change_the_saved_digests() {
+    let digest = |text: &str| {
+        adapter(&UpdateUrlDefinition::parse(text).expect("a definition")).settings_digest(7)
+    };
 
-    let digest =
-        |text| adapter(&UpdateUrlDefinition::parse(text).expect("a definition")).settings_digest(7);
-    assert_eq!(digest(text), digest(&released));
+    for (id, new, old) in [
+        ("enom", "reseller.enom.com", "dynamic.name-services.com"),
+        ("oray", "https://ddns.oray.com", "http://ddns.oray.com"),
+        ("pubyun", "https://members.3322.org", "http://members.3322.net"),
+    ] {
+        let text = ROWS.iter().find(|row| row.0 == id).expect("a row").1;
+        assert!(text.contains(new), "{id}");
+
+        let released = text.replace(new, old).replace("digest_server =", "#");
+        assert_eq!(digest(text), digest(&released), "{id}");
+    }
 }
 
 #[test]

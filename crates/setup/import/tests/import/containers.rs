@@ -427,3 +427,57 @@ fn reads_the_other_forms_of_linuxservers_duckdns() {
     assert_eq!(records(&with_typo), [""; 0]);
     assert_eq!(problems(&with_typo), ["3 UPDATE_IP: expected `ipv4` or `ipv6` or `both`"]);
 }
+
+#[test]
+fn favonias_schedule_is_no_sign_of_timothymiller() {
+    let variables = "CF_API_TOKEN=t\nDOMAINS=vpn.example.org\nPROXIED=true\nUPDATE_CRON=@every 5m";
+    assert!(records(&one(variables))[0].contains("proxied=new"));
+
+    let service = "services:\n  ddns: {image: timothyjmiller/cloudflare-ddns, env_file: ddns.env}";
+    let imported = files(&[("compose.yaml", service), ("ddns.env", variables)]);
+    assert!(records(&imported)[0].contains("proxied=true"));
+}
+
+#[test]
+fn cloudflares_token_alone_selects_no_client() {
+    let file = [("traefik.env", b"CLOUDFLARE_API_TOKEN=t\nEMAIL=a@example.org".as_slice())];
+    let (_, error) = try_files(&file, &[]).expect_err("no client");
+
+    assert!(error.message.starts_with("it is unclear which client"), "{error:?}");
+    assert!(format!("{error:?}").contains("`dynflare init`"), "{error:?}");
+}
+
+#[test]
+fn a_service_whose_image_has_been_replaced_still_belongs_to_its_client() {
+    let service = |image: &str| {
+        let variables = "[API_KEY=t, ZONE=example.org, SUBDOMAIN=home, PROXIED=true]";
+        records(&one(&format!("services:\n  ddns: {{{image}, environment: {variables}}}")))
+    };
+
+    let expected = service("image: oznu/cloudflare-ddns");
+    assert_eq!(expected.len(), 1);
+    assert_eq!(service("image: dynflare"), expected);
+    assert_eq!(
+        service("build: {context: source, dockerfile: etc/container/Containerfile}"),
+        expected
+    );
+}
+
+#[test]
+fn the_remark_about_ipv6_does_not_announce_a_record_that_an_existing_name_will_not_get() {
+    let service = "services:\n  ddns:\n    image: favonia/cloudflare-ddns\n    environment: \
+                   [CF_API_TOKEN=t, DOMAINS=a.example.org]";
+    let report = one(service).report().split_whitespace().collect::<Vec<_>>().join(" ");
+
+    assert!(report.contains("updates an existing AAAA record"), "{report}");
+    assert!(!report.contains("both A and AAAA"), "{report}");
+}
+
+#[test]
+fn a_nix_file_is_not_taken_for_invalid_json() {
+    let module = "{ config, ... }:\n{\n  networking.hostName = \"home\";\n}\n";
+    for name in ["configuration.nix", "pasted"] {
+        let (_, error) = try_files(&[(name, module.as_bytes())], &[]).expect_err("no client");
+        assert_eq!(error.message, "Dynflare cannot read Nix files");
+    }
+}

@@ -5,6 +5,7 @@
 
 /// Programs that the tests start, and the Debian packages that contain them.
 pub const PROGRAMS: &[(&str, &str)] = &[
+    ("/usr/bin/ansible-playbook", "ansible-core"),
     ("/usr/bin/bash", "bash"),
     ("/usr/bin/buildah", "buildah"),
     ("/usr/bin/busybox", "busybox-static"),
@@ -14,6 +15,7 @@ pub const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/bin/chmod", "coreutils"),
     ("/usr/bin/chown", "coreutils"),
     ("/usr/bin/chromium-headless-shell", "chromium-headless-shell"),
+    ("/usr/bin/cmp", "diffutils"),
     ("/usr/bin/cp", "coreutils"),
     ("/usr/bin/curl", "curl"),
     ("/usr/bin/ddclient", "ddclient"),
