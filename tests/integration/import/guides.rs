@@ -34,7 +34,7 @@ fn the_page_describes_every_client() {
     let headings: Vec<&str> =
         REFERENCE.lines().filter_map(|line| line.strip_prefix("## ")).collect();
     let clients: Vec<&str> = CLIENTS.iter().map(|client| client.0).collect();
-    assert_eq!(headings, clients);
+    assert_eq!(headings, [&["Replacing the image"], &clients[..]].concat());
     assert_eq!(clients.len(), dynflare_import::Tool::ALL.len());
     for (client, _, file) in CLIENTS {
         let row = GUIDE

@@ -36,6 +36,7 @@ const CLAIMS: &[(&str, &str)] = &[
     ("does not support {missing} at {provider}", ""),
     ("does not use the router's REST API", "mikrotik routeros"),
     ("encrypted messages, which Dynflare cannot send", "encryption e2ee"),
+    ("never deletes a record because the IP lookup services do not answer", ""),
     ("never publishes a wrong address", "fake"),
     ("never publishes Cloudflare's own addresses", "cloudflare"),
     ("only changes the listed hostnames", "purge prune"),

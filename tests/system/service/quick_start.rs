@@ -221,9 +221,12 @@ async fn the_service_gets_the_privacy_and_the_token_file_of_the_variables() {
 
     home.machine.write("home/ada/token.txt", ServiceNetwork::TOKEN);
     let variables = "DYNFLARE_PRIVACY=provider-only CLOUDFLARE_API_TOKEN_FILE=token.txt";
-    let shown =
-        home.talk(&format!("sudo {variables} dynflare service install home.example.org"), &[], 0);
+    let command = format!("sudo {variables} dynflare service install home.example.org");
+    let shown = home.talk(&command, &[], 0);
     assert!(!shown.contains("does not use"), "{shown}");
+
+    let repeated = home.talk(&format!("{command} --json"), &[], 0);
+    assert!(repeated.contains("\"changed\": false"), "{repeated}");
 
     let config = succeed(&home.machine, "cat /etc/dynflare/dynflare.toml");
     assert!(config.contains("privacy = \"provider-only\""), "{config}");

@@ -22,14 +22,12 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 mod brackets;
-mod client_variables;
 mod document;
 mod notification_urls;
 mod other_client;
 mod syntax;
 
-pub(super) use client_variables::add_client_variables;
-pub use client_variables::client_variables;
+pub(super) use document::{DocumentSource, parse_document};
 pub(super) use notification_urls::add_notification_tables;
 pub(super) use other_client::parse_file;
 pub use other_client::{belongs_to_other_client, converted_text};

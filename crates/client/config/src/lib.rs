@@ -45,7 +45,7 @@ pub use file::{
     MAX_SIZE as MAX_CONFIG_SIZE, default_config_paths, path_for_daemon, read_config_bytes,
     read_config_text,
 };
-pub use file::{belongs_to_other_client, client_variables, converted_text};
+pub use file::{belongs_to_other_client, converted_text};
 pub use installed::cluster::{ClusterSettings, SERVICE_ACCOUNT, cluster};
 #[cfg(unix)]
 pub use installed::config_owner::{
@@ -67,6 +67,7 @@ pub use keys::general::{AddressDisclosure, KEYS};
 pub use keys::key::ConfigKey;
 pub use keys::page_address::PageAddress;
 pub use load::arguments::ConfigArguments;
+pub use load::client_variables::client_variables;
 pub use load::variables::{PAGE_PASSWORD_VARIABLES, SETUP_LISTEN};
 pub use load::{
     MIN_PASSWORD_LENGTH, SecretsToRead, chosen_config_path, config_path, connection_variables,

@@ -2,6 +2,7 @@
 //! errors.
 
 pub(crate) mod arguments;
+pub(crate) mod client_variables;
 pub(crate) mod leftover_variables;
 pub(crate) mod variables;
 
@@ -226,8 +227,8 @@ fn read_file(environment: &Environment, arguments: &ConfigArguments) -> Layers {
         environment.opened_files.lock().note(&file.path);
         file::read_part(&file, environment, &mut layers, |text| text);
         layers.file = Some(file.path);
-    } else if let Some(variables) = file::client_variables(environment, arguments) {
-        file::add_client_variables(variables, &mut layers);
+    } else if let Some(variables) = client_variables::client_variables(environment, arguments) {
+        client_variables::add(variables, &mut layers);
     }
     layers
 }

@@ -314,7 +314,7 @@ pub(crate) async fn add_notifications(
 /// The concerns were printed as warnings before the change, so only JSON repeats them.
 fn print_result(
     edit: &PreparedEdit,
-    TaskResult { lines, notes, has_changed_config, has_changed_dns }: &TaskResult,
+    TaskResult { lines, notes, has_changed_anything, .. }: &TaskResult,
     concerns: &[NameConcern],
     end: &str,
     terminal: &TerminalSession<'_>,
@@ -332,7 +332,7 @@ fn print_result(
     match output.format {
         OutputFormat::Json => output.json(&json!({
             "file": draft.path.display().to_string(), "records": draft.file.records(),
-            "changed": *has_changed_config || *has_changed_dns, "changes": lines,
+            "changed": has_changed_anything, "changes": lines,
             "result": end, "notes": all_notes, "exit": Exit::Success.code(),
         })),
         OutputFormat::Text => {

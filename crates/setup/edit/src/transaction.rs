@@ -58,8 +58,8 @@ pub struct TaskResult {
     pub notes: Vec<Hint>,
     /// Whether it has changed a file, or has removed a name that only the saved state had.
     pub has_changed_config: bool,
-    /// Whether it has changed or deleted a record.
-    pub has_changed_dns: bool,
+    /// Whether a file, a record or the saved state differs from before.
+    pub has_changed_anything: bool,
 }
 
 impl TaskResult {
@@ -360,6 +360,7 @@ impl<'t> Transaction<'t> {
 
     fn save_files(&mut self) -> Result<(), EditError> {
         self.edit.draft.share_secrets();
+        self.result.has_changed_anything = self.edit.draft.differs_from_files();
 
         // After an error, some of the files may have been replaced.
         self.progress = SavingProgress::Saved;
@@ -417,7 +418,8 @@ impl<'t> Transaction<'t> {
     async fn finish(mut self) -> TaskResult {
         self.result.has_changed_config =
             self.edit.draft.has_changes() || self.edit.removes_records();
-        self.result.has_changed_dns = !self.dns_changes.is_empty();
+        self.result.has_changed_anything |=
+            self.edit.removes_records() || !self.dns_changes.is_empty();
         for path in self.edit.draft.abandoned_secrets() {
             // A user of the page may have no access to the files.
             let step = if self.edit.draft.is_for_browser {

@@ -108,8 +108,8 @@ impl ImportDraft {
 
     fn added_ipv6_reason(&self, cause: &str, keeps_existing_types: bool) -> String {
         let effect = if keeps_existing_types {
-            "if this machine has IPv6, Dynflare also updates an existing AAAA record, and gives \
-             one to a new hostname"
+            "with IPv6, Dynflare also updates the AAAA record of a hostname that has one, and \
+             gives one to a new hostname"
         } else {
             "Dynflare updates both A and AAAA records if this machine has IPv6"
         };

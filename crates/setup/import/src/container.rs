@@ -19,7 +19,7 @@ use crate::substitution::{KnownVariables, escaped, value_of_expanded};
 use crate::tool::{Tool, mentions_dynamic_dns};
 use crate::tree::{NamedScalar, Node, NodeEntry};
 use crate::value::leading_name;
-use crate::{switch, zone};
+use crate::{selection, zone};
 use image::is_own_image;
 pub(crate) use image::tool_of_image;
 use itertools::Itertools as _;
@@ -362,7 +362,7 @@ pub(crate) fn clients(
 
         let variables = container.read_environment(draft)?;
         let of_variables = if has_own_image {
-            switch::replaced_tool(&variables)
+            selection::replaced_tool(&variables)
         } else {
             Tool::of_variables(&variables)
         };

@@ -9,6 +9,7 @@ use crate::direct_use::differences;
 use crate::draft::{ClientNetwork, DraftValue, ImportDraft, ImportPurpose};
 use crate::files::InputFiles;
 use crate::place::ImportPlace;
+use crate::selection::{ClientSelection, selections, without_file};
 use crate::tree::NodeEntry;
 use crate::value::is_name;
 use crate::{
@@ -20,35 +21,6 @@ use dynflare_config::origin::{ConfigInput, ConfigLocation, ConfigText};
 use dynflare_config::{ConfigNotice, Diagnostic, Environment};
 use dynflare_messages::shell::ReplacedClient;
 use itertools::Itertools as _;
-
-/// The variables that select a client: one with hostnames, and one with a credential.
-struct Selection {
-    client: ReplacedClient,
-    tool: Tool,
-    hostnames: &'static [&'static str],
-    credentials: &'static [&'static str],
-}
-
-const SELECTIONS: [Selection; 3] = [
-    Selection {
-        client: ReplacedClient::Favonia,
-        tool: Tool::Favonia,
-        hostnames: &["DOMAINS", "IP4_DOMAINS", "IP6_DOMAINS"],
-        credentials: &["CLOUDFLARE_API_TOKEN", "CF_API_TOKEN"],
-    },
-    Selection {
-        client: ReplacedClient::Oznu,
-        tool: Tool::Oznu,
-        hostnames: &["ZONE"],
-        credentials: &["API_KEY"],
-    },
-    Selection {
-        client: ReplacedClient::Duckdns,
-        tool: Tool::Duckdns,
-        hostnames: &["SUBDOMAINS"],
-        credentials: &["TOKEN"],
-    },
-];
 
 /// The variables that the images of these clients read, and that have no effect in ours.
 const IMAGE_VARIABLES: [&str; 2] = ["PGID", "PUID"];
@@ -67,35 +39,8 @@ pub(crate) fn convert_variables(environment: &Environment) -> Option<ClientVaria
     Some(ClientVariables { client: first.client, conversion })
 }
 
-/// The client whose variables a container with Dynflare's image uses.
-pub(crate) fn replaced_tool(variables: &[NodeEntry]) -> Option<Tool> {
-    let set = variables.iter().filter(|variable| !variable.node.is_empty());
-    let names = set.map(|variable| variable.key.as_str()).collect_vec();
-
-    let has_own_settings = |name: &&str| {
-        matches!(*name, "DYNFLARE_CONFIG" | "DYNFLARE_RECORDS" | "RECORDS")
-            || name.starts_with("DYNFLARE_DISCOVERY_")
-    };
-    match selections(&names)[..] {
-        [selection] if !names.iter().any(has_own_settings) => Some(selection.tool),
-        _ => None,
-    }
-}
-
-/// The clients that the variables with these names select.
-fn selections(names: &[&str]) -> Vec<&'static Selection> {
-    let has_any = |wanted: &[&str]| names.iter().any(|name| wanted.contains(&without_file(name)));
-    let is_selected = |one: &&Selection| has_any(one.hostnames) && has_any(one.credentials);
-    SELECTIONS.iter().filter(is_selected).collect()
-}
-
-/// `TOKEN` for the variables with the path of its file, `TOKEN_FILE` and `FILE__TOKEN`.
-fn without_file(name: &str) -> &str {
-    name.strip_suffix("_FILE").or_else(|| name.strip_prefix("FILE__")).unwrap_or(name)
-}
-
-fn ambiguous(selected: &[&Selection]) -> Result<ConvertedVariables, Vec<Diagnostic>> {
-    let describe = |one: &&Selection| format!("{} ({})", one.client, one.hostnames[0]);
+fn ambiguous(selected: &[&ClientSelection]) -> Result<ConvertedVariables, Vec<Diagnostic>> {
+    let describe = |one: &&ClientSelection| format!("{} ({})", one.client, one.hostnames[0]);
     let message = format!(
         "this container has the environment variables of several clients: {}",
         selected.iter().map(describe).join(" and ")
@@ -104,7 +49,7 @@ fn ambiguous(selected: &[&Selection]) -> Result<ConvertedVariables, Vec<Diagnost
     Err(vec![Diagnostic::without_location(message).with_hint(hint)])
 }
 
-impl Selection {
+impl ClientSelection {
     fn convert(
         &self,
         names: &[&str],

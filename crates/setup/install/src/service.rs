@@ -84,6 +84,8 @@ pub enum ServiceCommand {
 /// What the command adds to the configuration.
 #[derive(Default)]
 pub struct ConfigChange {
+    /// Whether the configuration or a secret is another one than before.
+    pub has_changed_files: bool,
     /// What the installation must save.
     pub draft: Option<ConfigDraft>,
     /// What was already saved, because only the service's user may do that.

@@ -63,7 +63,7 @@ fn unreadable_position_in_line(text: &str, position: usize) -> Option<usize> {
 }
 
 /// Where a document comes from.
-pub(super) enum DocumentSource {
+pub(crate) enum DocumentSource {
     /// The document is this text.
     Own(Arc<ConfigText>),
     /// It was converted to TOML. Contains the offset of each line in the document, beginning with
@@ -100,7 +100,7 @@ pub(crate) fn parse(name: &str, text: &str, layers: &mut Layers) -> Option<Confi
     parse_document(text, &DocumentSource::new(name, text), layers)
 }
 
-pub(super) fn parse_document(
+pub(crate) fn parse_document(
     text: &str,
     source: &DocumentSource,
     layers: &mut Layers,

@@ -149,7 +149,9 @@ fn a_new_server_does_not_change_the_saved_digests() {
         let text = ROWS.iter().find(|row| row.0 == id).expect("a row").1;
         assert!(text.contains(new), "{id}");
 
-        let released = text.replace(new, old).replace("digest_server =", "#");
+        // HTTP needs a reason.
+        let reason = if old.starts_with("http:") { "insecure =" } else { "#" };
+        let released = text.replace(new, old).replace("digest_server =", reason);
         assert_eq!(digest(text), digest(&released), "{id}");
     }
 }

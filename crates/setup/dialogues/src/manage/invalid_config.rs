@@ -93,6 +93,7 @@ impl InvalidConfig {
             TaskResult {
                 notes: vec![note.into()],
                 has_changed_config: true,
+                has_changed_anything: true,
                 ..TaskResult::default()
             },
         ))

@@ -78,6 +78,7 @@ pub fn change_config(
             draft.check_encoding().map_err(report)?;
         }
 
+        change.has_changed_files = draft.differs_from_files();
         if service_environment.is_for_service() {
             change.steps.extend(save(&draft, invocation.steps, output)?);
         } else {

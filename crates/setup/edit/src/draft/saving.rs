@@ -50,6 +50,14 @@ impl ConfigDraft {
         files
     }
 
+    /// Whether saving would change a file. A secret may be the one that its file already has.
+    pub fn differs_from_files(&self) -> bool {
+        let is_saved = |file: &FileToWrite| {
+            std::fs::read(&file.path).is_ok_and(|content| content == file.content)
+        };
+        !self.files().iter().all(is_saved)
+    }
+
     /// Fails if only root can change the file, and the user is another one.
     pub fn check_user(&self) -> Result<(), EditError> {
         let is_denied = output_file::check_writable(&self.path)

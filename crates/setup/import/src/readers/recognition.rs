@@ -341,7 +341,9 @@ fn uses_own_settings(text: &str, file: &env::EnvFile) -> bool {
     let used: BTreeSet<&str> = used_variables(text).collect();
     let mut passed_on = file.variables.clone();
     passed_on.retain(|variable| !used.contains(&*variable.key));
-    Tool::of_variables(&passed_on).is_none()
+
+    let is_token = |key: &str| matches!(key, "CF_API_TOKEN" | "CLOUDFLARE_API_TOKEN");
+    Tool::of_variables(&passed_on).is_none() && !passed_on.iter().any(|one| is_token(&one.key))
 }
 
 fn sends_requests(script: &str) -> bool {

@@ -80,19 +80,20 @@ impl Blocks {
         self.note(&ShellWord { text: SEQUENCE.to_owned(), place })
     }
 
-    /// Adds a word to the current function.
-    pub(super) fn note_in_function(&mut self, word: &ShellWord) {
+    /// Notes a word that has no effect on the blocks, such as an assignment. Returns the previous
+    /// one.
+    pub(super) fn advance(&mut self, word: &ShellWord) -> String {
         if let Some(function) = &mut self.function {
             function.body.push(word.clone());
         }
+        std::mem::replace(&mut self.previous, word.text.clone())
     }
 
     /// Notes a word that is no assignment. Returns the values of the branches that end with it, in
     /// the order in which they return.
     pub(super) fn note(&mut self, word: &ShellWord) -> Vec<EarlierValue> {
-        self.note_in_function(word);
+        let previous = self.advance(word);
         let text = word.text.as_str();
-        let previous = std::mem::replace(&mut self.previous, text.to_owned());
         let is_first = !self.has_program;
         self.has_program = !is_first || !COMMAND_PREFIXES.contains(&text);
 

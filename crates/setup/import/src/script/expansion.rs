@@ -108,7 +108,7 @@ impl Expander {
                 && let Some((name, value)) = assignment(word)
             {
                 self.assign(name, value, blocks);
-                blocks.note_in_function(word);
+                blocks.advance(word);
             } else {
                 let is_input = previous == "for" || is_read_command && self.variant.is_some();
                 if is_input && is_name(&word.text) {
@@ -163,7 +163,7 @@ fn inner_command(word: &ShellWord) -> Option<(&str, ImportPlace)> {
     Some((command, word.place))
 }
 
-pub(super) fn is_keyword(word: &ShellWord) -> bool {
+pub(crate) fn is_keyword(word: &ShellWord) -> bool {
     KEYWORDS.contains(&word.text.as_str())
 }
 

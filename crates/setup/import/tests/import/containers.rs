@@ -469,7 +469,7 @@ fn the_remark_about_ipv6_does_not_announce_a_record_that_an_existing_name_will_n
                    [CF_API_TOKEN=t, DOMAINS=a.example.org]";
     let report = one(service).report().split_whitespace().collect::<Vec<_>>().join(" ");
 
-    assert!(report.contains("updates an existing AAAA record"), "{report}");
+    assert!(report.contains("the AAAA record of a hostname that has one"), "{report}");
     assert!(!report.contains("both A and AAAA"), "{report}");
 }
 

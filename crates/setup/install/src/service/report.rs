@@ -59,7 +59,7 @@ impl InstallReport {
                 vec![format!("the service uses {SERVICE_CONFIG}, and also starts with the system")];
         }
         let report = Self {
-            has_changed: self.has_changed || is_applied && !change.steps.is_empty(),
+            has_changed: self.has_changed || is_applied && change.has_changed_files,
             steps: [change.steps, steps].concat(),
             notes: [change.notes, self.notes].concat(),
         };

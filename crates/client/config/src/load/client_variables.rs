@@ -6,8 +6,7 @@
 //! does not change a container that works.
 
 use crate::discovery;
-use crate::file::document::{DocumentSource, parse_document};
-use crate::file::find;
+use crate::file::{DocumentSource, find, parse_document};
 use crate::keys::layers::Layers;
 use crate::load::arguments::ConfigArguments;
 use crate::values::converters::ClientVariables;
@@ -33,7 +32,7 @@ pub fn client_variables(
 }
 
 /// Adds these variables as the lowest layer.
-pub(crate) fn add_client_variables(variables: ClientVariables, layers: &mut Layers) {
+pub(super) fn add(variables: ClientVariables, layers: &mut Layers) {
     layers.replaced_client = Some(variables.client);
 
     match variables.conversion {
