@@ -80,6 +80,17 @@ impl Host {
     }
 
     fn new() -> Option<Self> {
+        Self::with_resolver(LabUnbound::start)
+    }
+
+    /// The same with IPv6, and with an engine that has root.
+    fn with_ipv6() -> Option<Self> {
+        let host = all_user_ids().then(|| Self::with_resolver(LabUnbound::without_cache))??;
+        host.lab.ip(LabHost::HOME, "route add ::/0 via 2001:db8:1:100::1");
+        Some(host)
+    }
+
+    fn with_resolver(resolver: fn(&NetworkLab) -> Option<LabUnbound>) -> Option<Self> {
         let lab = NetworkLab::new(LabTopology::Plain)
             .filter(|_| installed(&["curl", "haproxy", "jq"]))?;
         lab.set_wan([11, 22, 33, 44].into());
@@ -91,8 +102,8 @@ impl Host {
         cloudflare.add_token(TOKEN, FakePermissions::all());
         cloudflare.add_zone(FakeZone::new("example.org"));
 
-        let names =
-            SOURCES.iter().filter_map(|source| source.v4?.split('/').nth(2)?.rsplit('#').next());
+        let urls = SOURCES.iter().flat_map(|source| [source.v4, source.v6]).flatten();
+        let names = urls.filter_map(|url| url.split('/').nth(2)?.rsplit('#').next());
         let authority = CertificateAuthority::new();
         let identity = authority.issue(
             &names.chain([API.0, DUCKDNS.0]).collect::<Vec<_>>(),
@@ -100,7 +111,7 @@ impl Host {
         );
         let listener = lab.listen(LabHost::INTERNET, &format!("{}:443", API.1));
         let api = TestHttpServer::https_on(listener, &identity, cloudflare.handler());
-        let servers = (PublicServices::start(&lab, &identity), LabUnbound::start(&lab)?, api);
+        let servers = (PublicServices::start(&lab, &identity), resolver(&lab)?, api);
 
         let docker = DockerEngine::start(&lab)?;
         build_image(&docker, authority.file());

@@ -15,7 +15,7 @@ fn play(home: &NewHome, playbook: &str, token: &str) -> (bool, String) {
     home.machine.write("home/ada/playbook.yml", playbook);
     home.machine.write("home/ada/secrets.yml", &format!("cloudflare_token: {token}\n"));
 
-    let command = "ansible-playbook --inventory localhost, --connection local --extra-vars \
+    let command = "ansible-playbook -v --inventory localhost, --connection local --extra-vars \
                    @secrets.yml playbook.yml";
     let settings = "LC_ALL=C.UTF-8 ANSIBLE_PIPELINING=true ANSIBLE_GATHERING=explicit \
                     ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3";
@@ -25,12 +25,12 @@ fn play(home: &NewHome, playbook: &str, token: &str) -> (bool, String) {
     (has_succeeded, shown)
 }
 
-/// Runs a playbook that must succeed. Returns the number of tasks that have changed something.
+/// Runs a playbook that must succeed. Returns the results of the tasks that report a change.
 #[track_caller]
-fn count_changes(home: &NewHome, playbook: &str) -> usize {
+fn changes(home: &NewHome, playbook: &str) -> Vec<String> {
     let (has_succeeded, shown) = play(home, playbook, ServiceNetwork::TOKEN);
     assert!(has_succeeded, "{shown}");
-    shown.matches("\nchanged: [localhost]").count()
+    shown.lines().filter(|line| line.starts_with("changed: ")).map(str::to_owned).collect()
 }
 
 #[dynflare_testkit::test(multi_thread)]
@@ -45,14 +45,14 @@ async fn the_playbook_only_reports_real_changes_and_fails_with_a_wrong_token() {
     let playbook = playbook.expect("the guide has a playbook");
     let addresses = |name| home.cloudflare.contents("example.org", name, "A");
 
-    assert!(count_changes(&home, playbook) > 0);
+    assert_eq!(changes(&home, playbook).len(), 7);
     assert_eq!(addresses("home.example.org"), [ADDRESS]);
-    assert_eq!(count_changes(&home, playbook), 0);
+    assert_eq!(changes(&home, playbook), [""; 0]);
 
     let playbook = playbook.replace("\"home.", "\"nas.example.org\", \"home.");
-    assert!(count_changes(&home, &playbook) > 0);
+    assert_ne!(changes(&home, &playbook), [""; 0]);
     assert_eq!(addresses("nas.example.org"), [ADDRESS]);
-    assert_eq!(count_changes(&home, &playbook), 0);
+    assert_eq!(changes(&home, &playbook), [""; 0]);
 
     let (has_succeeded, shown) = play(&home, &playbook, WRONG_TOKEN);
     assert!(!has_succeeded && shown.contains("has expired or is invalid"), "{shown}");

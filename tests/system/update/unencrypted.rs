@@ -41,7 +41,7 @@ async fn oray_and_pubyun_only_get_http_if_the_user_follows_the_hint() {
         };
 
         let before = server.connection_count();
-        let failure = update("").exits(1).text();
+        let failure = update("").exits(75).text();
         assert_eq!(server.connection_count(), before);
 
         let setting = failure.split('`').find(|code| code.starts_with("base_url")).expect(&failure);

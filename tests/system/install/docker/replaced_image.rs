@@ -147,7 +147,11 @@ const OTHER_NAME: &str = "other.example.org";
 
 /// The addresses of the home, which end with this number.
 fn addresses(number: u8) -> [String; 2] {
-    [format!("11.22.33.{number}"), format!("2a00:1:2:{number}::1")]
+    [format!("11.22.33.{number}"), format!("2a00:1:2:{number}::50")]
+}
+
+fn duckdns_names(address: &str) -> BTreeMap<String, String> {
+    ["first", "second", "third"].map(|name| (name.to_owned(), address.to_owned())).into()
 }
 
 fn service_names() -> impl Iterator<Item = &'static str> {
@@ -185,13 +189,13 @@ struct SwitchedHost {
 
 impl SwitchedHost {
     fn new() -> Option<Self> {
-        let host = Host::with_root_engine()?;
-        host.lab.ip(LabHost::HOME, "route add ::/0 via 2001:db8:1:100::1");
+        let host = Host::with_ipv6()?;
         host.cloudflare.add_zone(FakeZone::new("example.net"));
         let key = "0123456789abcdef0123456789abcdef01234";
         host.cloudflare.global_key("admin@example.net", key, FakePermissions::on(["example.net"]));
 
-        let (duckdns, notifications) = (Arc::default(), Arc::<Mutex<Vec<String>>>::default());
+        let duckdns = Arc::new(Mutex::new(duckdns_names(&addresses(44)[0])));
+        let notifications = Arc::<Mutex<Vec<String>>>::default();
         let received = Arc::clone(&notifications);
         let webhook = TestHttpServer::http_on(
             host.lab.listen(LabHost::INTERNET, &format!("{WEBHOOK}:80")),
@@ -236,6 +240,7 @@ impl SwitchedHost {
     /// Starts all services, which must not change anything at Cloudflare.
     fn start(&self) {
         self.host.cloudflare.clear_log();
+        self.notifications.lock().expect("no panic").clear();
         self.host.docker.succeed(span(MIGRATION_GUIDE, "docker compose up --detach"));
         self.wait_until_healthy();
 
@@ -254,16 +259,23 @@ impl SwitchedHost {
         self.host.docker.succeed("docker kill --signal USR1 $(docker ps --quiet)");
         wait_for_blocking(|| self.records(), |records| *records == expected);
 
-        let expected = ["first", "second", "third"].map(|name| (name.to_owned(), ipv4.clone()));
         let duckdns = || self.duckdns.lock().expect("no panic").clone();
-        wait_for_blocking(duckdns, |found| *found == BTreeMap::from(expected.clone()));
+        wait_for_blocking(duckdns, |found| *found == duckdns_names(&ipv4));
         self.wait_until_healthy();
+
+        // The start has not sent a notification.
+        let notifications = || self.notifications.lock().expect("no panic").clone();
+        for message in wait_for_blocking(notifications, |all| all.len() >= service_names().count())
+        {
+            assert!(message.contains(&ipv4) || message.contains(&ipv6), "{message}");
+        }
     }
 
     fn wait_until_healthy(&self) {
         for name in service_names() {
-            let check = format!("docker exec work-{name}-1 dynflare status --check; echo code $?");
-            self.host.docker.wait_for(&format!("docker logs work-{name}-1; {check}"), "code 0");
+            let status = format!("docker exec work-{name}-1 dynflare status");
+            self.host.docker.wait_for(&format!("echo status; {status}"), "status\nup to date: ");
+            self.host.docker.succeed(&format!("{status} --check"));
         }
     }
 
@@ -280,9 +292,12 @@ fn duckdns_server(host: &Host, addresses: Arc<Mutex<BTreeMap<String, String>>>) 
             query.split('&').filter_map(|one| one.split_once('=')).collect();
         assert_eq!(query["token"], "duckdns-token");
 
-        let names = query["domains"].split(',').map(|name| (name.into(), query["ip"].into()));
-        addresses.lock().expect("no panic").extend(names);
-        let answer = format!("OK\n{}\n\nUPDATED", query["ip"]);
+        let mut addresses = addresses.lock().expect("no panic");
+        let before = addresses.clone();
+        addresses.extend(query["domains"].split(',').map(|name| (name.into(), query["ip"].into())));
+
+        let result = if *addresses == before { "NOCHANGE" } else { "UPDATED" };
+        let answer = format!("OK\n{}\n\n{result}", query["ip"]);
         async { reply(200, answer) }
     });
     TestHttpServer::https_on(listener, &host.identity, update)
@@ -311,11 +326,6 @@ async fn the_services_keep_their_records_and_follow_the_address_even_without_the
     switched.start();
     switched.follow_new_addresses(46);
     assert_logs_name_the_clients(&switched.logs());
-
-    // The test message shows that a notification would have arrived.
-    docker.succeed("docker exec work-oznu-template-1 dynflare notify test");
-    let notifications = switched.notifications.lock().expect("no panic").clone();
-    assert!(matches!(&notifications[..], [only] if only.contains("test")), "{notifications:#?}");
 }
 
 #[track_caller]
