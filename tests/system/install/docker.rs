@@ -216,6 +216,7 @@ impl Host {
         assert!(self.request(&login, &[]).contains("Dynflare"));
         let public = self.request(&login, &["--interface", &self.lab.wan().to_string()]);
         assert!(public.contains("only accepts connections from the local network"), "{public}");
+        assert!(public.contains("SSH tunnel") && !public.contains("listen"), "{public}");
         let over_ipv6 = self.request(&format!("http://[{}]:9153/login", self.lab.wan6()), &[]);
         assert!(over_ipv6.contains("Failed to connect"), "{over_ipv6}");
     }

@@ -3,6 +3,7 @@
 use crate::service::quick_start::{ADDRESS, AS_USER, NewHome};
 use crate::service::servers::ServiceNetwork;
 use crate::service::shell::{shell, succeed};
+use dynflare_testkit::cloudflare::ScriptedFailure;
 use dynflare_testkit::machine::PROGRAM;
 use dynflare_testkit::requirements::installed;
 
@@ -53,6 +54,12 @@ async fn the_playbook_only_reports_real_changes_and_fails_with_a_wrong_token() {
     assert_ne!(changes(&home, &playbook), [""; 0]);
     assert_eq!(addresses("nas.example.org"), [ADDRESS]);
     assert_eq!(changes(&home, &playbook), [""; 0]);
+
+    // The service gets over an outage by itself.
+    home.cloudflare.fail_all(Some(ScriptedFailure::html(502, "Bad Gateway")));
+    let shown = succeed(machine, "dynflare service install");
+    assert!(shown.contains("502"), "{shown}");
+    home.cloudflare.fail_all(None);
 
     let (has_succeeded, shown) = play(&home, &playbook, WRONG_TOKEN);
     assert!(!has_succeeded && shown.contains("has expired or is invalid"), "{shown}");
