@@ -94,7 +94,7 @@ async fn an_unknown_target_and_a_configuration_without_targets_are_errors() {
     let ran = dynflare(arguments(&folder, "", &[])).run().await;
     ran.exits(2).warns(&format!(
         "error: no notification targets are configured\n  hint: add one with `dynflare notify add \
-         ntfy://TOPIC --config {}`\n",
+         --config {}`, which asks for a URL such as ntfy://TOPIC\n",
         folder.path().join("dynflare.toml").display()
     ));
 }

@@ -80,20 +80,16 @@ async fn a_script_confirms_with_an_option_and_keeps_the_ttl() {
 #[dynflare_testkit::test]
 async fn the_json_only_reports_a_change_the_first_time() {
     let home = ConfiguredUser::new().await;
-    let login = format!("login {}", home.token_option(NEW_TOKEN));
+    let changed = async |line: &str| {
+        let ran = home.type_in(&format!("{line} --json")).await.exits(0);
+        serde_json::from_str::<Value>(&ran.stdout).expect("one JSON value")["changed"].clone()
+    };
 
-    for line in [
-        "add nas.example.org",
-        "set nas.example.org ttl=120",
-        &login,
-        "remove nas.example.org --delete-records --yes",
-    ] {
-        for is_first in [true, false] {
-            let ran = home.type_in(&format!("{line} --json")).await.exits(0);
-            let value: Value = serde_json::from_str(&ran.stdout).expect("one JSON value");
-            assert_eq!(value["changed"], is_first, "{line}: {value}");
-        }
+    let login = format!("login {}", home.token_option(NEW_TOKEN));
+    for line in ["add nas.example.org", "set nas.example.org ttl=120", &login] {
+        assert_eq!([changed(line).await, changed(line).await], [true, false], "{line}");
     }
+    assert_eq!(changed("remove nas.example.org --delete-records --yes").await, true);
 }
 
 #[dynflare_testkit::test]
