@@ -19,7 +19,7 @@ use dynflare_report::history_entries::{EntryScope, HistoryEntry, history_entries
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::human::DetailLevel;
 use dynflare_report::status::DaemonStatus;
-use dynflare_report::status::text::record_problems;
+use dynflare_report::status::problem_text::record_problems;
 use dynflare_report::time_format::TimeFormatter;
 use std::collections::BTreeSet;
 use std::io;
@@ -138,13 +138,12 @@ impl Filter {
         event.at >= self.since && (self.selectors.is_empty() || event.records().any(matches_record))
     }
 
-    /// A problem that has begun earlier still counts if it has lasted until then. One without an
-    /// event is left to the errors at the end.
+    /// An entry that has begun earlier still counts if it has lasted until then. A brief problem is
+    /// left to the errors at the end.
     fn matches_entry(&self, entry: &HistoryEntry<'_>) -> bool {
         match entry {
-            HistoryEntry::Problem(problem) => {
-                entry.first_event().is_some() && problem.time.end >= self.since
-            }
+            HistoryEntry::Problem(problem) => !problem.is_brief && problem.time.end >= self.since,
+            HistoryEntry::Gap(time) => time.end >= self.since,
             _ => entry.start() >= self.since,
         }
     }

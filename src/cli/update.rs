@@ -24,11 +24,13 @@ use dynflare_report::address_notes::{self, AddressNote};
 use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::human::DetailLevel;
+use dynflare_report::line_state::LineReports;
 use dynflare_report::status::DaemonProblem;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
-use dynflare_unlisted::{UnlistedContext, UnlistedOutcome, follow};
+use dynflare_unlisted::{CheckOrigin, UnlistedContext, UnlistedOutcome, follow};
 use std::borrow::Cow;
 use std::fmt::Display;
+use std::io::{self, IsTerminal as _};
 
 /// The options of `dynflare update`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -65,6 +67,7 @@ impl RoundCommand {
 /// What the steps of a single run share.
 struct SingleRun<'a> {
     command: RoundCommand,
+    origin: CheckOrigin,
     /// The settings, including the records of apps.
     settings: Cow<'a, Settings>,
     app_problems: AppProblems,
@@ -98,7 +101,7 @@ pub(super) async fn run(
 
     let round = prepare_round(&run, arguments);
     let mut notifications = notifying::start(&run, &mut notes).await;
-    let round = run_round(round, &run.settings, output).await;
+    let round = run_round(round, &run).await;
     let mut outcome = summarize(&run, round, notes);
 
     // A plan has no notifications, and saves nothing.
@@ -142,7 +145,9 @@ async fn load<'a>(
     let state = StateHandle::new(saved_state, file)
         .for_single_run()
         .with_guard(round_setup::guard(&settings));
-    (SingleRun { command, settings, app_problems, setup, state, output }, notes)
+    let is_by_hand = arguments.force || io::stderr().is_terminal();
+    let origin = if is_by_hand { CheckOrigin::User } else { CheckOrigin::Automatic };
+    (SingleRun { command, origin, settings, app_problems, setup, state, output }, notes)
 }
 
 fn prepare_round(run: &SingleRun, arguments: Args) -> Round {
@@ -193,6 +198,7 @@ async fn save_and_notify(
     outcome.notes.extend(replicas::note_about_change(settings, &outcome.round.records));
 
     let warnings = handle_unlisted(run, outcome).await;
+    run.app_problems.save(settings, &mut state.lock(), dynflare_engine::now());
     let mut evaluation = saving::save(outcome, warnings, settings, setup, state, output);
     let events = evaluation.events.iter().chain(&evaluation.remembered_events);
     outcome.recovered = events.filter(|event| event.details.is_recovered()).cloned().collect();
@@ -212,6 +218,7 @@ async fn handle_unlisted(run: &SingleRun<'_>, outcome: &mut CommandOutcome) -> V
     let work = dynflare_unlisted::after_single_run(
         UnlistedContext { settings, setup, state },
         &outcome.round,
+        run.origin,
     );
     let message = "looking for hostnames with your old IP address";
     let UnlistedOutcome { changes, failures, notes, mut warnings, announcement } =
@@ -225,10 +232,8 @@ async fn handle_unlisted(run: &SingleRun<'_>, outcome: &mut CommandOutcome) -> V
         outcome.notes.extend(failures.into_iter().map(note));
     }
 
-    if let Some(news) = announcement {
-        outcome.notes.push(news.note.problem().to_string());
-        warnings.extend(news.warnings);
-    }
+    outcome.notes.extend(announcement.note.map(|note| note.problem().to_string()));
+    warnings.extend(announcement.warnings);
     warnings
 }
 
@@ -273,12 +278,17 @@ async fn add_apps<'s>(
     (Cow::Owned(settings), problems)
 }
 
-/// Runs the round, and adds to the outcome of each record what has requested it.
-async fn run_round(round: Round, settings: &Settings, output: &Output) -> RoundOutcome {
+/// Runs the round, and adds to the outcome of each record what has requested it, and whether the
+/// connection is down.
+async fn run_round(round: Round, run: &SingleRun<'_>) -> RoundOutcome {
+    let SingleRun { settings, state, output, .. } = run;
     let message = "detecting your IP address and reading the records";
     let mut outcome = progress::show_while(message, output, round.run()).await;
 
+    let mut lines = LineReports::default();
+    lines.note(&outcome.detections, &state.lock());
     for (event, record) in outcome.records.iter_mut().zip(&settings.records) {
+        lines.add_evidence(event);
         round_setup::note_requester(event, record);
     }
     outcome

@@ -9,8 +9,8 @@
 //! If a token was revoked, the sites still work at the first alarm, so the user may put off the
 //! repair. They break days later, when the IP address changes, although the error is the same.
 //! [`impact`] decides whether a failing record is outdated, and [`ImpactTracker::is_alarm_due`]
-//! whether that deserves one further alarm. A brief failover can use that up, so a day with the
-//! right address allows another one.
+//! whether that deserves a further alarm. The user may then enter the address by hand, so each
+//! further address gets another one, but at most one in six hours.
 
 use crate::incident::impact::{FailureImpact, ImpactTracker};
 use crate::record::AccountRrSetKey;
@@ -18,6 +18,7 @@ use crate::record::AccountRrSetKey;
 use crate::serialization::{is_default, null_as_default, rows};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
+use alloc::vec::Vec;
 
 pub mod impact;
 
@@ -25,9 +26,8 @@ pub mod impact;
 /// have been removed from the configuration.
 pub const FORGOTTEN_AFTER: u64 = 30 * 24 * 60 * 60;
 
-/// How many seconds a failing record must have the right address until it is news again that it
-/// becomes outdated.
-const ALARM_RENEWAL_TIME: u64 = 24 * 60 * 60;
+/// How many seconds must be between two further alarms about a record.
+const FURTHER_ALARM_INTERVAL: u64 = 6 * 60 * 60;
 
 /// The state of a failing record in the scheduler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,9 +115,13 @@ pub struct IncidentEntry {
     /// this.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub has_reported_outdated: Option<bool>,
-    /// Since when the record has had the right address again after such an alarm.
+    /// The addresses that the record should have had at the last such alarm. Empty if they are
+    /// unknown.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    pub right_since: Option<u64>,
+    pub reported_addresses: Vec<String>,
+    /// When the last further alarm was sent.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    pub last_further_alarm: Option<u64>,
     /// Whether a task has updated the record since. A task sends no notifications, so the incident
     /// stays until the next check has reported its end.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
@@ -139,7 +143,7 @@ impl IncidentEntry {
     }
 
     /// For how many seconds of the incident the record is known to have lacked its address.
-    pub(crate) fn outdated_seconds(&self, now: u64) -> u64 {
+    pub fn outdated_seconds(&self, now: u64) -> u64 {
         let current = match self.impact {
             Some(FailureImpact::WrongAddress { since, .. }) => now.saturating_sub(since),
             Some(FailureImpact::RightAddress | FailureImpact::Unknown) | None => 0,
@@ -150,6 +154,23 @@ impl IncidentEntry {
     /// Whether the user has received an alarm while the record was outdated. In doubt, they have.
     pub fn is_known_as_outdated(&self) -> bool {
         self.known != SentNotification::Nothing && self.reported_outdated() != Some(false)
+    }
+
+    /// Whether the user has yet to learn that the record lacks these addresses, and may be told
+    /// now.
+    pub fn needs_further_alarm(&self, desired: &[String], now: u64) -> bool {
+        let reported = &self.reported_addresses;
+        let has_other_addresses =
+            !reported.is_empty() && !desired.is_empty() && reported != desired;
+        let is_postponed =
+            self.last_further_alarm.is_some_and(|at| at.abs_diff(now) < FURTHER_ALARM_INTERVAL);
+
+        (!self.is_known_as_outdated() || has_other_addresses) && !is_postponed
+    }
+
+    /// What the user has been told.
+    pub fn sent_alarms(&self) -> impl PartialEq {
+        (self.known, self.is_known_as_outdated(), &self.reported_addresses)
     }
 
     /// Whether an alarm was sent while the record was outdated. An upgrade must not repeat an
@@ -218,7 +239,10 @@ impl Incidents {
             probably_outdated_since: earlier.and_then(|earlier| earlier.probably_outdated_since),
             earlier_outdated_seconds: continued.map_or(0, |one| one.earlier_outdated_seconds),
             has_reported_outdated: earlier.and_then(IncidentEntry::reported_outdated),
-            right_since: earlier.and_then(|earlier| earlier.right_since),
+            reported_addresses: earlier
+                .map(|earlier| earlier.reported_addresses.clone())
+                .unwrap_or_default(),
+            last_further_alarm: earlier.and_then(|earlier| earlier.last_further_alarm),
             is_repaired: false,
         };
         self.put(key.clone(), entry);
@@ -239,20 +263,25 @@ impl Incidents {
         }
     }
 
-    /// Allows a further alarm again, if the record has had the right address for long enough.
-    pub fn renew_further_alarm(&mut self, key: &AccountRrSetKey, now: u64) {
-        let has_lasted = |since: &mut u64| now.saturating_sub(*since) >= ALARM_RENEWAL_TIME;
-        if let Some(entry) = self.0.get_mut(key)
-            && entry.right_since.take_if(has_lasted).is_some()
-        {
-            entry.has_reported_outdated = Some(false);
-        }
-    }
-
     /// Notes an alarm, with whether the record was outdated at this one or at an earlier one.
     pub fn note_alarm(&mut self, key: &AccountRrSetKey, was_outdated: bool) {
         if let Some(entry) = self.0.get_mut(key) {
             entry.has_reported_outdated = Some(was_outdated);
+        }
+    }
+
+    /// Notes an alarm whose only news is the outdated address.
+    pub fn note_further_alarm(&mut self, key: &AccountRrSetKey, now: u64) {
+        if let Some(entry) = self.0.get_mut(key) {
+            entry.last_further_alarm = Some(now);
+        }
+    }
+
+    /// Notes that the user knows that a record lacks these addresses.
+    pub fn note_reported_addresses(&mut self, key: &AccountRrSetKey, desired: &[String]) {
+        if let Some(entry) = self.0.get_mut(key) {
+            entry.has_reported_outdated = Some(true);
+            entry.reported_addresses = desired.to_vec();
         }
     }
 
@@ -281,8 +310,7 @@ impl Incidents {
         let [own, others] = [self, other].map(|incidents| {
             let notified =
                 incidents.all().filter(|(_, entry)| entry.known != SentNotification::Nothing);
-            notified
-                .map(|(key, entry)| (key, entry.since, entry.known, entry.is_known_as_outdated()))
+            notified.map(|(key, entry)| (key, entry.since, entry.sent_alarms()))
         });
         own.eq(others)
     }

@@ -49,6 +49,7 @@
 //! * [`incident`]: a failing record, from the first failure to the recovery. The [`scheduler`]
 //!   **starts and ends each incident,** and [`incident::impact`] decides whether the record is
 //!   outdated meanwhile.
+//! * [`problem`]: the failures with the same cause, which the status and the history both show.
 //!
 //! **7. What is kept for the next round?**
 //!
@@ -95,6 +96,7 @@ pub mod name;
 pub mod notice;
 pub mod pacing;
 pub mod plan;
+pub mod problem;
 pub mod quantity;
 pub mod quorum;
 pub mod random;

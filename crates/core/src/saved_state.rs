@@ -11,6 +11,7 @@ use crate::incident::Incidents;
 use crate::known_zones::{KnownZones, ZoneQuery};
 use crate::notice::ShownNotices;
 use crate::plan::{KnownValues, ObservedRecords, PlanEffect, PlannedChange, Steps};
+use crate::problem::OpenProblems;
 use crate::record::{AccountRrSetKey, contains_content, without};
 use crate::record_policy::{Absence, GraceState};
 use crate::saved_state::left_name::LeftName;
@@ -37,7 +38,7 @@ mod hidden_addresses;
 mod large_zones;
 pub mod left_name;
 mod listed_addresses;
-mod open_problems;
+mod open_reports;
 mod other_addresses;
 mod outdated;
 mod public_addresses;
@@ -53,14 +54,14 @@ mod unfinished;
 mod unlisted;
 mod wide_votes;
 
-pub use details::{RecordDetails, RecordWarning};
+pub use details::{DnsLook, RecordDetails, RecordWarning};
 pub use exposure::SavedProxy;
 pub use following::{AddressStay, FollowState, FoundZones, WaitingHostnames, ZoneProgress};
 use groups::{LocalDetails, PastOutcomes, RecordMap, SharedDetails};
 pub use hidden_addresses::HiddenAddressKey;
 use large_zones::LargeZone;
 pub use listed_addresses::NAME_SERVER_LAG;
-pub use open_problems::OpenProblem;
+pub use open_reports::OpenReport;
 pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 pub use public_addresses::PublicAddress;
 pub use push::{LastPush, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
@@ -164,6 +165,8 @@ pub struct SavedState {
     pub stops: Suspensions,
     /// Records that fail.
     pub troubles: Incidents,
+    /// Why they fail, and what else does not work.
+    pub problems: OpenProblems,
     /// The names that apps request.
     pub services: ServiceNames,
     unlisted: UnlistedState,

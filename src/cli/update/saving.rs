@@ -61,6 +61,13 @@ pub(super) fn save(
     }
     events.append(&mut evaluation.problem_ends);
     events.extend(evaluation.events.iter().chain(&evaluation.remembered_events).cloned());
+    if !is_state_usable {
+        // No later run will know the problem, so its alarms must get an entry of their own.
+        events.retain(|event| !event.details.is_problem());
+        for event in &mut events {
+            event.key = None;
+        }
+    }
     let history_warning = state_dir.and_then(|folder| History::open(folder).extend(&events));
     drop(saved_state);
     let state_warning = state.finish_run(now);

@@ -1,5 +1,6 @@
 //! The hostnames of apps, with a fake Docker and with the files of nginx.
 
+mod history;
 mod labels;
 mod moved;
 mod nginx;

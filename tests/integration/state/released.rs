@@ -207,6 +207,43 @@ fn the_states_and_histories_of_version_0_13_open_whole() {
     }
 }
 
+/// Version 0.14.0 has written these on a simulated day: after three outages, and later while the
+/// token was revoked. `CONFIG` replaces the folder of the configuration file.
+#[test]
+fn the_states_and_histories_of_version_0_14_open_whole() {
+    for (state, events) in [
+        (
+            include_str!("released/recovered-0.14.json"),
+            include_str!("released/recovered-0.14.jsonl"),
+        ),
+        (include_str!("released/failing-0.14.json"), include_str!("released/failing-0.14.jsonl")),
+    ] {
+        assert_state_opens_whole(state);
+        assert_history_opens_whole(events);
+    }
+}
+
+#[test]
+fn each_event_of_an_earlier_version_is_still_shown() {
+    for events in [
+        HISTORY,
+        include_str!("released/failures-0.13.jsonl"),
+        include_str!("released/paused-0.13.jsonl"),
+        include_str!("released/failing-0.14.jsonl"),
+    ] {
+        let folder = Folder::new();
+        folder.file("history.jsonl", events);
+        let history = |option: &[&str]| {
+            let command = dynflare(["history"]).args(option).env("STATE_DIRECTORY", folder.path());
+            command.run_blocking().exits(0).stdout
+        };
+
+        let shown: Vec<_> = history(&["--json"]).lines().map(json).collect();
+        assert_eq!(shown, events.lines().map(json).collect::<Vec<_>>());
+        assert!(history(&[]).contains("updates failed"), "{events}");
+    }
+}
+
 /// The commands `import` and `set` of version 0.13.0 have written this file.
 #[dynflare_testkit::test]
 async fn a_configuration_of_version_0_13_keeps_its_records() {

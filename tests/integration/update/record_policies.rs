@@ -61,8 +61,8 @@ async fn reports_a_published_address_that_no_longer_exists_once_and_keeps_it_in_
     let line = shown.stdout.lines().find(|line| line.contains(" AAAA ")).unwrap_or_default();
     assert_eq!(
         line,
-        "warning: home.example.org AAAA at cloudflare: the record still has an IP address that \
-         is gone, or has no Internet connection",
+        "warning: home.example.org AAAA at cloudflare: the record still has its last IP address, \
+         but this machine has no IPv6 address",
         "{shown:?}"
     );
     assert!(

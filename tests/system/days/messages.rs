@@ -8,7 +8,7 @@
 //! 2. `impact`, and its sentence in `status` and in alarms, agree with what the program could see.
 //!
 //! An alarm about everything would keep both, so a record must also have failed before an alarm,
-//! and must not get the same alarm twice in one incident.
+//! and must not get the same alarm about the same address twice in one incident.
 //!
 //! Besides the random days, [`scenarios`] has scripted ones with the same referee.
 

@@ -62,6 +62,11 @@ impl<O: ServerObserver> DayProcesses<O> {
         Some(self.wait_for_end(daemon))
     }
 
+    /// Ends a daemon as a power cut does.
+    pub(super) fn kill_daemon(&mut self, number: usize) {
+        self.daemons.remove(&number);
+    }
+
     /// Lets all timers of the daemons run for this time.
     pub(super) fn wait(&mut self, duration: Time) {
         let end = self.now + duration;

@@ -12,6 +12,7 @@ use std::fs::{self, File, Permissions};
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt as _;
+use std::path::PathBuf;
 use std::rc::Rc;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,9 +72,18 @@ impl Installation {
     /// stands for the folder of the configuration.
     pub(super) fn write_state(&self, text: &str) {
         let text = text.replace("CONFIG", &self.folder.path().to_string_lossy());
-        let directory = self.state.path().join("state");
+        let directory = self.state_directory();
         fs::create_dir_all(&directory).expect("an own folder");
         fs::write(directory.join("memory.json"), text).expect("an own folder");
+    }
+
+    pub(super) fn state_directory(&self) -> PathBuf {
+        self.state.path().join("state")
+    }
+
+    /// The file with the errors of the process that has started last. For a daemon, that is its log.
+    pub(super) fn error_file(&self) -> PathBuf {
+        self.folder.path().join(format!("{}.errors", self.processes.borrow().len()))
     }
 
     /// Applies to the processes that start later.
@@ -124,7 +134,7 @@ impl Installation {
     }
 
     fn read_state(&self, file: &str) -> String {
-        fs::read_to_string(self.state.path().join("state").join(file)).unwrap_or_default()
+        fs::read_to_string(self.state_directory().join(file)).unwrap_or_default()
     }
 
     /// Returns the files for the output and the errors of a new process.

@@ -68,6 +68,8 @@ pub(super) struct Providers {
     records: Vec<AddressRecord>,
     /// What only the name servers have, for example because of a forwarding.
     pub(super) further_addresses: Vec<(Name, IpAddr)>,
+    /// The identifier of a further zone at Cloudflare in which the token may not write.
+    pub(super) read_only_zone: Option<String>,
 }
 
 impl Providers {
@@ -86,6 +88,7 @@ impl Providers {
             zone_id,
             records: Vec::new(),
             further_addresses: Vec::new(),
+            read_only_zone: None,
         }
     }
 
@@ -281,7 +284,11 @@ impl Providers {
             }
             _ => None,
         });
-        if let Some(failure) = failure {
+        let is_in_zone = |id: &String| http.uri().path().contains(id);
+        let is_forbidden =
+            http.method() != Method::GET && self.read_only_zone.as_ref().is_some_and(is_in_zone);
+        let refusal = || ScriptedFailure::refusal(403, 10000, "Authentication error");
+        if let Some(failure) = failure.or_else(|| is_forbidden.then(refusal)) {
             self.cloudflare.fail_next(RequestFilter::Any, failure);
         }
 

@@ -25,6 +25,11 @@ pub(super) enum Promise {
     NoNeedlessAlarm,
     HistoryHasEachAddress,
     HistoryHasEachProblem,
+    OneOutageIsOneProblem,
+    StatusShowsOutageSoon,
+    NoFalseGreenBar,
+    DiagnosisIsNotBetter,
+    CorrectionIsNoticed,
     RestartLeavesHistory,
     /// The program neither crashes nor hangs, and its reports can be read.
     DayCanBeJudged,

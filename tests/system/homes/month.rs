@@ -13,7 +13,7 @@ mod referee;
 use dynflare::config::{self, ConfigArguments, Environment, SecretsToRead, Settings};
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_daemon::service::ServiceManager;
-use dynflare_daemon::trigger::Sentinel;
+use dynflare_daemon::trigger::{Sentinel, SentinelAnswer};
 use dynflare_daemon::{
     ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
     LateResultSender, RoundEvent,
@@ -37,7 +37,6 @@ use home::{MonthHome, now};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::future::ready;
-use std::net::IpAddr;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -135,8 +134,9 @@ impl DaemonActions for MonthHome {
         unreachable!("the daemon is never stopped")
     }
 
-    fn ask(&self, _: Arc<Sentinel>, path: DetectionPath) -> BoxFuture<'static, Option<IpAddr>> {
-        Box::pin(ready(self.lock().seen_from_outside(path.family)))
+    fn ask(&self, _: Arc<Sentinel>, path: DetectionPath) -> BoxFuture<'static, SentinelAnswer> {
+        let address = self.lock().seen_from_outside(path.family);
+        Box::pin(ready(address.map_or(SentinelAnswer::Silence, SentinelAnswer::Address)))
     }
 
     fn load(&self, load: ConfigLoader) -> BoxFuture<'static, ConfigLoadResult> {

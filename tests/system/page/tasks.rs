@@ -38,6 +38,37 @@ async fn every_task_works_by_keyboard_on_a_phone_and_without_scripts() {
     }
 }
 
+#[dynflare_testkit::test]
+async fn the_banner_of_a_bad_day_and_its_first_button_fit_on_the_first_screen_of_a_phone() {
+    /// What Safari shows of a page on a phone of this width.
+    const HEIGHT: u64 = 664;
+    let Some(mut browser) = Browser::start() else { return };
+    let browser = &mut browser;
+
+    let home = ConfiguredUser::new().await;
+    let names = ["nextcloud", "home-assistant", "jellyfin", "vaultwarden", "wireguard"];
+    let entries = names.map(|name| format!("'{name}.example.org',")).concat();
+    home.edit("records = [", &format!("records = [{entries}"));
+    home.run(&["update"]).await.exits(0);
+    home.lab.cloudflare.remove_token(ORG_TOKEN);
+    (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
+
+    let (_daemon, visitor) = start_with_password(&home).await;
+    for (width, height) in [(1280, 900), (PHONE, HEIGHT)] {
+        let options = json!({ "width": width, "height": height });
+        browser.open(&format!("http://{}/", visitor.address), options).await;
+        fill(browser, "password", PASSWORD).await;
+        activate(browser, "Log in", "Check now").await;
+        reload_until(browser, "should have 203.0.113.8").await;
+        inspect(browser, "bad-day", width).await;
+
+        assert_eq!(browser.text(".banner .primary").await, ["Replace the credentials"]);
+        let code = "Math.ceil(document.querySelector('.banner').getBoundingClientRect().bottom)";
+        let bottom = browser.evaluate(code).await.as_u64().expect("a number");
+        assert!(bottom <= height, "{width}: {bottom}");
+    }
+}
+
 /// Loads the status page until it has a text. Without scripts, it does not update itself.
 pub(crate) async fn reload_until(browser: &mut Browser, text: &str) {
     for _ in 0..120 {

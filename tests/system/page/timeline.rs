@@ -1,10 +1,12 @@
 //! The timeline in a real browser: its tooltips by mouse, by touch and by keyboard, and a month
-//! with three bad days.
+//! with three bad days and a power cut.
 
 use crate::page::fixture::{Stage, now, ordinary, past};
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_testkit::browser::Browser;
 use serde_json::{Value, json};
+use std::num::NonZeroU64;
+use std::ops::Range;
 
 const FAILURE: &str = "Updates failed for 43 minutes\nThe provider is not available (HTTP 503)\n";
 
@@ -58,6 +60,8 @@ async fn the_arrow_keys_move_through_the_parts() {
     assert_eq!(open_tooltips(&mut browser).await, "");
 }
 
+const HOSTNAMES: [&str; 2] = ["home.example.org", "www.example.org"];
+
 const MINUTE: u64 = 60;
 const DAY: u64 = 24 * 60 * MINUTE;
 
@@ -73,16 +77,26 @@ impl Month {
 
     /// Adds an event for the record of this type of each hostname.
     fn add_for(&mut self, rtype: &str, at: u64, event: &Value) {
-        for name in ["home.example.org", "www.example.org"] {
+        for name in HOSTNAMES {
             let mut event = event.clone();
             event["record"] = json!({ "account": "cloudflare", "name": name, "type": rtype });
             self.add(at, event);
         }
     }
 
-    fn add_alarm(&mut self, rtype: &str, since: u64, cause: &str) {
-        let alarm = json!({ "kind": "failing", "times": 3, "since": since, "cause": cause });
-        self.add_for(rtype, since + 2 * MINUTE, &alarm);
+    /// Adds the events of a problem of both hostnames.
+    fn add_problem(&mut self, time: Range<u64>, key: &Value, cause: &str, outdated_for: u64) {
+        let since = time.start;
+        let alarm =
+            json!({ "kind": "failing", "key": key, "times": 3, "since": since, "cause": cause });
+        self.add_for("A", since + 2 * MINUTE, &alarm);
+
+        let problem = json!({
+            "kind": "problem", "key": key, "since": since, "cause": cause, "hostnames": HOSTNAMES,
+            "reason": "resolved", "outdated_for": NonZeroU64::new(outdated_for),
+        });
+        self.add(time.end, problem);
+        self.add_for("A", time.end, &json!({ "kind": "recovered", "since": since }));
     }
 
     /// Adds a new IPv4 address that was seen at one time, and published at another.
@@ -100,29 +114,25 @@ fn three_bad_days(now: u64) -> Vec<HistoryEvent> {
 
     let since = now - 22 * DAY;
     let end = since + 45 * MINUTE;
-    month.add_alarm("A", since, "this machine cannot reach the Internet over IPv4");
-    month.add_alarm("AAAA", since, "this machine cannot reach the Internet over IPv6");
+    let cause = "this machine cannot reach the Internet";
+    month.add_problem(since..end, &json!({ "kind": "connection" }), cause, 0);
     month.add_change(end, end, "203.0.113.5", "203.0.113.41");
-    for rtype in ["A", "AAAA"] {
-        month.add_for(rtype, end, &json!({ "kind": "recovered", "since": since }));
-    }
 
-    for (since, minutes, cause, from, to) in [
-        (
-            now - 14 * DAY,
-            91,
-            "Cloudflare is temporarily unavailable",
-            "203.0.113.41",
-            "203.0.113.9",
-        ),
-        (now - 6 * DAY, 1800, "your Cloudflare token has expired", "203.0.113.9", "203.0.113.77"),
-    ] {
-        let end = since + minutes * MINUTE;
-        month.add_alarm("A", since, cause);
-        month.add_change(end - 26 * MINUTE, end, from, to);
-        let recovery = json!({ "kind": "recovered", "since": since, "outdated_for": 26 * MINUTE });
-        month.add_for("A", end, &recovery);
-    }
+    let end = now - 14 * DAY;
+    let key = json!({ "kind": "provider-outage", "account": "cloudflare" });
+    let cause = "Cloudflare is temporarily unavailable";
+    month.add_problem(end - 91 * MINUTE..end, &key, cause, 26 * MINUTE);
+    month.add_change(end - 26 * MINUTE, end, "203.0.113.41", "203.0.113.9");
+
+    month.add(now - 9 * DAY, json!({ "kind": "gap", "since": now - 12 * DAY }));
+
+    let end = now - 5 * DAY;
+    let key = json!({ "kind": "fault", "account": "cloudflare", "class": "denied" });
+    let cause = "your Cloudflare token has expired";
+    month.add_problem(end - 1800 * MINUTE..end, &key, cause, 26 * MINUTE);
+    month.add_change(end - 26 * MINUTE, end, "203.0.113.9", "203.0.113.77");
+
+    month.0.sort_by_key(|event| event.at);
     month.0
 }
 
@@ -143,8 +153,10 @@ async fn the_timeline_and_the_history_show_the_same_three_bad_days() {
 
             assert_eq!(browser.text(&format!("{list} strong")).await, headlines);
             let text = browser.text(list).await.concat();
-            assert!(text.contains("cannot reach the Internet over IPv4 or IPv6."), "{text}");
+            assert!(text.contains("This machine cannot reach the Internet."), "{text}");
             assert_eq!(text.matches("had an old address for 26 minutes.").count(), 2, "{text}");
+            let page = browser.text("main").await.concat();
+            assert!(page.contains("Dynflare was not running for about 3 days"), "{page}");
 
             let page_width = browser.evaluate("document.documentElement.scrollWidth").await;
             assert!(page_width.as_u64() <= Some(width), "{path} {width}: {page_width}");

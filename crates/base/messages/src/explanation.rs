@@ -4,6 +4,7 @@ use crate::clean::Cleaner;
 use crate::hint::Hint;
 use crate::shell::without_commands;
 use dynflare_core::fault::Fault;
+use dynflare_core::problem::ProblemText;
 use dynflare_core::saved_state::RecordWarning;
 
 /// The reason, with a suggestion.
@@ -41,6 +42,28 @@ impl Explanation {
     /// A warning for the saved state, which only keeps the sentences.
     pub fn stored(self, differs: bool) -> RecordWarning {
         RecordWarning { cause: self.cause, hint: self.hint.map(String::from), differs }
+    }
+}
+
+/// The saved state only keeps the sentences, and not the hint's action.
+impl From<&Explanation> for ProblemText {
+    fn from(Explanation { cause, short_cause, hint }: &Explanation) -> Self {
+        Self {
+            cause: cause.clone(),
+            short_cause: short_cause.clone().filter(|short| short != cause),
+            hint: hint.as_ref().map(|hint| hint.steps().to_owned()),
+            hint_details: hint.as_ref().map(|hint| hint.details().to_owned()).unwrap_or_default(),
+        }
+    }
+}
+
+impl From<&ProblemText> for Explanation {
+    fn from(ProblemText { cause, short_cause, hint, hint_details }: &ProblemText) -> Self {
+        Self {
+            cause: cause.clone(),
+            short_cause: short_cause.clone(),
+            hint: hint.as_deref().map(|steps| Hint::from(steps).with_detail(hint_details)),
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 mod config_problem;
 mod last_run;
 mod saved_status;
+mod unlisted;
 
 use crate::daemon_config::DaemonConfig;
 use crate::exit::Exit;
@@ -29,6 +30,7 @@ use saved_status::SavedStatus;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::path::Path;
+use unlisted::UnlistedNames;
 
 /// What to do if the service is installed but does not run.
 pub const STOPPED_SERVICE_HINT: &str = "`sudo dynflare service logs` shows the reason, and `sudo \
@@ -62,10 +64,16 @@ impl Args {
     }
 
     /// Reports a requested name that none of these records has. The error is the exit code.
-    fn check_names(&self, known: &[RecordIdentity], output: &Output) -> Result<(), Exit> {
+    fn check_names(
+        &self,
+        known: &[RecordIdentity],
+        unlisted: &UnlistedNames,
+        output: &Output,
+    ) -> Result<(), Exit> {
         for name in &self.names {
             let selector = RecordSelector::parse(name);
-            if !known.iter().any(|record| selector.matches(record)) {
+            if !known.iter().any(|record| selector.matches(record)) && !unlisted.contains(&selector)
+            {
                 let hint = missing_name_hint(&selector, known.iter());
                 return Err(output.fail(
                     &Problem::error(format!("Dynflare does not update {name}")).with_hint(hint),
@@ -149,7 +157,9 @@ fn of_saved_records(folder: &Path, settings: &Settings) -> DaemonStatus {
         }
     };
     history::read_each(folder, keep).ok();
-    LastRunRecords::new(&state, events, Some(&records_of(settings))).status(None)
+
+    let last_run = state_file::last_run(folder, &state, dynflare_engine::now());
+    LastRunRecords::new(&state, events, Some(&records_of(settings))).status(last_run)
 }
 
 /// What the last run has saved in a state directory.
@@ -222,10 +232,11 @@ impl StatusCommand<'_> {
             reader_files::use_config(&file, environment);
         }
 
-        if let Err(exit) = arguments.check_names(&identities(&status), output) {
+        let unlisted = UnlistedNames::find(&arguments.names, &status, Some(folder));
+        if let Err(exit) = arguments.check_names(&identities(&status), &unlisted, output) {
             return exit;
         }
-        show(arguments, arguments.select(status), &config, folder, output)
+        show(arguments, arguments.select(status), &unlisted, &config, folder, output)
     }
 
     /// Refers the user to root. The user's own last run only appears with `--verbose` and in JSON.
@@ -316,6 +327,7 @@ fn report_alive(result: Result<(), &str>, output: &Output) -> Exit {
 fn show(
     arguments: &Args,
     mut status: DaemonStatus,
+    unlisted: &UnlistedNames,
     config: &DaemonConfig,
     folder: &Path,
     output: &Output,
@@ -331,7 +343,8 @@ fn show(
         (OutputFormat::Text, false) => {
             // This user may not be able to read the history.
             status.add_earlier_changes(&history::read(folder).unwrap_or_default().events);
-            output.blocks(&text::status_blocks(&status, now, output.detail));
+            let listed = text::status_blocks(&status, now, output.detail);
+            output.blocks(&unlisted.add_to_text(listed, &status, now));
             // The status itself contains these problems.
             if !matches!(config, DaemonConfig::Rejected { .. }) && !config.needs_restart() {
                 config.warn(output);
@@ -346,6 +359,7 @@ fn show(
             if !check {
                 value["status"] = json!(status);
             }
+            unlisted.add_to_json(&mut value);
             output.json(&value);
         }
     }

@@ -5,13 +5,12 @@
 //! duration and result.
 
 use crate::late_results::{LateResultSender, run_with_late_results};
-use crate::trigger::Sentinel;
+use crate::trigger::{Sentinel, SentinelAnswer};
 use dynflare_config::Settings;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_engine::round::{Round, RoundOutcome};
 use dynflare_net::BoxFuture;
 use dynflare_provider::{Adapter, CredentialPermissions};
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -58,12 +57,12 @@ pub trait DaemonActions: Send + Sync {
         Box::pin(round.run())
     }
 
-    /// Asks one source for the address of a detection path. `None` if there is no usable answer.
+    /// Asks one source for the address of a detection path.
     fn ask(
         &self,
         sentinel: Arc<Sentinel>,
         path: DetectionPath,
-    ) -> BoxFuture<'static, Option<IpAddr>> {
+    ) -> BoxFuture<'static, SentinelAnswer> {
         Box::pin(async move { sentinel.ask(&path).await })
     }
 

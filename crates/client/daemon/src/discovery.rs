@@ -34,7 +34,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 pub(crate) use notes::{empty_platform_note, quote_labels};
 use serde_json::Value;
-pub(crate) use silent_platform::silent_platform;
+pub(crate) use silent_platform::{note_silent_platforms, silent_platform};
 pub use single_run::{AppProblems, find_apps, forget_deleted_names};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

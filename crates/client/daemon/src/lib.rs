@@ -21,6 +21,7 @@ mod record_tracker;
 mod recorder;
 mod run;
 pub mod service;
+mod sign_of_life;
 mod single_run;
 pub mod status_server;
 mod translate;

@@ -16,7 +16,6 @@ mod history;
 mod icon;
 mod impact;
 mod other_addresses;
-mod outage;
 mod outdated_hostnames;
 mod overview;
 mod problems;
@@ -41,7 +40,7 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::adapt_commands;
 use dynflare_net::text::idn::to_unicode;
 use dynflare_report::history_entries::{EntryScope, HistoryEntry, history_entries};
-use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::DaemonStatus;
 pub use dynflare_report::time_format::TimeFormatter;
 use dynflare_report::time_format::format_ago;
@@ -121,7 +120,17 @@ pub fn name_page(page: PageContent<'_>, account: &str, name: &str) -> PageBody {
     let mut status = page.status.clone();
     status.records.retain(|record| is_of_name(&record.record));
     status.other_addresses.retain(|note| is_of_name(&note.record));
-    let events = page.events.iter().filter(|event| event.records().any(is_of_name));
+    status.problems.clear();
+    status.open_problems.retain(|saved| {
+        status.records.iter().any(|record| record.problem_keys.contains(&saved.key))
+    });
+
+    let is_its_problem = |event: &HistoryEvent| match &event.details {
+        HistoryEventDetails::Problem { hostnames, .. } => hostnames.iter().any(|one| one == name),
+        _ => false,
+    };
+    let events =
+        page.events.iter().filter(|one| one.records().any(is_of_name) || is_its_problem(one));
     let events: Vec<_> = events.cloned().collect();
     let of_name = PageContent { status: &status, events: &events, ..page };
 

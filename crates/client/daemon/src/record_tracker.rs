@@ -31,6 +31,7 @@ use dynflare_report::cause::explain;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
 use dynflare_report::existing_names::reason_of_hostname;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd, StoredBallot};
+use dynflare_report::result_causes::ResultCause;
 use dynflare_report::status::{
     AppStatus, EndedFailure, RecordCondition, RecordState, RecordStatus,
 };
@@ -77,6 +78,12 @@ pub(super) struct RecordTracker {
     /// Whether the last attempt has failed, because the address could not be found or published.
     pub(super) delays_address: bool,
     pub(super) impact: ImpactTracker,
+    /// How the scheduler sees its last result.
+    pub(super) last_attempt: Option<AttemptOutcome>,
+    /// For how many seconds its address may be gone without a warning.
+    pub(super) grace: u64,
+    /// Its problem once the current outage is over, unless it is checked before that.
+    pub(super) after_outage: Option<ResultCause>,
     /// For how many seconds it was outdated in the failure that the last result has continued or
     /// ended.
     outdated_seconds: u64,
@@ -128,6 +135,11 @@ impl RecordTracker {
         Self { up_to_date_values: None, reported: None, ..previous }
     }
 
+    /// The same with this grace period.
+    pub(super) fn with_grace(self, grace: u64) -> Self {
+        Self { grace, ..self }
+    }
+
     /// The values that the record has at the provider. As long as it needs no others, it need not
     /// be read.
     pub(super) fn known_values(&self, managed: &ManagedRecord) -> Option<DesiredRrSet> {
@@ -165,7 +177,7 @@ impl RecordTracker {
         self.is_denied =
             !self.is_accepted && matches!(outcome, AttemptOutcome::Failed(FaultClass::Denied, _));
 
-        match outcome {
+        let outcome = match outcome {
             AttemptOutcome::Right | AttemptOutcome::AsBefore | AttemptOutcome::Changed => {
                 self.is_accepted = true;
                 outcome
@@ -175,7 +187,8 @@ impl RecordTracker {
                 AttemptOutcome::Failed(FaultClass::Unexpected, wait)
             }
             _ => outcome,
-        }
+        };
+        *self.last_attempt.insert(outcome)
     }
 
     /// Updates the status. Returns whether the outcome should be logged: a persistent problem is
@@ -292,6 +305,9 @@ impl RecordTracker {
             (_, Some(existing)) => Some(clean_all(&existing.values, cleaner)),
             (_, None) => details.values.take(),
         };
+        if event.existing.is_some() || self.status.condition() != RecordCondition::Failing {
+            details.dns_look = None;
+        }
         if self.status.condition() != RecordCondition::Failing {
             details.desired.clear();
         } else if event.is_address() && event.desired.is_some() {
@@ -330,8 +346,8 @@ impl RecordTracker {
     fn note_impact(&mut self, event: &RecordEvent, state: &SavedState, now: u64) {
         let key = event.account_rrset_key();
         // The details have what was read last during this failure. They shorten long texts.
-        let read = state.details(&key).and_then(|details| details.values.as_deref());
-        let known_values = read.filter(|_| event.is_address()).or(state.published(&key));
+        let known_values =
+            if event.is_address() { state.last_known_values(&key) } else { state.published(&key) };
 
         self.impact.resume(state.troubles.of(&key));
         self.impact.note(impact::verdict(event, known_values), now);

@@ -3,15 +3,18 @@
 
 pub(super) mod alarms;
 mod log_notes;
+mod problems;
+mod silences;
 mod waits;
 
 use crate::clock::DaemonClock;
 use crate::record_tracker::{RecordTracker, paused_status};
 use crate::translate;
-use crate::trigger::{TriggerKind, sentinel};
+use crate::trigger::{SentinelAnswer, TriggerKind, sentinel};
 use dynflare_config::calendar::Schedule;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::decision::PUBLICATION_TIME;
+use dynflare_core::problem::ProblemKey;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
@@ -23,12 +26,15 @@ use dynflare_report::event::RecordEvent;
 use dynflare_report::fault_text::waiting_hint;
 use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::line_state::{LineReports, is_line_up};
 use dynflare_report::status::{
     AddressStatus, AddressVerdict, Confirmation, DaemonStatus, NextRound, RecordState,
     RecordStatus, TriggerStatus,
 };
 use dynflare_report::time_format::format_until;
 use dynflare_round_setup::RoundSetup;
+use problems::{EarlierFailure, note_report};
+use silences::Silences;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -73,6 +79,11 @@ pub(super) struct Recorder {
     addresses: BTreeMap<DetectionPath, AddressStatus>,
     /// The addresses on which the last votes have agreed, as the sources see them.
     pub(super) agreed: BTreeMap<DetectionPath, IpAddr>,
+    /// Whether the connection works.
+    pub(super) lines: LineReports,
+    pub(super) silences: Silences,
+    /// The events for problems of other jobs that have ended during the current check.
+    abandoned_problems: Vec<HistoryEvent>,
     pub(super) sightings: DnsSightings,
     /// The failures at providers that can be read.
     pub(super) failures: UnsavedFailures,
@@ -102,6 +113,9 @@ impl Recorder {
             paused: Vec::new(),
             addresses: BTreeMap::new(),
             agreed: BTreeMap::new(),
+            lines: LineReports::default(),
+            silences: Silences::default(),
+            abandoned_problems: Vec::new(),
             sightings: DnsSightings::default(),
             failures: UnsavedFailures::default(),
             triggers: BTreeMap::new(),
@@ -137,20 +151,24 @@ impl Recorder {
             settings.paused.iter().map(|record| paused_status(record, state, now)).collect();
         let mut old: Vec<Option<RecordTracker>> = self.records.drain(..).map(Some).collect();
         self.records.reserve_exact(settings.records.len());
-        for record in &settings.records {
+        for (record, managed) in settings.records.iter().zip(setup.records.iter()) {
             let previous = self
                 .positions
                 .get(&record.account_rrset_key())
                 .and_then(|index| old[*index].take());
-            self.records.push(RecordTracker::new(record, previous, now));
+            let tracker = RecordTracker::new(record, previous, now);
+            self.records.push(tracker.with_grace(managed.policy.grace));
         }
         self.positions =
             settings.records.iter().map(RecordSettings::account_rrset_key).zip(0..).collect();
         let paths: BTreeSet<_> = setup.records.iter().flat_map(ManagedRecord::pool_paths).collect();
         self.addresses.retain(|path, _| paths.contains(path));
+        self.lines.retain(|path| paths.contains(path));
+        self.silences.retain(|path, _| paths.contains(path));
         self.agreed.clear();
         self.sightings.lock().retain(|key, _| self.positions.contains_key(key));
         self.failures.retain(|key| self.positions.contains_key(key));
+        self.show_problems(state);
     }
 
     /// Whether every record has been processed at least once. Otherwise, a provider has not
@@ -187,13 +205,14 @@ impl Recorder {
 
         let key = event.account_rrset_key();
         let mut ended = state.open_warnings(&key);
+        let earlier_failure = EarlierFailure::find(&key, state, now);
 
         let is_new = tracker.note_outcome(event, now, cleaner);
         tracker.note_ended_failure(event, &changes, state);
         let warnings = tracker.note_details(event, state, now, cleaner);
-        let dns = tracker.note_dns(event, state, now, cleaner);
+        let mut dns = tracker.note_dns(event, state, now, cleaner);
         let has_other_news = !changes.is_empty() || dns.is_some();
-        let outdated = tracker.note_outdated(event, has_other_news, state, now, cleaner);
+        let mut outdated = tracker.note_outdated(event, has_other_news, state, now, cleaner);
         tracker.note_problem_start(&key, state);
 
         let recoveries = dns.iter().chain(&outdated).filter_map(|one| one.details.ended_since());
@@ -201,6 +220,16 @@ impl Recorder {
             ended.remove(&since);
         }
         let ends = ended.into_iter().map(|since| tracker.silent_end_event(now, since)).collect();
+        let is_wrong_in_dns = tracker.dns_error_since().is_some();
+
+        self.note_problems(event, earlier_failure, state, now, cleaner);
+        if let Some(error) = dns.as_mut().filter(|_| is_wrong_in_dns) {
+            note_report(error, Some(ProblemKey::WrongDns), state);
+        }
+        if let Some(warning) = outdated.as_mut().filter(|one| one.details.is_warning()) {
+            let problem = state.problems.of_record(&key).next().cloned();
+            note_report(warning, problem, state);
+        }
         RecordNews { is_new, changes, warnings, dns, outdated, ends }
     }
 
@@ -237,6 +266,27 @@ impl Recorder {
         }
     }
 
+    /// Stores what has become of a question that the sentinel has asked at this time.
+    pub(super) fn note_sentinel_answer(
+        &mut self,
+        path: &DetectionPath,
+        answer: SentinelAnswer,
+        asked: u64,
+    ) {
+        // A check may have found the address while the question was waiting for its timeout.
+        let is_about_known_address = self.addresses.get(path).is_some_and(|status| {
+            is_known(status) && status.agreed_at.is_some_and(|at| at <= asked)
+        });
+
+        match answer {
+            SentinelAnswer::Silence if is_about_known_address => {
+                self.silences.note_question(path.clone(), asked);
+            }
+            SentinelAnswer::Silence | SentinelAnswer::NotAsked => {}
+            SentinelAnswer::Address(_) | SentinelAnswer::Unusable => self.silences.end(path),
+        }
+    }
+
     /// Stores the result of a detection.
     pub(super) fn note_detection(&mut self, report: &DetectionReport, now: u64, cleaner: &Cleaner) {
         let agreed = report.verdict().outcome.agreed();
@@ -257,6 +307,10 @@ impl Recorder {
         // The records show the addresses of named sources, which need not be public.
         if report.named_source.is_none() {
             self.note_public_address(report, now, cleaner);
+            if is_line_up(report) {
+                self.silences.end(&report.path());
+            }
+
             // A record can switch to another uplink at any time, which needs a complete vote.
             match translate::agreed_opinion(report).filter(|_| report.uplink.is_none()) {
                 Some((path, Opinion::Address(address))) => self.agreed.insert(path, address),
@@ -307,6 +361,10 @@ impl Recorder {
             unanswered: record.status.unanswered.filter(|_| scheduler.is_awaiting_answer(index)),
             ..record.complete_status()
         };
+        let address = |(path, status): (&DetectionPath, &AddressStatus)| AddressStatus {
+            silent_since: self.silences.shown_since(path).filter(|_| is_known(status)),
+            ..status.clone()
+        };
         let next = scheduler.next_round();
         Arc::new(DaemonStatus {
             at: now.wall,
@@ -322,7 +380,7 @@ impl Recorder {
                 at: DaemonClock::wall_of(now, at),
                 cause: cause.as_str().into(),
             }),
-            addresses: self.addresses.values().cloned().collect(),
+            addresses: self.addresses.iter().map(address).collect(),
             records: self
                 .records
                 .iter()
@@ -334,6 +392,11 @@ impl Recorder {
             ..self.daemon.clone()
         })
     }
+}
+
+/// Whether the last check has found an address.
+fn is_known(status: &AddressStatus) -> bool {
+    status.verdict == AddressVerdict::Agreed
 }
 
 /// Whether a change has replaced an address that this machine is not known to have had. `earlier`

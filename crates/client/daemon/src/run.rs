@@ -7,6 +7,7 @@ mod apps;
 mod credentials;
 mod first_screen;
 mod forwarded_https;
+mod gaps;
 mod other_addresses;
 mod problems;
 mod regular_check;
@@ -28,7 +29,8 @@ use crate::dependencies::DaemonDependencies;
 use crate::late_results::LateResultSender;
 use crate::lease::{LeaseStateWriter, Replica};
 use crate::recorder::{Recorder, alarms};
-use crate::trigger::{Sentinel, Trigger};
+use crate::sign_of_life::{self, SignOfLife};
+use crate::trigger::{Sentinel, SentinelAnswer, Trigger};
 use apps::AppReports;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::name::DomainName;
@@ -52,7 +54,6 @@ use dynflare_round_setup::{self as round_setup, RoundSetup};
 use dynflare_unlisted::UnlistedWorker;
 use futures_util::future::OptionFuture;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinHandle, JoinSet};
@@ -73,7 +74,12 @@ struct RoundTask {
 /// The results of the background tasks.
 enum BackgroundOutcome {
     Loaded(Box<ConfigLoadResult>),
-    SentinelAnswered(DetectionPath, Option<IpAddr>),
+    SentinelAnswered {
+        path: DetectionPath,
+        answer: SentinelAnswer,
+        /// When the question was sent, in seconds since 1970-01-01 UTC.
+        asked: u64,
+    },
     /// The address, while there are no records.
     Detected(Box<DetectionReport>),
     Withdrawn(Vec<RecordEvent>),
@@ -154,6 +160,9 @@ pub(super) struct Daemon {
     /// The problems with their options that have been reported.
     option_problems: BTreeSet<String>,
     platform_outage: Option<problems::PlatformOutage>,
+    /// `None` without a state directory.
+    sign_of_life: Option<SignOfLife>,
+    next_sign_of_life: Instant,
     logged_addresses: other_addresses::LoggedAddresses,
     /// The domains whose note about forwarded HTTPS records has been logged.
     forwarded_domains: BTreeSet<DomainName>,
@@ -207,6 +216,8 @@ impl Daemon {
             dependencies,
             guard: dynflare_round_setup::guard(&settings),
             cleaner: settings.cleaner(),
+            sign_of_life: settings.state_dir.value.as_deref().map(SignOfLife::new),
+            next_sign_of_life: Instant::now() + sign_of_life::INTERVAL,
             settings,
             setup,
             sentinel,
@@ -267,7 +278,12 @@ impl Daemon {
 
     /// Passes an event to the scheduler, reports its consequences, and returns the next actions.
     fn handle_event(&mut self, event: DaemonEvent) -> Vec<SchedulerAction> {
+        self.give_sign_of_life_if_due();
+
         let kind = EventKind::of(&event);
+        if kind == EventKind::Kick {
+            self.unlisted.request_listing();
+        }
         if self.may_have_outside_fix(kind) {
             self.refresh_state();
         }
@@ -304,8 +320,7 @@ impl Daemon {
         let notifications = alarms::notifications(actions);
         let mut incidents = Vec::new();
         if kind == EventKind::Results || !notifications.is_empty() {
-            let news =
-                self.recorder.note_incidents(&notifications, &mut self.state.lock().troubles, now);
+            let news = self.recorder.note_incidents(&notifications, &mut self.state.lock(), now);
             self.publish_events(&news.ends);
             incidents = news.events;
             incidents.extend(news.outdated_alarms);
@@ -371,6 +386,10 @@ impl Daemon {
                     self.round_report_due = true;
                     Some(DaemonEvent::Tick)
                 }
+                () = sleep_until(self.next_sign_of_life), if self.sign_of_life.is_some() => {
+                    self.give_sign_of_life();
+                    None
+                }
             };
             if let Some(event) = event {
                 return event;
@@ -386,8 +405,9 @@ impl Daemon {
                 .scheduler
                 .is_loading_config()
                 .then(|| self.apply_loaded_config(*config)),
-            BackgroundOutcome::SentinelAnswered(path, address) => {
-                Some(DaemonEvent::Sighted(path, address))
+            BackgroundOutcome::SentinelAnswered { path, answer, asked } => {
+                self.recorder.note_sentinel_answer(&path, answer, asked);
+                Some(DaemonEvent::Sighted(path, answer.address()))
             }
             BackgroundOutcome::Detected(report) => {
                 self.show_on_first_screen(&report);
@@ -438,8 +458,10 @@ impl Daemon {
 
     fn ask_sentinel(&mut self, path: DetectionPath) {
         let answer = self.dependencies.actions.ask(Arc::clone(&self.sentinel), path.clone());
-        self.background
-            .spawn(async move { BackgroundOutcome::SentinelAnswered(path, answer.await) });
+        let asked = self.clock.now().wall;
+        self.background.spawn(async move {
+            BackgroundOutcome::SentinelAnswered { path, answer: answer.await, asked }
+        });
     }
 
     fn note_confirmations(&mut self, results: ConfirmationResults) {
@@ -505,6 +527,7 @@ impl Daemon {
     /// Publishes the current status.
     fn publish_status(&mut self) {
         self.note_platform_outage();
+        self.recorder.show_problems(&self.state.lock());
         self.recorder.daemon.problems = self.problems();
         self.dependencies.host.borrow_mut().complete_status(&mut self.recorder.daemon);
         self.recorder.daemon.counters.requests = self.budgets.request_counts();

@@ -24,7 +24,7 @@ pub struct SingleRunOutcome {
     /// Those that every run would send again if the state cannot be saved: changes that were only
     /// found, recoveries, differences in DNS, and outdated records.
     pub remembered_events: Vec<HistoryEvent>,
-    /// The ends of problems that are only for the history. They precede the other events there.
+    /// The ends of problems and incidents that are only for the history. They precede the other events there.
     pub problem_ends: Vec<HistoryEvent>,
     /// The status after the run.
     pub status: Arc<DaemonStatus>,
@@ -51,7 +51,9 @@ pub fn evaluate_single_run(
 
     // Records with the same address share their detection.
     let detections = records.iter().flat_map(|event| &event.detections);
-    for detection in detections.unique_by(|detection| Arc::as_ptr(detection)) {
+    let detections = detections.unique_by(|detection| Arc::as_ptr(detection)).collect_vec();
+    recorder.lines.note(detections.iter().copied(), state);
+    for detection in detections {
         recorder.note_detection(detection, now.wall, cleaner);
     }
 
@@ -75,7 +77,7 @@ pub fn evaluate_single_run(
         remembered_events.extend(news.dns.into_iter().chain(news.outdated));
     }
     let actions = recorder.scheduler.handle_event(now, DaemonEvent::RoundEnded(report));
-    let news = recorder.note_incidents(&alarms::notifications(&actions), &mut state.troubles, now);
+    let news = recorder.note_incidents(&alarms::notifications(&actions), state, now);
     for event in news.events {
         if event.details.is_alarm() {
             events.push(event);

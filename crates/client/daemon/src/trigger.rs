@@ -17,7 +17,7 @@ mod watcher;
 
 pub use apps::AppReport;
 pub use dynflare_source::router::events::RouterEventMode;
-pub use sentinel::Sentinel;
+pub use sentinel::{Sentinel, SentinelAnswer};
 pub use signals::install_early_handlers;
 #[cfg(windows)]
 pub use signals::request_stop;

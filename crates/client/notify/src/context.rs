@@ -22,6 +22,8 @@ pub(crate) struct CheckContext {
     /// The addresses that Dynflare had published before the check, and the fixed ones in the
     /// configuration. They are not called new, for example when an overwritten record is restored.
     pub(crate) known_addresses: Arc<BTreeSet<IpAddr>>,
+    /// The public addresses that the check has found.
+    pub(crate) public_addresses: Vec<IpAddr>,
     /// The records with the addresses that Dynflare had published in them before the check.
     pub(crate) published: Arc<BTreeSet<(RecordIdentity, IpAddr)>>,
     /// The hostnames that have failed in this check, or still wait after an earlier failure.
@@ -76,6 +78,7 @@ impl CheckContext {
             is_offline: is_offline(status),
             awaits_provider,
             known_addresses: Arc::default(),
+            public_addresses: status.addresses.iter().filter_map(|one| one.address).collect(),
             published: Arc::default(),
             failing_hostnames: Arc::new(failing.map(|record| record.record.name.clone()).collect()),
             records,
@@ -89,6 +92,7 @@ impl CheckContext {
         Self {
             records: events.iter().filter_map(entry).collect(),
             known_addresses: Arc::clone(&self.known_addresses),
+            public_addresses: self.public_addresses.clone(),
             published: Arc::clone(&self.published),
             failing_hostnames: Arc::clone(&self.failing_hostnames),
             ..*self

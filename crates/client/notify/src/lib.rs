@@ -65,7 +65,7 @@ use dynflare_messages::event_kind::HistoryEventKind;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::Network;
 use dynflare_net::system::worker::essential;
-use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::history_event::{EventNovelty, HistoryEvent};
 use dynflare_report::status::DaemonStatus;
 use dynflare_targets::kinds::{ChannelKind, ChannelPurpose, ChannelTransport};
 use dynflare_targets::settings::NotificationSettings;
@@ -426,7 +426,13 @@ fn cancel_outdated(events: &[HistoryEvent], target: &Entry) {
 
 /// Whether a target receives an event.
 fn is_wanted(event: &HistoryEvent, target: &NotificationSettings) -> bool {
-    !event.details.is_only_for_history()
+    let is_news = match event.novelty {
+        EventNovelty::New | EventNovelty::FurtherAlarm => true,
+        EventNovelty::KnownToPeople => target.receives_single_records(),
+        EventNovelty::Known => false,
+    };
+    is_news
+        && !event.details.is_only_for_history()
         && is_wanted_kind(event.details.kind(), event.record.as_ref(), target)
 }
 

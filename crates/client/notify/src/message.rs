@@ -138,6 +138,8 @@ impl NotificationMessage {
             | HistoryEventDetails::Options { .. }
             | HistoryEventDetails::Recovered { .. }
             | HistoryEventDetails::Ended { .. }
+            | HistoryEventDetails::Problem { .. }
+            | HistoryEventDetails::Gap { .. }
             | HistoryEventDetails::Address { .. }
             | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => (None, false),
@@ -326,6 +328,7 @@ fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
         ballots: event.ballots.clone(),
         impact: event.impact,
         outdated: event.outdated.clone(),
+        lacks_record: event.lacks_record,
         ..plain
     };
 
@@ -341,6 +344,8 @@ fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
         | HistoryEventDetails::Config { cause } => vec![cause],
         HistoryEventDetails::Recovered { .. }
         | HistoryEventDetails::Ended { .. }
+        | HistoryEventDetails::Problem { .. }
+        | HistoryEventDetails::Gap { .. }
         | HistoryEventDetails::Address { .. }
         | HistoryEventDetails::ConfigRight => Vec::new(),
     };

@@ -101,6 +101,8 @@ impl KnownRecords {
             | HistoryEventDetails::Warning { .. }
             | HistoryEventDetails::Config { .. }
             | HistoryEventDetails::Ended { .. }
+            | HistoryEventDetails::Problem { .. }
+            | HistoryEventDetails::Gap { .. }
             | HistoryEventDetails::Address { .. }
             | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => {}

@@ -2,6 +2,7 @@
 //! without a hint ends by itself, and the reports then advise to wait.
 
 use crate::event::RecordEvent;
+use crate::line_state::find_outage;
 use crate::network_state::{NetworkState, is_unanswered};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::suspension::waits::Wait;
@@ -32,7 +33,8 @@ pub fn explain_fault(event: &RecordEvent, fault: &Fault, cleaner: &Cleaner) -> E
     // The provider can be reached over the other family if one has no route.
     let states = event.detections.iter().map(|report| (NetworkState::of(report), report));
     let states: Vec<_> = states.filter(|(state, _)| *state != NetworkState::NoRoute).collect();
-    if states.iter().any(|(state, _)| *state == NetworkState::Works) {
+    let has_working_line = states.iter().any(|(state, _)| *state == NetworkState::Works);
+    if has_working_line && find_outage(&event.detections).is_none() {
         return blame_provider(&event.account, fault, explanation);
     }
     states.iter().find_map(|(state, report)| state.explain(report)).unwrap_or(explanation)

@@ -1,17 +1,16 @@
-//! Turns the events of single records into the entries that people read. `dynflare history`, the
-//! web UI's History and its timeline all show these, so they agree.
+//! Turns the events into the entries that people read. `dynflare history`, the web UI's History and
+//! its timeline all show these, so they agree.
 //!
 //! An outage of 15 hostnames that ends with a new address has 45 events of records. Its entries are
 //! one problem and one address. Each event belongs to one entry.
 
-use crate::history_event::HistoryEvent;
+use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::status::DaemonStatus;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ptr;
+use std::ops::Range;
 
 mod addresses;
-mod causes;
-mod failures;
+mod older_alarms;
 mod problems;
 mod tasks;
 #[cfg(test)]
@@ -19,9 +18,7 @@ mod tests;
 pub mod text;
 
 pub use addresses::AddressPeriod;
-pub use causes::ProblemCause;
-pub use failures::ProblemState;
-pub use problems::HistoryProblem;
+pub use problems::{HistoryProblem, ProblemCause, ProblemState};
 pub use tasks::HistoryTask;
 
 /// How many seconds the events of one check can be apart.
@@ -30,8 +27,8 @@ const ONE_CHECK: u64 = 60;
 /// The maximum number of causes or changes that an entry shows.
 pub const MAX_DETAILS: usize = 3;
 
-/// Events are told apart by their place in the list, because two of them can be equal.
-type EventSet = BTreeSet<*const HistoryEvent>;
+/// The positions of the events that an entry already shows.
+type ShownEvents = BTreeSet<usize>;
 
 /// One thing that has happened.
 pub enum HistoryEntry<'a> {
@@ -39,6 +36,8 @@ pub enum HistoryEntry<'a> {
     Address(AddressPeriod<'a>),
     /// Updates have failed, or DNS was wrong.
     Problem(HistoryProblem<'a>),
+    /// The daemon was not running during this time, in seconds since 1970-01-01 UTC.
+    Gap(Range<u64>),
     /// The user has changed the configuration.
     Task(HistoryTask<'a>),
     /// Anything else, such as a warning or a repaired record.
@@ -62,31 +61,33 @@ pub fn history_entries<'a>(
     scope: EntryScope,
     now: u64,
 ) -> Vec<HistoryEntry<'a>> {
-    let tasks = tasks::find_tasks(events);
-    let of_tasks = tasks.iter().flat_map(|task| task.summaries.iter().chain(&task.changes));
-    let mut shown: EventSet = of_tasks.copied().map(ptr::from_ref).collect();
-
+    let mut shown = ShownEvents::new();
+    let tasks = tasks::find_tasks(events, &mut shown);
     let periods = match scope {
-        EntryScope::All => addresses::find_periods(events, status, &shown),
+        EntryScope::All => addresses::find_periods(events, status, &mut shown),
         EntryScope::Hostname => Vec::new(),
     };
-    shown.extend(periods.iter().flat_map(|period| &period.events).copied().map(ptr::from_ref));
+    let problems = problems::list_problems(events, status, now, &mut shown);
 
-    let problems = problems::find_problems(events, status, now);
-    shown.extend(problems.iter().flat_map(HistoryProblem::events).map(ptr::from_ref));
+    // Each entry has the position of its first event.
+    let mut entries = Vec::new();
+    entries.extend(tasks.into_iter().map(|one| (one.position, HistoryEntry::Task(one))));
+    entries.extend(periods.into_iter().map(|one| (one.position, HistoryEntry::Address(one))));
+    entries.extend(problems.into_iter().map(|one| (one.position, HistoryEntry::Problem(one))));
 
-    let others = events.iter().filter(|event| !shown.contains(&ptr::from_ref(*event)));
-    let mut entries: Vec<_> = group_similar(others).into_iter().map(HistoryEntry::Other).collect();
-    entries.extend(tasks.into_iter().map(HistoryEntry::Task));
-    entries.extend(periods.into_iter().map(HistoryEntry::Address));
-    entries.extend(problems.into_iter().map(HistoryEntry::Problem));
+    let mut others = Vec::new();
+    for (position, event) in events.iter().enumerate() {
+        if let HistoryEventDetails::Gap { since } = event.details {
+            entries.push((position, HistoryEntry::Gap(since..event.at)));
+        } else if !shown.contains(&position) {
+            others.push((position, event));
+        }
+    }
+    entries.extend(group_similar(others));
 
     // Within one second, the entries keep the order of their events.
-    entries.sort_by_cached_key(|entry| {
-        let first = entry.first_event();
-        (entry.start(), first.is_none(), first.map(ptr::from_ref))
-    });
-    entries
+    entries.sort_by_key(|(position, entry)| (entry.start(), *position));
+    entries.into_iter().map(|(_, entry)| entry).collect()
 }
 
 impl<'a> HistoryEntry<'a> {
@@ -95,6 +96,7 @@ impl<'a> HistoryEntry<'a> {
         match self {
             Self::Address(period) => period.start,
             Self::Problem(problem) => problem.time.start,
+            Self::Gap(time) => time.start,
             Self::Task(task) => task.at,
             Self::Other(similar) => similar.first().at,
         }
@@ -104,22 +106,13 @@ impl<'a> HistoryEntry<'a> {
     pub fn names(&self) -> BTreeSet<&'a str> {
         match self {
             Self::Address(period) => period.names(),
-            Self::Problem(problem) => problem.names(),
+            Self::Problem(problem) => problem.names.clone(),
+            Self::Gap(_) => BTreeSet::new(),
             Self::Task(task) => task.names(),
             Self::Other(similar) => {
                 let records = similar.0.iter().flat_map(|event| event.records());
                 records.map(|record| record.name.as_str()).collect()
             }
-        }
-    }
-
-    /// `None` for a problem that only the status has so far.
-    pub fn first_event(&self) -> Option<&'a HistoryEvent> {
-        match self {
-            Self::Address(period) => Some(period.origin),
-            Self::Problem(problem) => problem.events().next(),
-            Self::Task(task) => task.summaries.first().copied(),
-            Self::Other(similar) => Some(similar.first()),
         }
     }
 }
@@ -135,22 +128,23 @@ impl<'a> SimilarEvents<'a> {
 }
 
 /// Combines the events of one check that have the same text.
-fn group_similar<'a>(events: impl Iterator<Item = &'a HistoryEvent>) -> Vec<SimilarEvents<'a>> {
-    let mut groups: Vec<SimilarEvents<'a>> = Vec::new();
+fn group_similar(events: Vec<(usize, &HistoryEvent)>) -> Vec<(usize, HistoryEntry<'_>)> {
+    let mut groups: Vec<(usize, SimilarEvents<'_>)> = Vec::new();
     let mut last_with_sentence: BTreeMap<String, (usize, BTreeSet<_>)> = BTreeMap::new();
 
-    for event in events {
+    for (position, event) in events {
         let sentence = event.details.sentence(event.at);
         if let (Some((index, records)), Some(record)) =
             (last_with_sentence.get_mut(&sentence), &event.record)
-            && event.at.abs_diff(groups[*index].first().at) <= ONE_CHECK
+            && let (_, similar) = &mut groups[*index]
+            && event.at.abs_diff(similar.first().at) <= ONE_CHECK
             && records.insert(record)
         {
-            groups[*index].0.push(event);
+            similar.0.push(event);
         } else {
             last_with_sentence.insert(sentence, (groups.len(), event.record.iter().collect()));
-            groups.push(SimilarEvents(vec![event]));
+            groups.push((position, SimilarEvents(vec![event])));
         }
     }
-    groups
+    groups.into_iter().map(|(position, similar)| (position, HistoryEntry::Other(similar))).collect()
 }

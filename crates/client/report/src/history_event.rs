@@ -1,4 +1,5 @@
-//! Events for notifications and the history: changes, and the start and end of incidents.
+//! Events for notifications and the history: changes, the start and end of incidents, and the
+//! problems that have ended.
 //!
 //! The scheduler in `dynflare_core` decides when an incident is reported, once for its start and
 //! once for its end. Events are stored in the history and formatted by the notification targets.
@@ -7,6 +8,7 @@
 use crate::impact::{AddressMismatch, ImpactGroup, IpVersions, RecordImpact};
 use crate::words;
 use dynflare_core::incident::impact::FailureImpact;
+use dynflare_core::problem::{EndedProblem, ProblemKey};
 use dynflare_engine::event::{RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::event_kind::HistoryEventKind;
@@ -21,6 +23,7 @@ mod tests;
 
 pub use ballots::StoredBallot;
 pub(crate) use ballots::family_number;
+pub use dynflare_core::problem::ProblemEnd;
 
 /// One event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,6 +36,10 @@ pub struct HistoryEvent {
     /// What happened.
     #[serde(flatten)]
     pub details: HistoryEventDetails,
+    /// For a problem, and for its alarms and warnings, which problem it is. Missing in events of
+    /// earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<ProblemKey>,
     /// The answers of the sources, if they are relevant.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ballots: Vec<StoredBallot>,
@@ -55,12 +62,29 @@ pub struct HistoryEvent {
     /// such as an outdated one at the first start. Missing in events of earlier versions.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_correction: bool,
-    /// Whether it is an alarm whose only news is the outdated address.
+    /// What it adds to earlier events.
     #[serde(skip)]
-    pub is_further_alarm: bool,
+    pub novelty: EventNovelty,
+    /// For an alarm, whether Dynflare has refused to create its record.
+    #[serde(skip)]
+    pub lacks_record: bool,
     /// Whether [`Self::without_ballots`] has removed answers.
     #[serde(skip)]
     pub had_ballots: bool,
+}
+
+/// What an event adds to earlier ones.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum EventNovelty {
+    /// All of it is news.
+    #[default]
+    New,
+    /// It is an alarm whose only news is the outdated address.
+    FurtherAlarm,
+    /// People have had the same alarm for the hostname's other record.
+    KnownToPeople,
+    /// All targets have had the same warning recently, so it is only for the history.
+    Known,
 }
 
 impl HistoryEvent {
@@ -74,14 +98,36 @@ impl HistoryEvent {
             at,
             record: record.into(),
             details,
+            key: None,
             ballots: Vec::new(),
             short_cause: None,
             impact: None,
             outdated: None,
             outdated_for: None,
             is_correction: false,
-            is_further_alarm: false,
+            novelty: EventNovelty::New,
+            lacks_record: false,
             had_ballots: false,
+        }
+    }
+
+    /// The event for a problem that has ended.
+    pub fn of_problem((key, problem): EndedProblem) -> Self {
+        let end = problem.last_seen.max(problem.since);
+        let details = HistoryEventDetails::Problem {
+            since: problem.since,
+            cause: problem.text.cause,
+            hostnames: problem.hostnames.into_iter().collect(),
+            // A problem that no check has ended was abandoned by its job.
+            reason: problem.end.unwrap_or(ProblemEnd::Stopped),
+            outdated_at_most: problem.outdated.may_be_shorter,
+        };
+
+        Self {
+            key: Some(key),
+            short_cause: problem.text.short_cause,
+            outdated_for: NonZeroU64::new(problem.outdated.seconds(end)),
+            ..Self::new(end, None, details)
         }
     }
 
@@ -156,12 +202,17 @@ impl HistoryEvent {
     pub fn note_impact(&mut self, impact: Option<&RecordImpact<'_>>) {
         self.impact = impact.map(|one| one.impact);
         self.outdated = impact.and_then(|one| one.mismatch.clone());
+        self.lacks_record = impact.is_some_and(|one| one.lacks_record);
     }
 
     /// What an alarm says about the address of its record.
     pub fn record_impact(&self) -> Option<RecordImpact<'_>> {
         let impact = RecordImpact::new(self.record.as_ref()?, self.impact?);
-        Some(RecordImpact { mismatch: self.outdated.clone(), ..impact })
+        Some(RecordImpact {
+            mismatch: self.outdated.clone(),
+            lacks_record: self.lacks_record,
+            ..impact
+        })
     }
 
     /// Whether it is an alarm about a record that lacks its address.
@@ -248,7 +299,27 @@ pub enum HistoryEventDetails {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         left_alone: bool,
     },
-    /// A problem has ended without a recovery. No notification is sent.
+    /// A problem is over. No notification is sent.
+    Problem {
+        /// Its start, in seconds since 1970-01-01 UTC.
+        since: u64,
+        /// Its latest reason in one line.
+        cause: String,
+        /// The hostnames that it has concerned.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        hostnames: Vec<String>,
+        /// What has ended it.
+        reason: ProblemEnd,
+        /// Whether the records may have been outdated for less time than the event says.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        outdated_at_most: bool,
+    },
+    /// The daemon runs again after some hours. No notification is sent.
+    Gap {
+        /// Its last sign of life, in seconds since 1970-01-01 UTC.
+        since: u64,
+    },
+    /// An incident has ended without a recovery. No notification is sent.
     Ended {
         /// The start of the problem, in seconds since 1970-01-01 UTC.
         since: u64,
@@ -287,43 +358,28 @@ pub enum HistoryEventDetails {
     },
 }
 
-/// What has ended a problem, if that was no recovery.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum ProblemEnd {
-    /// The user has paused the record.
-    Paused,
-    /// The record has left the configuration.
-    Removed,
-    /// The daemon has stopped while its search for apps failed.
-    Stopped,
-    /// A check has no longer found the problem, and has reported a change or a warning instead, or
-    /// nothing. Also stands for the reasons of a newer version.
-    #[serde(other)]
-    Resolved,
-}
-
-impl ProblemEnd {
-    /// What has happened, as a clause. `None` if the problem has simply gone.
-    pub(crate) fn clause(self, is_plural: bool) -> Option<&'static str> {
-        match (self, is_plural) {
-            (Self::Paused, false) => Some("it was paused"),
-            (Self::Paused, true) => Some("they were paused"),
-            (Self::Removed, false) => Some("it was removed"),
-            (Self::Removed, true) => Some("they were removed"),
-            (Self::Stopped, _) => Some("Dynflare was stopped"),
-            (Self::Resolved, _) => None,
-        }
+/// What has ended a problem, as a clause. `None` if it has simply gone.
+pub(crate) fn end_clause(reason: ProblemEnd, is_plural: bool) -> Option<&'static str> {
+    match (reason, is_plural) {
+        (ProblemEnd::Paused, false) => Some("it was paused"),
+        (ProblemEnd::Paused, true) => Some("they were paused"),
+        (ProblemEnd::Removed, false) => Some("it was removed"),
+        (ProblemEnd::Removed, true) => Some("they were removed"),
+        (ProblemEnd::AppStopped, false) => Some("its app was stopped"),
+        (ProblemEnd::AppStopped, true) => Some("their apps were stopped"),
+        (ProblemEnd::Disabled, _) => Some("the setting was turned off"),
+        (ProblemEnd::Stopped, _) => Some("Dynflare stopped running"),
+        (ProblemEnd::Resolved, _) => None,
     }
 }
 
 impl HistoryEventDetails {
     /// Whether no notification target gets it.
     pub fn is_only_for_history(&self) -> bool {
-        self.is_address() || self.is_ended()
+        self.is_address() || self.is_ended() || self.is_problem() || self.is_gap()
     }
 
-    /// The start of the problem that it ends, if it ends one.
+    /// The start of the incident or the warning that it ends, if it ends one.
     pub fn ended_since(&self) -> Option<u64> {
         match self {
             Self::Recovered { since, .. } | Self::Ended { since, .. } => Some(*since),
@@ -383,8 +439,14 @@ impl HistoryEventDetails {
                 )
             }
             Self::Ended { since, reason } => {
-                let reason = reason.clause(false).map(|clause| format!(", because {clause}"));
+                let reason = end_clause(*reason, false).map(|clause| format!(", because {clause}"));
                 format!("the problem ended after {}{}", duration(since), reason.unwrap_or_default())
+            }
+            Self::Problem { since, cause, .. } => {
+                format!("end of a problem that has lasted {}: {cause}", duration(since))
+            }
+            Self::Gap { since } => {
+                format!("Dynflare was not running for about {}", duration(since))
             }
             Self::Address { address, previous, uplink } => {
                 words::public_address(*address, *previous, uplink.as_deref(), arrow)
@@ -405,11 +467,13 @@ impl HistoryEventDetails {
             Self::Warning { cause, .. }
             | Self::Failing { cause, .. }
             | Self::Refused { cause, .. }
+            | Self::Problem { cause, .. }
             | Self::Config { cause } => Some(cause),
             Self::Changed { .. }
             | Self::Options { .. }
             | Self::Recovered { .. }
             | Self::Ended { .. }
+            | Self::Gap { .. }
             | Self::Address { .. }
             | Self::ConfigRight
             | Self::Task { .. } => None,
@@ -425,7 +489,10 @@ impl HistoryEventDetails {
             | Self::Address { .. } => HistoryEventKind::Changed,
             Self::Failing { .. } => HistoryEventKind::Failing,
             Self::Refused { .. } | Self::Warning { .. } => HistoryEventKind::Refused,
-            Self::Recovered { .. } | Self::Ended { .. } => HistoryEventKind::Recovered,
+            Self::Recovered { .. }
+            | Self::Ended { .. }
+            | Self::Problem { .. }
+            | Self::Gap { .. } => HistoryEventKind::Recovered,
             Self::Config { .. } | Self::ConfigRight => HistoryEventKind::Config,
         }
     }

@@ -6,7 +6,7 @@ use crate::detection::{DetectionReport, SourceReport};
 use crate::detection_text::answer_text;
 use crate::event::{LogEvent, RecordEvent, RecordOutcome};
 use crate::existing_names::new_hostname_text;
-use crate::history_event::HistoryEventDetails;
+use crate::history_event::{EventNovelty, HistoryEventDetails};
 use crate::outcome_text::outcome_text;
 use crate::record_problem::{ListLength, RecordProblem};
 use crate::warning::{is_difference, record_warning};
@@ -87,6 +87,8 @@ pub fn render(
             | HistoryEventDetails::Options { .. }
             | HistoryEventDetails::Recovered { .. }
             | HistoryEventDetails::Ended { .. }
+            | HistoryEventDetails::Problem { .. }
+            | HistoryEventDetails::Gap { .. }
             | HistoryEventDetails::Address { .. }
             | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => {
@@ -102,7 +104,7 @@ pub fn render(
             }
             // The error of the record was logged just before.
             HistoryEventDetails::Failing { times: 1, .. } | HistoryEventDetails::Refused { .. }
-                if !event.is_further_alarm =>
+                if event.novelty != EventNovelty::FurtherAlarm =>
             {
                 (StandardStream::Err, DetailLevel::Verbose, event.sentence())
             }

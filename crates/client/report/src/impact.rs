@@ -32,11 +32,13 @@ pub struct RecordImpact<'a> {
     pub impact: FailureImpact,
     /// The addresses of an outdated record, if they are known.
     pub mismatch: Option<AddressMismatch>,
+    /// Whether Dynflare has refused to create it. There is nothing to say about its address then.
+    pub lacks_record: bool,
 }
 
 impl<'a> RecordImpact<'a> {
     pub(crate) fn new(record: &'a RecordIdentity, impact: FailureImpact) -> Self {
-        Self { record, impact, mismatch: None }
+        Self { record, impact, mismatch: None, lacks_record: false }
     }
 }
 
@@ -148,7 +150,8 @@ impl<'a> ImpactGroup<'a> {
         impacts: impl IntoIterator<Item = RecordImpact<'a>>,
         versions: IpVersions,
     ) -> Vec<Self> {
-        let by_name = group(impacts.into_iter().map(|one| (one.record.name.as_str(), one)));
+        let existing = impacts.into_iter().filter(|one| !one.lacks_record);
+        let by_name = group(existing.map(|one| (one.record.name.as_str(), one)));
 
         let mut worst = Vec::new();
         for (_, mut records) in by_name {
@@ -227,6 +230,19 @@ impl<'a> ImpactGroup<'a> {
         self.sentence_with("is", now)
     }
 
+    /// The same without the addresses, so that its length does not depend on their number.
+    pub fn summary(&self, now: u64) -> String {
+        if !self.impact.is_wrong_address() {
+            return self.sentence(now);
+        }
+
+        let has = if self.names.len() == 1 { "has" } else { "have" };
+        match self.duration(now).as_str() {
+            "" => format!("{} {has} an outdated {}", self.subject(), self.address()),
+            duration => format!("{} {has} been outdated{duration}", self.subject()),
+        }
+    }
+
     /// The same for a saved result. Without a daemon, nothing watches the address, so it may have
     /// changed since.
     pub fn saved_sentence(&self, now: u64) -> String {
@@ -272,7 +288,7 @@ impl<'a> ImpactGroup<'a> {
             }
             FailureImpact::Unknown => {
                 let has = if self.names.len() == 1 { "has" } else { "have" };
-                format!("Dynflare cannot tell whether {subject} still {has} the right {address}")
+                format!("Dynflare cannot tell whether {subject} {has} the right {address}")
             }
         }
     }

@@ -4,7 +4,6 @@
 mod note;
 
 use crate::hostname_search;
-use dynflare_config::following::FollowEffect;
 use dynflare_config::{ClaimedNames, Settings};
 use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::saved_state::SavedState;
@@ -37,5 +36,5 @@ pub fn find(state: &SavedState, settings: Option<&Settings>) -> Option<LeftBehin
             found.list = hostname_search::record_list(settings);
         }
     }
-    LeftBehindNote::new(&findings, settings, FollowEffect::of_saved_jobs(settings, unlisted))
+    LeftBehindNote::new(&findings, settings, state)
 }

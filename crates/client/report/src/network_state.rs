@@ -130,6 +130,30 @@ pub fn explain_dead_line(report: &DetectionReport) -> Option<Explanation> {
     state.explain(report)
 }
 
+/// Says in one sentence that neither IP version of an uplink works.
+pub(crate) fn explain_full_outage(line: &DetectionReport, other: &DetectionReport) -> Explanation {
+    let subject = subject(line);
+    let states = [line, other].map(|report| (NetworkState::of(report), report));
+
+    for (state, report) in states {
+        match (state, state.explain(report)) {
+            (NetworkState::Offline, Some(explanation)) => {
+                let cause = format!("{subject} cannot reach the Internet");
+                return Explanation { cause, ..explanation };
+            }
+            (NetworkState::NoRoute, _) | (_, None) => {}
+            (_, Some(explanation)) => return explanation,
+        }
+    }
+
+    let cause = if line.has_no_local_route() && other.has_no_local_route() {
+        format!("{subject} has no Internet connection")
+    } else {
+        format!("{subject} gets no public IP address from its sources, over IPv4 or IPv6")
+    };
+    Explanation::new(cause, CHECK_CONNECTION)
+}
+
 /// Whether a service on the Internet has answered with an HTTP error.
 pub(crate) fn has_error_reply(report: &DetectionReport) -> bool {
     report.source_outcomes().into_iter().any(|SourceReport { source, outcome, .. }| {

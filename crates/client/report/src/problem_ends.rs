@@ -1,17 +1,24 @@
-//! Ends the problems of records that are no longer updated.
+//! Ends the problems of records that are no longer updated, and creates the events for all problems
+//! that have ended.
 //!
 //! A user pauses or removes a hostname whose updates fail. No check will ever report a recovery, so
-//! the history would show the problem without an end. It gets an event with the reason instead,
-//! which is not sent to the notification targets.
+//! its problem would last forever. It gets an event with the reason instead, which is not sent to
+//! the notification targets.
 
 use crate::address_notes::may_have_other_job;
 use crate::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::saved_state::{OpenProblem, SavedState};
+use dynflare_core::saved_state::{OpenReport, SavedState};
 use dynflare_messages::record::RecordIdentity;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
+
+/// Removes the problems that are over from the state, and returns their events. The state must only
+/// be saved after them.
+pub fn take_events(state: &mut SavedState, now: u64) -> Vec<HistoryEvent> {
+    state.problems.take_ended(now).into_iter().map(HistoryEvent::of_problem).collect()
+}
 
 /// Ends the problems of the records that this job has paused, or no longer has.
 pub fn after_check(state: &mut SavedState, settings: &Settings, now: u64) -> Vec<HistoryEvent> {
@@ -28,12 +35,17 @@ pub fn after_check(state: &mut SavedState, settings: &Settings, now: u64) -> Vec
     let apps = state.services.requests(u64::MAX);
     let stranded = settings.stranded_records(state);
     let is_removed = |key: &AccountRrSetKey| {
-        let is_of_app = settings.discovery.is_some() && apps.contains_key(&key.key.name);
+        let name = &key.key.name;
+        let is_of_app = settings.discovery.as_ref().is_some_and(|discovery| {
+            let is_excluded =
+                discovery.is_excluded(name) || discovery.is_excluded_at(&key.account, name);
+            apps.contains_key(name) && !is_excluded
+        });
         let was_argument = state.job(key).is_some_and(|job| job.is_argument);
         !has_arguments
             && !was_argument
             && !is_of_app
-            && !stranded.contains_key(&key.key.name)
+            && !stranded.contains_key(name)
             && !may_have_other_job(key, state, settings)
     };
 
@@ -57,13 +69,17 @@ fn find_ends(
     settings: &Settings,
     is_removed: impl Fn(&AccountRrSetKey) -> bool,
 ) -> Vec<(AccountRrSetKey, ProblemEnd)> {
-    let paused: BTreeSet<_> =
-        settings.paused.iter().map(RecordSettings::account_rrset_key).collect();
+    // The records of a stopped app count as paused, although the user has not asked for that.
+    let pause = |record: &RecordSettings| {
+        let reason = if record.app.is_some() { ProblemEnd::AppStopped } else { ProblemEnd::Paused };
+        (record.account_rrset_key(), reason)
+    };
+    let paused: BTreeMap<_, _> = settings.paused.iter().map(pause).collect();
 
     let mut ends = Vec::new();
     for key in keys {
-        if paused.contains(&key) {
-            ends.push((key, ProblemEnd::Paused));
+        if let Some(reason) = paused.get(&key) {
+            ends.push((key, *reason));
         } else if is_removed(&key) {
             ends.push((key, ProblemEnd::Removed));
         }
@@ -78,11 +94,14 @@ fn take_problems(
 ) -> Vec<HistoryEvent> {
     let mut events = Vec::new();
     for (key, reason) in ends {
-        for OpenProblem { since, outdated_seconds } in state.take_open_problems(&key, now) {
+        state.problems.leave(&key, |_| true, reason, now);
+        for OpenReport { since, outdated_seconds } in state.take_open_reports(&key, now) {
             let details = HistoryEventDetails::Ended { since, reason };
             let event = HistoryEvent::new(now, RecordIdentity::from(&key), details);
             events.push(HistoryEvent { outdated_for: NonZeroU64::new(outdated_seconds), ..event });
         }
     }
+
+    events.extend(take_events(state, now));
     events
 }

@@ -13,6 +13,7 @@ use crate::network_state::has_error_reply;
 use crate::style::Style;
 use crate::{time_format, words};
 use dynflare_core::pacing::millis;
+use dynflare_core::problem::ProblemKey;
 use dynflare_core::saved_state::dns_finding::DnsFinding;
 use dynflare_core::saved_state::dns_state::DnsState;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning};
@@ -28,10 +29,12 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 mod condition;
+mod current_problems;
 mod impact;
 pub mod last_run;
 mod name_rows;
 mod problem;
+pub mod problem_text;
 mod states;
 #[cfg(test)]
 mod tests;
@@ -39,6 +42,7 @@ pub mod text;
 
 pub use crate::impact::{AddressMismatch, ImpactGroup, IpVersions, RecordImpact};
 pub use condition::RecordCondition;
+pub use current_problems::{CurrentProblem, ProblemSeverity, ProblemStatus, SharedCause};
 pub use dynflare_core::incident::impact::FailureImpact;
 pub use dynflare_engine::confirm::{Confirmation, ConfirmationState};
 pub use impact::record_impacts;
@@ -98,6 +102,9 @@ pub struct DaemonStatus {
     /// Further problems that do not concern a single record.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<DaemonProblem>,
+    /// The problems in the saved state, including those of other jobs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub open_problems: Vec<ProblemStatus>,
     /// The addresses that visitors may get besides those in `records`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_addresses: Vec<AddressNote>,
@@ -295,6 +302,26 @@ impl DaemonStatus {
             })
     }
 
+    /// Says that the questions between two checks get no answer, if that is so.
+    pub fn silence(&self, now: u64) -> Option<String> {
+        let silent: Vec<_> =
+            self.addresses.iter().filter(|one| one.silent_since.is_some()).collect();
+        let since = silent.iter().filter_map(|address| address.silent_since).min()?;
+
+        let has_other_line = self.addresses.iter().any(|address| {
+            address.silent_since.is_none() && address.verdict == AddressVerdict::Agreed
+        });
+        let labels: Vec<_> = silent.iter().map(|address| address.label()).collect();
+        let scope = if has_other_line {
+            format!(" about {}", words::join_and(&labels))
+        } else {
+            String::new()
+        };
+
+        let duration = words::format_rounded_duration(now.saturating_sub(since));
+        Some(format!("no IP lookup service has answered{scope} for {duration}"))
+    }
+
     /// Whether the loop of the daemon has stopped, because a round has not started or ended in
     /// time.
     pub fn is_stuck(&self, now: u64) -> bool {
@@ -394,6 +421,9 @@ pub struct AddressStatus {
     /// Whether no source has answered, although this machine has an address and a route.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub line_down: bool,
+    /// Since when the questions between two checks have got no answer. Only set after two of them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub silent_since: Option<u64>,
     /// Whether a service has answered with an error, which shows that the line works after all.
     /// Only the daemon knows this.
     #[serde(skip)]
@@ -507,6 +537,9 @@ pub struct RecordStatus {
     /// The same without less likely causes, if it has any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub short_hint: Option<String>,
+    /// Its open problems. If it has a cause, the first one is that of the cause.
+    #[serde(rename = "problems", default, skip_serializing_if = "Vec::is_empty")]
+    pub problem_keys: Vec<ProblemKey>,
     /// Whether an A or AAAA record still has the right address. Only set while it fails.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub impact: Option<FailureImpact>,
@@ -618,7 +651,7 @@ impl RecordStatus {
             self.warnings.clone_from(&details.warnings);
             self.right = !self.warnings.iter().any(|warning| warning.differs);
         } else if self.cause.is_some() {
-            self.values = details.values.clone().or(self.values);
+            self.values = details.seen_values().map(<[String]>::to_vec).or(self.values);
             self.desired.clone_from(&details.desired);
             self.hint = self.hint.or_else(|| details.hint.clone());
         }

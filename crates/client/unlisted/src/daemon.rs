@@ -2,9 +2,10 @@
 //! update of a configured record waits for them.
 
 use crate::address_facts::{self, desired_address, is_default_route, omitted_address};
-use crate::due_listings::{DueListings, DueZones};
+use crate::due_listings::{CheckOrigin, DueListings, DueZones};
 use crate::first_run::FirstChanges;
 use crate::follow::{FollowNews, FollowUp};
+use crate::zone_problems;
 use crate::zones::UnlistedContext;
 use dynflare_config::Settings;
 use dynflare_core::address::Family;
@@ -40,6 +41,8 @@ pub struct UnlistedWorker {
     detections: BTreeMap<Family, Arc<DetectionReport>>,
     /// Whether a record has confirmed an address since due zones were last looked for.
     is_online: bool,
+    /// Who has started that check.
+    origin: CheckOrigin,
     /// The confirmed addresses that no update has dealt with yet.
     targets: Vec<IpAddr>,
     /// At most one update, because its writes could otherwise overtake those for a newer address.
@@ -76,6 +79,7 @@ impl Default for UnlistedWorker {
         Self {
             detections: BTreeMap::new(),
             is_online: false,
+            origin: CheckOrigin::Automatic,
             targets: Vec::new(),
             following: JoinSet::new(),
             may_write: false,
@@ -89,6 +93,11 @@ impl Default for UnlistedWorker {
 }
 
 impl UnlistedWorker {
+    /// Notes that the user has asked for the next check.
+    pub fn request_listing(&mut self) {
+        self.origin = CheckOrigin::User;
+    }
+
     /// Saves the addresses of a round that may write.
     pub fn note_round(&mut self, context: UnlistedContext<'_>, round: &RoundOutcome, now: u64) {
         for report in &round.detections {
@@ -151,6 +160,7 @@ impl UnlistedWorker {
         zones: &[Option<&str>],
         now: u64,
     ) {
+        zone_problems::end_obsolete(&mut context.state.lock(), context.settings, now);
         self.start_first_listing(context, zones, now);
 
         if self.following.is_empty() {
@@ -161,7 +171,7 @@ impl UnlistedWorker {
         }
 
         if std::mem::take(&mut self.is_online)
-            && let Some(due) = DueZones::find(context, zones, now)
+            && let Some(due) = DueZones::find(context, zones, std::mem::take(&mut self.origin), now)
         {
             due.note_attempt(&mut context.state.lock());
             self.listing.spawn(due.list());

@@ -4,9 +4,9 @@
 //! depends on it. [`dynflare_report::left_behind`] shows the saved hostnames until they are
 //! corrected or added.
 
+use crate::zone_problems;
 use crate::zone_search::FurtherSearch;
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
-use dynflare_config::following::FollowEffect;
 use dynflare_config::{ClaimedNames, Settings};
 use dynflare_core::address::Prefix;
 use dynflare_core::known_zones::ZoneQuery;
@@ -14,7 +14,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::Record;
 use dynflare_core::saved_state::{LeftBehindName, SavedState, UnlistedState, ZoneFindings};
 use dynflare_engine::zone_listing::ZoneListing;
-use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::history_event::{EventNovelty, HistoryEvent};
 use dynflare_report::hostname_search::{self, SearchedAddresses, UnlistedHostname};
 use dynflare_report::left_behind::LeftBehindNote;
 use dynflare_round_setup::listable_zones::ListableZone;
@@ -27,11 +27,22 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 /// The news about hostnames that were left behind.
+#[derive(Default)]
 pub struct LeftBehindAnnouncement {
-    /// For the log, or the output of a single run.
-    pub note: LeftBehindNote,
+    /// For the log, or the output of a single run. `None` if the user knows all these hostnames.
+    pub note: Option<LeftBehindNote>,
     /// For the notifications and the history: one warning for each record.
     pub warnings: Vec<HistoryEvent>,
+}
+
+/// Who has started a check.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum CheckOrigin {
+    /// A schedule or an event. Each zone is listed at most once an hour.
+    #[default]
+    Automatic,
+    /// The user, who may just have corrected a hostname. Zones with such hostnames are listed now.
+    User,
 }
 
 /// The zones that should be listed now.
@@ -40,6 +51,8 @@ pub(crate) struct DueZones {
     searches: Vec<FurtherSearch>,
     /// The state when they were found to be due.
     unlisted: UnlistedState,
+    /// The zones that are only due because the user has asked for the check.
+    requested: BTreeSet<ZoneQuery>,
     started: u64,
     time_limit: Duration,
 }
@@ -57,6 +70,7 @@ impl DueZones {
     pub(crate) fn find(
         context: UnlistedContext<'_>,
         zones: &RecordZones<'_>,
+        origin: CheckOrigin,
         now: u64,
     ) -> Option<Self> {
         let state = context.state.lock();
@@ -65,8 +79,20 @@ impl DueZones {
             return None;
         }
 
-        let mut used = context.used_zones(zones, &state, |zone| unlisted.is_due(zone, now), now);
-        let searches = context.searches(zones, |job| unlisted.is_search_due(job, now));
+        let requested = match origin {
+            CheckOrigin::Automatic => BTreeSet::new(),
+            CheckOrigin::User => zone_problems::zones_with_outdated_hostnames(&state),
+        };
+        let is_due = |zone: &ZoneQuery| unlisted.is_due(zone, now) || requested.contains(zone);
+        let mut used = context.used_zones(zones, &state, is_due, now);
+
+        let is_further = |zone: &&ZoneQuery| used.iter().all(|one| one.query() != **zone);
+        let further: Vec<_> = requested.iter().filter(is_further).collect();
+        let is_search_due = |job: &ZoneQuery| {
+            unlisted.is_search_due(job, now)
+                || further.iter().any(|zone| zone.account == job.account)
+        };
+        let searches = context.searches(zones, is_search_due);
         if used.is_empty() && searches.is_empty() {
             return None;
         }
@@ -74,7 +100,14 @@ impl DueZones {
         used.sort_by_cached_key(|zone| unlisted.last_attempt(&zone.query()));
         used.truncate(MAX_USED_ZONES);
         let time_limit = time_limit(context.settings, TIME_LIMIT);
-        Some(Self { used, searches, unlisted: unlisted.clone(), started: now, time_limit })
+        Some(Self {
+            used,
+            searches,
+            unlisted: unlisted.clone(),
+            requested,
+            started: now,
+            time_limit,
+        })
     }
 
     /// Notes that the zones are listed now, so that they are not due again for an hour.
@@ -116,7 +149,10 @@ impl DueZones {
         };
 
         let names = zones.iter().map(|zone| zone.query().name).collect();
-        zones.retain(|zone| self.unlisted.is_due(&zone.query(), self.started));
+        zones.retain(|zone| {
+            let zone = zone.query();
+            self.unlisted.is_due(&zone, self.started) || self.requested.contains(&zone)
+        });
         (Some(names), self.list_all(&zones, deadline).await)
     }
 
@@ -153,31 +189,54 @@ impl DueListings {
         settings: &Settings,
         state: &mut SavedState,
         now: u64,
-    ) -> Option<LeftBehindAnnouncement> {
+    ) -> LeftBehindAnnouncement {
         let mut hostnames = self.examine(settings, state);
         for (job, zones) in self.searches {
             state.unlisted_mut().note_search(&job, zones, self.started);
         }
 
         let mut news = Vec::new();
+        let mut repetitions = Vec::new();
         for listing in self.listings {
             let zone = ZoneQuery::new(&listing.account, listing.zone.name());
-            let found = findings(hostnames.remove(&zone).unwrap_or_default(), listing, settings);
+            let mut outdated = hostnames.remove(&zone).unwrap_or_default();
+            let names = outdated.iter().map(|hostname| hostname.name.to_string()).collect();
+            zone_problems::note_listing(state, &zone, &names, now);
+
+            let sought = state.unlisted().sought_addresses(&zone, self.started);
+            outdated.retain(|one| {
+                let mut own = one.previous.iter().chain(&one.neighbour_of);
+                own.any(|address| sought.contains(address))
+            });
+            let found = findings(outdated, listing, settings);
 
             // A further zone was not known when the listings began.
             state.unlisted_mut().note_attempt(&zone, self.started);
+            let earlier = saved_findings(state, &zone);
             let new = state.unlisted_mut().note_listing(&zone, found, self.started);
+
+            let mut again = saved_findings(state, &zone);
+            again
+                .hostnames
+                .retain(|one| is_left_again(one, &earlier) && !new.hostnames.contains(one));
+            again.unsaved = 0;
+            repetitions.push((zone.clone(), again));
             news.push((zone, new));
         }
 
         // Hostnames that are only counted are announced once there is room to save them.
-        let effect = FollowEffect::of_saved_jobs(Some(settings), state.unlisted());
-        let note = LeftBehindNote::new(&news, Some(settings), effect)
-            .filter(|note| !note.records.is_empty())?;
-        Some(LeftBehindAnnouncement { warnings: note.warnings(now), note })
+        let note = LeftBehindNote::new(&news, Some(settings), state)
+            .filter(|note| !note.records.is_empty());
+        let mut warnings = note.as_ref().map(|note| note.warnings(now)).unwrap_or_default();
+
+        if let Some(again) = LeftBehindNote::new(&repetitions, Some(settings), state) {
+            let known = |warning| HistoryEvent { novelty: EventNovelty::Known, ..warning };
+            warnings.extend(again.warnings(now).into_iter().map(known));
+        }
+        LeftBehindAnnouncement { note, warnings }
     }
 
-    /// The hostnames of each zone that have an address whose wait has ended.
+    /// The hostnames of each zone that have a previous address.
     fn examine(
         &self,
         settings: &Settings,
@@ -197,21 +256,29 @@ impl DueListings {
             includes_marked: true,
         };
 
-        let mut sought = BTreeMap::new();
         let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for hostname in hostname_search::find(&self.listings, addresses, &claimed, settings) {
-            let zone = ZoneQuery::new(&hostname.account, &hostname.zone);
-            let sought = sought
-                .entry(zone.clone())
-                .or_insert_with(|| unlisted.sought_addresses(&zone, self.started));
-
-            let mut own = hostname.previous.iter().chain(&hostname.neighbour_of);
-            if own.any(|address| sought.contains(address)) {
+            if !hostname.previous.is_empty() {
+                let zone = ZoneQuery::new(&hostname.account, &hostname.zone);
                 found.entry(zone).or_default().push(hostname);
             }
         }
         found
     }
+}
+
+fn saved_findings(state: &SavedState, zone: &ZoneQuery) -> ZoneFindings {
+    let found = state.unlisted().findings().find(|(other, _)| *other == zone);
+    found.map(|(_, found)| found.clone()).unwrap_or_default()
+}
+
+/// Whether a hostname has been corrected since these findings, or was not among them. The user gets
+/// no second message about it so soon, but the history must show it.
+fn is_left_again(hostname: &LeftBehindName, earlier: &ZoneFindings) -> bool {
+    let Some(before) = earlier.hostnames.iter().find(|one| one.name == hostname.name) else {
+        return true;
+    };
+    hostname.addresses.iter().all(|address| !before.addresses.contains(address))
 }
 
 fn findings(

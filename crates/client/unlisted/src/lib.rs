@@ -24,10 +24,11 @@ mod first_run;
 pub mod follow;
 mod rules;
 mod single_run;
+mod zone_problems;
 pub mod zone_search;
 mod zones;
 
 pub use daemon::{UnlistedEvent, UnlistedWorker};
-pub use due_listings::{DueListings, LeftBehindAnnouncement};
+pub use due_listings::{CheckOrigin, DueListings, LeftBehindAnnouncement};
 pub use single_run::{UnlistedOutcome, after_single_run};
 pub use zones::UnlistedContext;

@@ -1,9 +1,10 @@
 //! Looks after the unlisted hostnames at the end of a single run, for example from cron.
 
 use crate::address_facts;
-use crate::due_listings::{DueZones, LeftBehindAnnouncement};
+use crate::due_listings::{CheckOrigin, DueZones, LeftBehindAnnouncement};
 use crate::first_run::FirstChanges;
 use crate::follow::{FollowNews, FollowUp};
+use crate::zone_problems;
 use crate::zones::{RecordZones, UnlistedContext};
 use dynflare_engine::now;
 use dynflare_engine::round::RoundOutcome;
@@ -24,8 +25,8 @@ pub struct UnlistedOutcome {
     pub notes: Vec<Problem>,
     /// The warnings about hostnames that are held back, for the notifications and the history.
     pub warnings: Vec<HistoryEvent>,
-    /// The hostnames that were left behind, if they are new.
-    pub announcement: Option<LeftBehindAnnouncement>,
+    /// The hostnames that were left behind.
+    pub announcement: LeftBehindAnnouncement,
 }
 
 /// Call this after a round that has updated all records. The state file must still be open,
@@ -33,6 +34,17 @@ pub struct UnlistedOutcome {
 pub async fn after_single_run(
     context: UnlistedContext<'_>,
     round: &RoundOutcome,
+    origin: CheckOrigin,
+) -> UnlistedOutcome {
+    let outcome = update_and_search(context, round, origin).await;
+    zone_problems::end_obsolete(&mut context.state.lock(), context.settings, now());
+    outcome
+}
+
+async fn update_and_search(
+    context: UnlistedContext<'_>,
+    round: &RoundOutcome,
+    origin: CheckOrigin,
 ) -> UnlistedOutcome {
     let UnlistedContext { settings, setup, state } = context;
     let mut outcome = UnlistedOutcome::default();
@@ -65,7 +77,7 @@ pub async fn after_single_run(
     if let Some(follow_up) = FollowUp::find(context, &zones, targets, now()) {
         follow(follow_up, context, &mut outcome).await;
     }
-    if let Some(due) = claim_due_zones(context, &zones).await {
+    if let Some(due) = claim_due_zones(context, &zones, origin).await {
         let listings = due.list().await;
         outcome.announcement = listings.take_announcement(settings, &mut state.lock(), now());
     }
@@ -104,13 +116,14 @@ async fn follow(follow_up: FollowUp, context: UnlistedContext<'_>, outcome: &mut
 async fn claim_due_zones(
     context: UnlistedContext<'_>,
     zones: &RecordZones<'_>,
+    origin: CheckOrigin,
 ) -> Option<DueZones> {
     let state = context.state;
 
     // Most runs end here, and do not read the file again.
-    DueZones::find(context, zones, now())?;
+    DueZones::find(context, zones, origin, now())?;
     state.refresh();
-    let due = DueZones::find(context, zones, now())?;
+    let due = DueZones::find(context, zones, origin, now())?;
 
     due.note_attempt(&mut state.lock());
     state.save().await;

@@ -18,6 +18,7 @@ use crate::saved_state::PushRepeats;
 use crate::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use crate::saved_state::dns_state::{DnsState, DnsWarningKind, HOUR};
 use alloc::string::String;
+use alloc::vec::Vec;
 
 mod next_state;
 #[cfg(test)]
@@ -192,6 +193,28 @@ impl DnsFacts<'_> {
 
         let is_repeat_due = repeats.cause(true, self.now).is_some();
         is_lost && !is_futile && is_repeat_due
+    }
+}
+
+/// What DNS says about a record that cannot be read at its provider.
+impl DnsFacts<'_> {
+    /// The addresses that the record has, according to these looks. `None` unless all name servers
+    /// agree, and show the record itself: not a proxy, not another view of the zone, and not what
+    /// it had before its last update. The values of these facts are the desired ones.
+    pub fn shown_values(&self, earlier: &DnsState, looks: &[DnsAnswers]) -> Option<Vec<String>> {
+        let first = answers(looks).next().filter(|answer| !answer.values.is_empty())?;
+        let is_same =
+            |other: &RrSet| other.contains_all(&first.values) && first.contains_all(&other.values);
+        let is_proxy = first.values.iter().any(|value| value.parse().is_ok_and(is_proxy_address));
+        let may_lag = self.is_within(self.written, self.time_to_publish(first));
+        if !answers(looks).all(is_same) || is_proxy || may_lag {
+            return None;
+        }
+
+        let is_public = earlier.is_proven && !self.may_be_hidden(first);
+        let mut values = first.values.clone();
+        values.sort();
+        (is_public || first.contains_all(self.values)).then_some(values)
     }
 }
 

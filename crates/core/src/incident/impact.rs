@@ -110,8 +110,6 @@ pub struct ImpactTracker {
     /// When the record first became outdated in its current failure. The old address may have
     /// returned since, but only a successful check makes the daemon healthy again.
     first_outdated: Option<u64>,
-    /// Since when the record has had the right address without being outdated in between.
-    right_since: Option<u64>,
 }
 
 impl ImpactTracker {
@@ -123,7 +121,6 @@ impl ImpactTracker {
         }
 
         self.earlier_seconds = saved.earlier_outdated_seconds;
-        self.right_since = saved.right_since.or(self.right_since);
         self.outdated = match saved.impact {
             Some(FailureImpact::WrongAddress { since, or_earlier }) => {
                 Some(OutdatedPeriod { since, or_earlier, is_certain: true })
@@ -150,10 +147,8 @@ impl ImpactTracker {
             ValueVerdict::Same => {
                 self.earlier_seconds = self.outdated_seconds(now);
                 self.outdated = None;
-                self.right_since.get_or_insert(now);
             }
             ValueVerdict::Outdated | ValueVerdict::ProbablyOutdated => {
-                self.right_since = None;
                 let new = OutdatedPeriod { since: now, or_earlier, is_certain: false };
                 self.outdated.get_or_insert(new).is_certain = verdict == ValueVerdict::Outdated;
             }
@@ -202,6 +197,11 @@ impl ImpactTracker {
         self.outdated.filter(|_| is_outdated).map(|period| period.since)
     }
 
+    /// Whether the record has certainly become outdated, and no result has cast doubt on that since.
+    pub fn is_certainly_outdated(&self) -> bool {
+        self.outdated.is_some_and(|period| period.is_certain)
+    }
+
     /// For how many seconds of its current failure the record has certainly been outdated.
     pub fn outdated_seconds(&self, now: u64) -> u64 {
         let certain = self.outdated.filter(|period| period.is_certain);
@@ -240,7 +240,6 @@ impl ImpactTracker {
     /// address stays.
     pub(super) fn save(&self, shown: Option<FailureImpact>, entry: &mut IncidentEntry) {
         entry.earlier_outdated_seconds = entry.earlier_outdated_seconds.max(self.earlier_seconds);
-        entry.right_since = self.right_since.filter(|_| entry.has_reported_outdated == Some(true));
 
         match self.outdated {
             Some(period) if period.is_certain && shown.is_some() => {

@@ -28,6 +28,7 @@ impl SavedState {
             left_alone,
             stops,
             troubles,
+            problems,
             services,
             unlisted,
             uplinks,
@@ -49,6 +50,7 @@ impl SavedState {
             && *stops == other.stops
             && troubles.has_same_notifications(&other.troubles)
             && troubles.has_same_outdated_records(&other.troubles)
+            && problems.is_equivalent_to(&other.problems)
             && *services == other.services
             && *unlisted == other.unlisted
             && *uplinks == other.uplinks
@@ -75,6 +77,7 @@ impl SavedState {
             shared,
             stops,
             troubles,
+            problems,
             services,
             unlisted,
             // These describe the network of the other machine, and its log.
@@ -95,6 +98,7 @@ impl SavedState {
         self.shared = shared;
         self.stops = stops;
         self.troubles = troubles;
+        self.problems = problems;
         self.services = services;
         self.unlisted = unlisted;
     }
@@ -110,6 +114,7 @@ impl SavedState {
             left_alone,
             stops,
             troubles,
+            problems,
             services,
             unlisted,
             uplinks,
@@ -129,6 +134,7 @@ impl SavedState {
         apply_changes(left_alone, &before.left_alone, &after.left_alone);
         apply_changes(&mut stops.0, &before.stops.0, &after.stops.0);
         apply_changes(&mut troubles.0, &before.troubles.0, &after.troubles.0);
+        problems.merge(&before.problems, &after.problems);
         services.merge(&before.services, &after.services);
         unlisted.merge(&before.unlisted, &after.unlisted);
         routes.merge(&before.routes, &after.routes);

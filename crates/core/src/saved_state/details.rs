@@ -37,6 +37,9 @@ pub struct RecordDetails {
     /// While the record fails: the values that were last read at the provider.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub values: Option<Vec<String>>,
+    /// While the record fails, and cannot be read at the provider: the last look at DNS.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub dns_look: Option<DnsLook>,
     /// While an A or AAAA record fails: the addresses that it should have, if they are known.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub desired: Vec<String>,
@@ -56,6 +59,24 @@ impl RecordDetails {
     pub fn needs_no_value(&self) -> bool {
         self.skipped || self.omitted
     }
+
+    /// The values that were last seen during the record's failure, at the provider or in DNS.
+    pub fn seen_values(&self) -> Option<&[String]> {
+        let in_dns = self.dns_look.as_ref().and_then(|look| look.values.as_deref());
+        in_dns.or(self.values.as_deref())
+    }
+}
+
+/// What the name servers have returned for a failing record.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+pub struct DnsLook {
+    /// When they were asked, in seconds since 1970-01-01 UTC. Further looks within the hour do not
+    /// change this.
+    pub at: u64,
+    /// The last answer that has shown the record's values.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub values: Option<Vec<String>>,
 }
 
 /// Something that the user should know about a record, although its update did not fail.
@@ -99,6 +120,11 @@ impl SavedState {
     /// The same, for changing them.
     pub fn details_mut(&mut self, key: &AccountRrSetKey) -> &mut RecordDetails {
         self.shared.details.entry(key.clone()).or_default()
+    }
+
+    /// The addresses that an A or AAAA record last had, as far as Dynflare knows.
+    pub fn last_known_values(&self, key: &AccountRrSetKey) -> Option<&[String]> {
+        self.details(key).and_then(RecordDetails::seen_values).or(self.published(key))
     }
 
     /// Whether this version has written all saved warnings of a record set.

@@ -9,6 +9,7 @@ use crate::incident::Incidents;
 use crate::known_zones::{KnownZones, ZoneQuery};
 use crate::notice::ShownNotices;
 use crate::notice::wording::Wording;
+use crate::problem::OpenProblems;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::apps::Adoption;
 use crate::saved_state::details::{RecordDetails, UnmanagedValues};
@@ -121,6 +122,8 @@ struct StoredState<'a> {
     public_addresses: Rows<'a, SavedPublicAddresses>,
     #[serde(with = "borrowed_rows", default, skip_serializing_if = "BTreeMap::is_empty")]
     hidden_addresses: Rows<'a, HiddenAddress, HiddenAddressKey>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    problems: Cow<'a, OpenProblems>,
 }
 
 impl Serialize for SavedState {
@@ -156,6 +159,7 @@ impl Serialize for SavedState {
             listed_addresses: Cow::Borrowed(&self.local.listed_addresses),
             public_addresses: Cow::Borrowed(&self.shared.public_addresses),
             hidden_addresses: Cow::Borrowed(&self.shared.hidden_addresses),
+            problems: Cow::Borrowed(&self.problems),
         };
         stored.serialize(serializer)
     }
@@ -173,6 +177,7 @@ impl<'de> Deserialize<'de> for SavedState {
             tracks: stored.sources.into_owned(),
             stops: stored.stops.into_owned(),
             troubles: stored.troubles.into_owned(),
+            problems: stored.problems.into_owned(),
             notices: stored.notices.into_owned(),
             zones: stored.zones.into_owned(),
             services: stored.services.into_owned(),

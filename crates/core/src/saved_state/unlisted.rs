@@ -201,6 +201,9 @@ impl UnlistedState {
     /// How many seconds after a change the hostnames with the old address are reported.
     pub const WAIT: u64 = WAIT;
 
+    /// For how many seconds the result of a listing is shown.
+    pub const MAX_AGE: u64 = MAX_AGE;
+
     /// What is stored for the setting `update_unlisted`.
     pub fn following(&self) -> &FollowState {
         &self.following

@@ -1,9 +1,10 @@
 //! Sharing incidents between processes: which records fail, and whether the user was notified.
 
 use crate::incident::{Incident, IncidentEntry, Incidents, SentNotification};
+use crate::problem::ProblemAge;
 use crate::scheduler::Scheduler;
-use crate::scheduler::events::CurrentTime;
-use crate::scheduler::tracked_record::TrackedRecord;
+use crate::scheduler::events::{AttemptOutcome, CurrentTime};
+use crate::scheduler::tracked_record::{TrackedRecord, alarm_threshold};
 use core::time::Duration;
 
 impl Scheduler {
@@ -55,6 +56,14 @@ impl Scheduler {
     #[must_use]
     pub fn for_single_run(self) -> Self {
         Self { lasting: Duration::ZERO, ..self }
+    }
+
+    /// Whether a problem of this age would cause an alarm if it were a record's first one.
+    /// `outcome` is that of its latest failure.
+    pub fn is_worth_alarm(&self, outcome: AttemptOutcome, age: ProblemAge) -> bool {
+        let usual = (self.settings.timing.failing_after, self.lasting);
+        let (times, lasting) = alarm_threshold(outcome, usual);
+        age.checks >= times && age.seconds >= lasting.as_secs()
     }
 
     /// The incident of a record.

@@ -210,6 +210,7 @@ impl TrackedRecord {
         threshold: NotifyThreshold,
         random: u64,
     ) -> Option<IncidentChange> {
+        let threshold = alarm_threshold(outcome, threshold);
         match outcome {
             AttemptOutcome::Right | AttemptOutcome::Changed => {
                 self.settled = Some(now.at);
@@ -251,9 +252,7 @@ impl TrackedRecord {
                 // Only the address is refused, not the record. The next address may be accepted.
                 self.schedule = RecordSchedule::Soon(now.at + wait.unwrap_or(slow));
                 match wait {
-                    // The problem resolves over time, and the user cannot do anything about it.
-                    Some(_) => self
-                        .notify_failing(now, (threshold.0, threshold.1.max(timing::REFUSAL_DELAY))),
+                    Some(_) => self.notify_failing(now, threshold),
                     None => self.notify_refused(),
                 }
             }
@@ -267,10 +266,7 @@ impl TrackedRecord {
             }
             AttemptOutcome::Failed(class, wait) => {
                 self.follow_wait(wait, now, random);
-
-                let (times, lasting) = threshold;
-                let lasting = if wait.is_held() { timing::WAIT_DELAY } else { lasting };
-                self.notify_fault(class, now, (times, lasting))
+                self.notify_fault(class, now, threshold)
             }
         }
     }
@@ -377,6 +373,18 @@ impl TrackedRecord {
         }
         *known = SentNotification::Failing;
         Some(IncidentChange::Failing { times: *times, since: *since })
+    }
+}
+
+/// The threshold for a failure with this outcome. `usual` is that of an outage.
+pub(super) fn alarm_threshold(outcome: AttemptOutcome, usual: NotifyThreshold) -> NotifyThreshold {
+    let (times, lasting) = usual;
+    match outcome {
+        _ if needs_user(outcome) => (1, Duration::ZERO),
+        // The problem resolves over time, and the user cannot do anything about it.
+        AttemptOutcome::Guarded(_) => (times, lasting.max(timing::REFUSAL_DELAY)),
+        AttemptOutcome::Failed(_, wait) if wait.is_held() => (times, timing::WAIT_DELAY),
+        _ => usual,
     }
 }
 

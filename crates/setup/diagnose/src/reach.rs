@@ -10,6 +10,7 @@ pub mod link;
 mod name_links;
 mod port_links;
 mod provider;
+mod saved;
 mod target;
 
 pub use target::ReachTarget;
@@ -36,6 +37,8 @@ pub struct VisitorPath {
     outcomes: Vec<LinkOutcome>,
     /// Says that Cloudflare's proxy connects these visitors over the other family.
     pub note: Option<String>,
+    /// The cause of the problem that the status shows for the hostname.
+    pub failure: Option<String>,
 }
 
 /// Checks the way to a service, and prints the result.
@@ -118,7 +121,7 @@ impl VisitorPath {
             }
         }
 
-        Self { family: facts.family, outcomes, note: None }
+        Self { family: facts.family, outcomes, note: None, failure: facts.saved.failure.clone() }
     }
 
     /// Takes the links behind the proxy from the path that the proxy uses. A fault of this path's
@@ -140,6 +143,8 @@ impl VisitorPath {
                 unused_fault.get_or_insert(own.message);
             }
         }
+
+        self.failure = self.failure.take().or_else(|| used.failure.clone());
 
         let route = format!("Cloudflare's proxy connects these visitors over {}", used.family);
         self.note = Some(match unused_fault {
@@ -172,17 +177,16 @@ impl VisitorPath {
     pub fn headline(&self) -> String {
         let untested = self.links().filter(|(_, outcome)| outcome.state == LinkState::NotTested);
         let untested = untested.map(|(link, _)| link.title()).collect_vec();
-        match self.first_broken() {
-            Some((name, outcome)) => {
+        let is_unknown =
+            !self.is_tested() || self.outcomes[0].relevance == LinkRelevance::AllVisitors;
+        match (self.first_broken(), &self.failure) {
+            (Some((name, outcome)), _) => {
                 format!("{}: {}", name.consequence(outcome), outcome.message)
             }
-            None if !self.is_tested()
-                || self.outcomes[0].relevance == LinkRelevance::AllVisitors =>
-            {
-                format!("not tested: {}", self.outcomes[0].message)
-            }
-            None if untested.is_empty() => "visitors can connect".to_owned(),
-            None => format!("no problems found; not tested: {}", untested.join(", ")),
+            (None, Some(cause)) => format!("updates of the hostname fail: {cause}"),
+            (None, None) if is_unknown => format!("not tested: {}", self.outcomes[0].message),
+            (None, None) if untested.is_empty() => "visitors can connect".to_owned(),
+            (None, None) => format!("no problems found; not tested: {}", untested.join(", ")),
         }
     }
 
@@ -218,6 +222,7 @@ impl VisitorPath {
             "first_broken": self.first_broken().map(|(link, _)| link.to_string()),
             "links": links,
             "note": self.note,
+            "failure": self.failure,
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::layout::{FormField, FormPage};
 use dynflare_config::{RecordSelector, SecretsToRead};
-use dynflare_daemon::page::{PageRoute, StatusIcon, hidden, name_address, prose, text};
+use dynflare_daemon::page::{PageRoute, StatusIcon, hidden, name_address, paragraph, prose, text};
 use dynflare_diagnose::reach::link::{LinkOutcome, LinkState, VisitorLink};
 use dynflare_diagnose::reach::{self, ReachTarget, VisitorPath};
 use dynflare_edit::EditError;
@@ -72,6 +72,7 @@ fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
     let first_broken = path.first_broken().map(|(link, _)| link);
     let (icon, result) = match path.first_broken() {
         Some((link, outcome)) => (StatusIcon::Bad, link.consequence(outcome)),
+        None if path.failure.is_some() => (StatusIcon::Warning, "updates of the hostname fail"),
         None if path.links().all(|(_, outcome)| outcome.state == LinkState::Ok) => {
             (StatusIcon::Good, "visitors can connect")
         }
@@ -80,6 +81,7 @@ fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
     html! {
         div.card.panel {
             h2 { (icon.with_text(&format!("{}: {result}", path.family))) }
+            @if let Some(cause) = &path.failure { (paragraph(cause)) }
             @if let Some(note) = &path.note { p.quiet { (prose(note)) "." } }
             ol.chain {
                 @for (link, outcome) in path.used_links() {

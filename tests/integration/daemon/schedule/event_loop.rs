@@ -11,7 +11,7 @@ use dynflare_core::record::RrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_daemon::service::ServiceManager;
-use dynflare_daemon::trigger::{ReloadCause as Reason, Sentinel, Trigger};
+use dynflare_daemon::trigger::{ReloadCause as Reason, Sentinel, SentinelAnswer, Trigger};
 use dynflare_daemon::{
     ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
     LateResultSender, RoundEvent,
@@ -58,7 +58,7 @@ const FOR_EVER: Duration = Duration::from_secs(10 * 365 * 86_400);
 struct ScriptedState {
     done: Vec<String>,
     round: Option<(Vec<ManagedRecord>, LateResultSender, oneshot::Sender<RoundOutcome>)>,
-    asking: Vec<oneshot::Sender<Option<IpAddr>>>,
+    asking: Vec<oneshot::Sender<SentinelAnswer>>,
     /// Records whose round ended before their provider answered, by their letter.
     unanswered: BTreeMap<String, (ManagedRecord, LateResultSender)>,
     loading: Option<(ConfigLoader, oneshot::Sender<ConfigLoadResult>)>,
@@ -133,9 +133,10 @@ impl Scripted {
     fn intends(&self, round: &Round) -> impl Future<Output = ()> + Send + 'static {
         let mut world = self.world();
         let mut state = round.state.lock();
-        // Incidents and details are managed by the loop itself.
+        // Incidents, problems and details are managed by the loop itself.
         world.memory.merge_details(&SavedState::default(), &state);
         world.memory.troubles = state.troubles.clone();
+        world.memory.problems = state.problems.clone();
         assert_eq!(*state, world.memory, "the round has the last saved state");
         let place = round.records[0].account_rrset_key();
         let value = format!("203.0.113.{}", 100 + world.memory.managed_values(&place).len());
@@ -236,7 +237,7 @@ impl DaemonActions for Scripted {
         })
     }
 
-    fn ask(&self, _: Arc<Sentinel>, line: DetectionPath) -> BoxFuture<'static, Option<IpAddr>> {
+    fn ask(&self, _: Arc<Sentinel>, line: DetectionPath) -> BoxFuture<'static, SentinelAnswer> {
         assert_eq!(line, DetectionPath { family: Family::V4, uplink: None });
         let (end, ended) = oneshot::channel();
         let mut world = self.world();
@@ -394,7 +395,11 @@ impl Player<'_> {
                     .asking
                     .pop()
                     .unwrap_or_else(|| panic!("{}: no question is open", self.place));
-                let _gone = asked.send((told != "nothing").then(|| ip(told)));
+                let answer = match told {
+                    "nothing" => SentinelAnswer::Silence,
+                    address => SentinelAnswer::Address(ip(address)),
+                };
+                let _gone = asked.send(answer);
                 None
             }
             ["loaded", ref wrong @ ..] => {

@@ -31,6 +31,8 @@ pub(crate) fn words(news: &HistoryEvent) -> String {
         | HistoryEventDetails::Task { .. }
         | HistoryEventDetails::Address { .. }
         | HistoryEventDetails::Ended { .. }
+        | HistoryEventDetails::Problem { .. }
+        | HistoryEventDetails::Gap { .. }
         | HistoryEventDetails::Warning { .. } => {
             unreachable!("{news:?} is no incident")
         }

@@ -1,32 +1,45 @@
-//! Runs the program through troubles, and shows the referee its history.
+//! Runs the program through the steps of a day, and shows the referee its reports.
 
 use super::referee::HistoryReferee;
-use super::script::{HOME, Hostnames, NAS, Trouble, TroubleKind};
+use super::script::{HOME, Hostnames, NAS, Step, Trouble};
 use crate::days::accounts::{Account, Name};
-use crate::days::clock::{HOUR, MINUTE, SteppedProcess, Time};
+use crate::days::clock::{HOUR, MINUTE, SECOND, SteppedProcess, Time};
 use crate::days::labs::set_ipv6;
 use crate::days::processes::DayProcesses;
-use crate::days::program::{Installation, Operation, TestedProgram};
+use crate::days::program::{Installation, Operation, TestedProgram, send_get};
 use crate::days::providers::{AddressRecord, Providers};
-use crate::days::script::ProviderFault;
-use crate::days::servers::{PARKING_ADDRESS, Servers, WebService};
+use crate::days::script::{FaultKind, ProviderFault};
+use crate::days::servers::{DnsBehavior, PARKING_ADDRESS, Servers, WebService};
 use crate::days::timeline::DayOutcome;
 use crate::days::transcript::write_transcript;
 use dynflare_core::address::Family;
+use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{LabHost, NetworkLab};
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::io::Read as _;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
 use std::rc::Rc;
 
-const MACHINE: &str = "home";
+/// With fewer silent services, the program does not blame the connection.
+const SOURCES: [&str; 3] = ["one", "two", "three"];
 
-/// The address of the service for IPv6. Unlike `::1`, it has no route while the home has no IPv6.
+/// The address of the services for IPv6. Unlike `::1`, it has no route while the home has no IPv6.
 const IPV6_SERVICE: &str = "2001:db8:cafe::6";
+
+const PAGE_ADDRESS: &str = "127.0.0.1:9153";
+
+/// A further domain, and its only hostname, which the configuration does not list.
+const OTHER_ZONE: &str = "example.com";
+pub(super) const UNLISTED: &str = "shop.example.com";
 
 /// The time between two runs from cron.
 const TICK: Time = 5 * MINUTE;
+
+/// The time in which the daemon must warn of an outage.
+const WARNING_TIME: Time = 90 * SECOND;
 
 pub(super) struct HomeOptions<'a> {
     pub(super) program: &'a TestedProgram,
@@ -38,18 +51,29 @@ pub(super) struct HomeOptions<'a> {
 
 pub(super) struct HistoryHome<'a> {
     options: &'a HomeOptions<'a>,
-    installation: Rc<Installation>,
-    processes: DayProcesses<HistoryReferee>,
-    /// How many addresses of each family the home has had.
-    address_counts: BTreeMap<Family, u8>,
+    pub(super) installation: Rc<Installation>,
+    pub(super) processes: DayProcesses<HistoryReferee>,
+    /// Further lines of the configuration, before its tables.
+    settings: String,
+    troubles: BTreeSet<Trouble>,
+    /// How many addresses the home has had.
+    address_count: u8,
+    other_zone_id: String,
+    /// The daemon's log, and its length when the status was last read.
+    log: Option<(PathBuf, u64)>,
+    next_run: Time,
+    /// When the daemon must have warned of the current outage.
+    warning_due: Option<Time>,
+    /// Whether the referee reads the status after each check.
+    is_watched: bool,
 }
 
 impl<'a> HistoryHome<'a> {
-    /// The A records are right from the start.
-    pub(super) fn run(options: &HomeOptions, troubles: &[Trouble]) -> DayOutcome {
+    pub(super) fn run(options: &HomeOptions, steps: &[Step]) -> DayOutcome {
         options.lab.enter(LabHost::HOME, || {
-            let mut home = HistoryHome::new(options);
-            let result = catch_unwind(AssertUnwindSafe(|| home.live_through(troubles)));
+            let mut home = HistoryHome::new(options, "update_unlisted = true");
+            home.is_watched = true;
+            let result = catch_unwind(AssertUnwindSafe(|| home.live_through(steps)));
 
             let HomeOptions { hostnames, seed, operation, .. } = options;
             let name = format!("history-{hostnames:?}-{seed}-{operation:?}");
@@ -61,120 +85,189 @@ impl<'a> HistoryHome<'a> {
         })
     }
 
-    fn new(options: &'a HomeOptions<'a>) -> Self {
+    /// Must be called on the lab's home machine. The A records are right from the start.
+    pub(super) fn new(options: &'a HomeOptions<'a>, settings: &str) -> Self {
         let mut servers = Servers::start(options.lab, Providers::new(Vec::new()));
         for name in [HOME, NAS] {
             let address = home_address(Family::V4, 1);
             servers.providers.add(AddressRecord { name, address, comment: None });
         }
+        servers.providers.turn_on_proxy(NAS);
+        let other_zone_id = servers.providers.cloudflare().add_zone(FakeZone::new(OTHER_ZONE));
 
-        let config = config(options.hostnames, false, &servers);
         let mut home = Self {
             options,
-            installation: Rc::new(Installation::new(&config, Rc::new(Folder::new()))),
-            processes: DayProcesses::new(servers, HistoryReferee::new()),
-            address_counts: BTreeMap::new(),
+            installation: Rc::new(Installation::new("", Rc::new(Folder::new()))),
+            processes: DayProcesses::new(servers, HistoryReferee::new(options.operation)),
+            settings: settings.to_owned(),
+            troubles: BTreeSet::new(),
+            address_count: 0,
+            other_zone_id,
+            log: None,
+            next_run: 0,
+            warning_due: None,
+            is_watched: false,
         };
+        home.write_config(false);
         home.set_ipv6(true);
-        home.change_addresses(&Family::BOTH);
+        home.change_addresses();
+        home.correct_unlisted();
         home
     }
 
-    fn live_through(&mut self, troubles: &[Trouble]) {
+    fn live_through(&mut self, steps: &[Step]) {
         self.pass(TICK);
-        for trouble in troubles {
-            self.suffer(*trouble);
+        self.take(steps);
 
-            // The safety limits count the changes in an hour.
-            self.processes.now += 2 * HOUR;
-            self.pass(TICK);
-        }
+        let before = self.command(&["history"]);
+        self.processes.observer.judge_history(self.processes.now, &before);
 
-        let before = self.history();
-        self.processes.observer.judge(self.processes.now, &before);
-
-        self.restart();
-        self.pass(TICK);
-        let after = self.history();
+        // A cron job has no web UI, so a daemon takes over.
+        self.stop_daemon();
+        self.start_daemon();
+        self.processes.wait(MINUTE);
+        let after = self.command(&["history"]);
         self.processes.observer.judge_restart(self.processes.now, &before, &after);
+
+        let page = self.page("/");
+        self.processes.observer.judge_timeline(self.processes.now, &page);
     }
 
-    fn suffer(&mut self, trouble: Trouble) {
-        self.processes.observer.note_start(trouble, self.processes.now);
-        self.start_trouble(trouble.kind);
-        self.pass(3 * TICK);
-
-        if matches!(trouble.kind, TroubleKind::Provider(_)) {
-            self.change_addresses(self.options.hostnames.families());
-        }
-        self.pass(2 * TICK);
-
-        if trouble.has_pause {
-            self.set_paused(true);
-        }
-        if trouble.has_restart {
-            self.restart();
-        }
-        self.pass(2 * TICK);
-
-        self.end_trouble(trouble);
-        self.processes.observer.note_repair(self.processes.now);
-        self.pass(2 * TICK);
-
-        if trouble.has_pause {
-            self.set_paused(false);
-            self.pass(TICK);
+    pub(super) fn take(&mut self, steps: &[Step]) {
+        for &step in steps {
+            self.processes.observer.note_step(step, self.processes.now);
+            self.take_step(step);
         }
     }
 
-    fn start_trouble(&mut self, kind: TroubleKind) {
-        let servers = &mut self.processes.servers;
-        match kind {
-            TroubleKind::Outage(families) => servers.broken_families.extend(families),
-            TroubleKind::Ipv6Loss => {
-                servers.close_connections(WebService::Address(Family::V6));
-                self.set_ipv6(false);
+    fn take_step(&mut self, step: Step) {
+        match step {
+            Step::Begin(trouble) => self.set_trouble(trouble, true),
+            Step::End(trouble) => self.set_trouble(trouble, false),
+            Step::Wait(minutes) => self.pass(minutes * MINUTE),
+            Step::Rest => {
+                self.processes.now += 50 * MINUTE;
+                self.pass(TICK);
             }
-            TroubleKind::Provider(kind) => {
-                let account = Account::Cloudflare;
+            Step::NewAddresses => self.change_addresses(),
+            Step::Restart => self.stop_daemon(),
+            Step::PowerCut(hours) => {
+                self.processes.kill_daemon(0);
+                self.processes.now += hours * HOUR;
+            }
+            Step::Pause(is_paused) => {
+                self.write_config(is_paused);
+                self.reload();
+            }
+            Step::CorrectListed => self.correct_listed(),
+            Step::CorrectUnlisted => self.correct_unlisted(),
+            Step::Overwrite => {
+                self.processes.servers.providers.set_address(HOME, PARKING_ADDRESS.into());
+            }
+            Step::CheckNow => self.check_now(),
+            Step::Diagnose => self.diagnose(),
+        }
+    }
+
+    fn set_trouble(&mut self, trouble: Trouble, is_present: bool) {
+        if is_present {
+            self.troubles.insert(trouble);
+        } else {
+            self.troubles.remove(&trouble);
+        }
+        self.apply_troubles();
+
+        if trouble.is_outage() {
+            self.warning_due = is_present.then_some(self.processes.now + WARNING_TIME);
+        } else if trouble == Trouble::Ipv6Loss {
+            self.processes.servers.close_connections(WebService::Address(Family::V6));
+            self.set_ipv6(!is_present);
+        } else if trouble == Trouble::RevokedToken && !is_present {
+            // The user has entered a new token.
+            self.reload();
+        }
+    }
+
+    /// Lets the servers behave as the current troubles say.
+    fn apply_troubles(&mut self) {
+        let has = |trouble| self.troubles.contains(&trouble);
+        let is_offline = has(Trouble::Ipv4Outage) || has(Trouble::FullOutage);
+        let servers = &mut self.processes.servers;
+
+        let families = [(Family::V4, is_offline), (Family::V6, has(Trouble::FullOutage))];
+        let broken = families.into_iter().filter(|(_, is_broken)| *is_broken);
+        servers.broken_families = broken.map(|(family, _)| family).collect();
+        servers.dns_behavior = if is_offline { DnsBehavior::Silent } else { DnsBehavior::Current };
+
+        let account = Account::Cloudflare;
+        servers.providers.end_faults(account);
+        for (kind, is_present) in [
+            (FaultKind::Silence, is_offline),
+            (FaultKind::Error(502), has(Trouble::ProviderOutage)),
+            (FaultKind::Refusal, has(Trouble::RevokedToken)),
+        ] {
+            if is_present {
                 let fault = ProviderFault { account, name: None, kind, start: 0, end: Time::MAX };
                 servers.providers.add_fault(fault);
             }
-            TroubleKind::Edits => {
-                servers.providers.set_address(HOME, PARKING_ADDRESS.into());
-                servers.providers.delete(NAS, Family::V4);
+        }
+        servers.providers.read_only_zone =
+            has(Trouble::ReadOnlyDomain).then(|| self.other_zone_id.clone());
+    }
+
+    fn change_addresses(&mut self) {
+        self.address_count += 1;
+        for family in Family::BOTH {
+            for source in SOURCES {
+                self.processes
+                    .servers
+                    .set_address(source, home_address(family, self.address_count));
             }
         }
     }
 
-    fn end_trouble(&mut self, trouble: Trouble) {
-        let reconnected: &[Family] = match trouble.kind {
-            TroubleKind::Outage(families) => {
-                self.processes.servers.broken_families.clear();
-                families
-            }
-            TroubleKind::Ipv6Loss => {
-                self.set_ipv6(true);
-                &[Family::V6]
-            }
-            TroubleKind::Provider(_) => {
-                self.processes.servers.providers.end_faults(Account::Cloudflare);
-                self.reload();
-                &[]
-            }
-            TroubleKind::Edits => &[],
-        };
-
-        if trouble.ends_with_new_address {
-            self.change_addresses(reconnected);
+    /// Also waits for the next check, which must notice the correction.
+    fn correct_listed(&mut self) {
+        for &family in self.options.hostnames.families() {
+            let address = home_address(family, self.address_count);
+            self.processes.servers.providers.set_address(HOME, address);
         }
+
+        self.pass(TICK + MINUTE);
+        let status = self.command(&["status", &HOME.to_string()]);
+        self.processes.observer.judge_correction(self.processes.now, &status);
     }
 
-    fn change_addresses(&mut self, families: &[Family]) {
-        for &family in families {
-            let count = self.address_counts.entry(family).or_default();
-            *count += 1;
-            self.processes.servers.set_address(MACHINE, home_address(family, *count));
+    fn correct_unlisted(&self) {
+        let cloudflare = self.processes.servers.providers.cloudflare();
+        for old in cloudflare.records(OTHER_ZONE) {
+            cloudflare.remove_record(&old.id);
+        }
+
+        let address = home_address(Family::V4, self.address_count).to_string();
+        cloudflare.add_record(OTHER_ZONE, FakeRecord::new("A", UNLISTED, &address));
+    }
+
+    fn check_now(&mut self) {
+        if self.options.operation == Operation::Cron {
+            return self.update(&["update", "--force"]);
+        }
+
+        self.pass(SECOND);
+        self.processes.wait_for_end(self.start(&["kick"]));
+        self.read_status_after_check();
+    }
+
+    fn diagnose(&mut self) {
+        for name in [HOME, NAS].map(|name| name.to_string()) {
+            let status = self.command(&["status", &name]);
+
+            self.processes.observer.is_command_running = true;
+            self.processes.wait_for_end(self.start(&["doctor", &format!("{name}:443"), "--json"]));
+            self.processes.observer.is_command_running = false;
+
+            let diagnosis = serde_json::from_str(&self.installation.output()).expect("JSON");
+            self.processes.observer.judge_diagnosis(self.processes.now, &status, &diagnosis);
         }
     }
 
@@ -186,10 +279,10 @@ impl<'a> HistoryHome<'a> {
         lab.ip(LabHost::HOME, &format!("addr {action} {IPV6_SERVICE}/128 dev lo nodad"));
     }
 
-    fn set_paused(&mut self, is_paused: bool) {
-        let config = config(self.options.hostnames, is_paused, &self.processes.servers);
+    fn write_config(&self, is_nas_paused: bool) {
+        let servers = &self.processes.servers;
+        let config = config(self.options.hostnames, is_nas_paused, &self.settings, servers);
         self.installation.write_config(&config);
-        self.reload();
     }
 
     fn reload(&self) {
@@ -198,35 +291,97 @@ impl<'a> HistoryHome<'a> {
         }
     }
 
+    /// With `-v`, each check adds to the log.
+    fn start_daemon(&mut self) {
+        self.processes.add_daemon(0, self.start(&["run", "-v"]), Rc::clone(&self.installation));
+        self.log = Some((self.installation.error_file(), 0));
+    }
+
     /// The daemon starts again when time passes.
-    fn restart(&mut self) {
+    fn stop_daemon(&mut self) {
         assert!(matches!(self.processes.stop_daemon(0), None | Some(0)));
     }
 
-    fn pass(&mut self, duration: Time) {
+    pub(super) fn pass(&mut self, duration: Time) {
         let end = self.processes.now + duration;
-        if self.options.operation == Operation::Daemon {
-            if self.processes.daemon(0).is_none() {
-                self.processes.add_daemon(0, self.start("run"), Rc::clone(&self.installation));
-            }
-            return self.processes.wait(duration);
+        match self.options.operation {
+            Operation::Daemon => self.run_daemon_until(end),
+            Operation::Cron => self.run_cron_until(end),
+        }
+    }
+
+    fn run_daemon_until(&mut self, end: Time) {
+        if self.processes.daemon(0).is_none() {
+            self.start_daemon();
         }
 
         while self.processes.now < end {
-            let next = self.processes.now + TICK;
-            self.processes.wait_for_end(self.start("update"));
-            self.processes.now = next;
+            self.processes.work(None);
+            self.read_status_after_check();
+            if self.is_watched && self.warning_due.take_if(|at| *at <= self.processes.now).is_some()
+            {
+                let status = self.command(&["status"]);
+                self.processes.observer.judge_warning(self.processes.now, &status);
+            }
+
+            let next_timer = self.processes.work(None).expect("a daemon has timers");
+            let warning_due = self.warning_due.filter(|_| self.is_watched);
+            self.processes.now = next_timer.min(end).min(warning_due.unwrap_or(end));
         }
     }
 
-    fn history(&mut self) -> String {
-        assert_eq!(self.processes.wait_for_end(self.start("history")), 0);
+    fn read_status_after_check(&mut self) {
+        let Some((errors, known_length)) = &mut self.log else { return };
+        let files = [errors.clone(), errors.with_extension("output")];
+        let length = files.iter().map(|file| file.metadata().expect("a log").len()).sum();
+
+        if std::mem::replace(known_length, length) != length {
+            self.read_status();
+        }
+    }
+
+    fn run_cron_until(&mut self, end: Time) {
+        self.next_run = self.next_run.max(self.processes.now);
+        while self.next_run < end {
+            self.processes.now = self.processes.now.max(self.next_run);
+            self.next_run += TICK;
+            self.update(&["update"]);
+        }
+        self.processes.now = self.processes.now.max(end);
+    }
+
+    fn update(&mut self, arguments: &[&str]) {
+        self.processes.wait_for_end(self.start(arguments));
+        self.read_status();
+    }
+
+    fn read_status(&mut self) {
+        if self.is_watched {
+            let status = self.command(&["status"]);
+            self.processes.observer.note_status(self.processes.now, &status);
+        }
+    }
+
+    /// Runs a command that must succeed, and returns its output.
+    pub(super) fn command(&mut self, arguments: &[&str]) -> String {
+        let code = self.processes.wait_for_end(self.start(arguments));
+        assert_eq!(code, 0, "{arguments:?}: {}", self.installation.errors());
         self.installation.output()
     }
 
-    fn start(&self, command: &str) -> SteppedProcess {
+    /// A page of the daemon's web UI.
+    pub(super) fn page(&mut self, path: &str) -> String {
+        let mut stream = send_get(PAGE_ADDRESS, path);
+        self.processes.work(None);
+
+        let mut page = String::new();
+        stream.read_to_string(&mut page).expect("the daemon answers");
+        page
+    }
+
+    pub(super) fn start(&self, arguments: &[&str]) -> SteppedProcess {
         let HomeOptions { program, lab, seed, .. } = self.options;
-        program.start(lab, &self.installation, &[command], self.processes.now, *seed)
+        program.start(lab, &self.installation, arguments, self.processes.now, *seed)
     }
 }
 
@@ -238,27 +393,40 @@ fn home_address(family: Family, number: u8) -> IpAddr {
 }
 
 /// All intervals and limits are the default ones.
-fn config(hostnames: Hostnames, is_nas_paused: bool, servers: &Servers) -> String {
+fn config(hostnames: Hostnames, is_nas_paused: bool, settings: &str, servers: &Servers) -> String {
     let entry = |name: Name| {
-        let options = if name == NAS && is_nas_paused { "?paused=true" } else { "" };
+        let options = match name {
+            NAS if is_nas_paused => "?proxied=true&paused=true",
+            NAS => "?proxied=true",
+            _ => "",
+        };
         format!("cloudflare:example.org:{}:{}{options}", hostnames.types(name), name.label)
     };
     let entries = [HOME, NAS].map(entry);
 
-    let ipv4_url = servers.address_url(MACHINE, Family::V4);
-    let port = servers.address_of(WebService::Address(Family::V6)).port();
-    let ipv6_url = format!("http://[{IPV6_SERVICE}]:{port}/{MACHINE}");
-    let webhook = servers.address_of(WebService::Webhook);
-    let account = servers.account_table(Account::Cloudflare);
-
-    format!(
+    let [webhook, monitor] =
+        [WebService::Webhook, WebService::Monitor].map(|service| servers.address_of(service));
+    let mut lines = vec![format!(
         "version = 1\n\
          records = {entries:?}\n\
-         pool = ['service']\n\
-         quorum = 1\n\
          allow = ['203.0.113.0/24', '2001:db8::/32']\n\
-         sources.service = {{ spec = 'url:{ipv4_url}', ipv6 = '{ipv6_url}', trust = 'vote' }}\n\
+         listen = ['{PAGE_ADDRESS}']\n\
          notify.webhook.webhook_url = 'http://{webhook}/events'\n\
-         {account}"
-    )
+         notify.healthchecks.ping_url = 'http://{monitor}/ping'\n\
+         {settings}"
+    )];
+    if !settings.contains("pool = ") {
+        lines.push(format!("pool = {SOURCES:?}"));
+    }
+
+    let port = servers.address_of(WebService::Address(Family::V6)).port();
+    for id in SOURCES {
+        let ipv4_url = servers.address_url(id, Family::V4);
+        lines.push(format!(
+            "[sources.{id}]\nspec = 'url:{ipv4_url}'\nipv6 = 'http://[{IPV6_SERVICE}]:{port}/{id}'\n\
+             trust = 'vote'\noperator = '{id}'"
+        ));
+    }
+    lines.push(servers.account_table(Account::Cloudflare));
+    lines.join("\n")
 }

@@ -1,24 +1,23 @@
-//! Compares the history with what has happened. It knows the troubles, and what the servers have
-//! received and answered.
+//! Compares the history with what the status has said, and the status with the troubles. It also
+//! knows what the servers have received and answered.
 
-use super::script::{HOME, Trouble, TroubleKind};
-use crate::days::clock::{MINUTE, SECOND, START, Time, format_time};
+use super::entries::{ROUNDING, ShownProblems};
+use super::reports::{Cause, Line, StatusReport, green_bars};
+use super::script::{HOME, Step, Trouble};
+use crate::days::clock::{HOUR, MINUTE, Time, format_time};
 use crate::days::processes::ServerObserver;
+use crate::days::program::Operation;
 use crate::days::providers::Providers;
-use crate::days::script::FaultKind;
 use crate::days::servers::ServerEvent;
 use crate::days::timeline::{DayOutcome, Promise, Timeline};
 use dynflare_core::address::Family;
-use dynflare_report::time_format::TimeFormatter;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::ops::Range;
 
 /// How long a check can take.
 const CHECK_TIME: Time = MINUTE;
-
-/// A duration in the history is rounded down to minutes.
-const ROUNDING: Time = MINUTE;
 
 /// A change of address that a lookup has shown.
 struct SeenChange {
@@ -27,82 +26,48 @@ struct SeenChange {
     to: IpAddr,
 }
 
-/// What is known about a trouble.
-struct TroubleFacts {
-    kind: TroubleKind,
-    start: Time,
-    /// The first request that has met it.
-    first_failure: Option<Time>,
-    is_reported: bool,
-    repair: Option<Time>,
-    /// For each IP version, or for the provider, the first request after the repair.
-    first_successes: BTreeMap<Option<Family>, Time>,
-}
-
-impl TroubleFacts {
-    /// Notes a lookup over an IP version, or a request to the provider.
-    fn note_request(&mut self, family: Option<Family>, has_failed: bool, now: Time) {
-        let is_affected = match self.kind {
-            TroubleKind::Outage(families) => family.is_some_and(|one| families.contains(&one)),
-            TroubleKind::Ipv6Loss => family == Some(Family::V6),
-            TroubleKind::Provider(_) => family.is_none(),
-            TroubleKind::Edits => false,
-        };
-
-        if is_affected && has_failed {
-            self.first_failure.get_or_insert(now);
-        } else if is_affected && self.repair.is_some() {
-            self.first_successes.entry(family).or_insert(now);
-        }
-    }
-
-    /// The words that its cause must contain.
-    fn cause(&self) -> Vec<&'static str> {
-        match self.kind {
-            TroubleKind::Outage(families) => families.iter().map(|one| one.as_str()).collect(),
-            TroubleKind::Ipv6Loss => vec!["IPv6"],
-            TroubleKind::Provider(FaultKind::Refusal) => vec!["token"],
-            TroubleKind::Provider(_) => vec!["unavailable"],
-            TroubleKind::Edits => Vec::new(),
-        }
-    }
-}
-
-/// A line of the history.
-struct Line<'a> {
-    at: Time,
-    text: &'a str,
-}
-
-impl<'a> Line<'a> {
-    fn parse(line: &'a str) -> Self {
-        let (time, text) = line.split_once("  ").unwrap_or_else(|| panic!("no time: {line}"));
-        let seconds = TimeFormatter::utc().parse_past(time, 0).expect("a time");
-        Self { at: seconds * SECOND - START, text }
-    }
-
-    /// The duration after these words.
-    fn duration_after(&self, words: &str) -> Option<Time> {
-        let (number, unit) = self.text.split_once(words)?.1.split_once(' ')?;
-        let unit = if unit.starts_with("second") { SECOND } else { MINUTE };
-        Some(number.parse::<u64>().ok()? * unit)
-    }
-}
-
 pub(super) struct HistoryReferee {
+    operation: Operation,
     timeline: Timeline,
     addresses: BTreeMap<Family, IpAddr>,
     changes: Vec<SeenChange>,
-    troubles: Vec<TroubleFacts>,
+    problems: ShownProblems,
+    /// The first IPv4 lookup without an answer since the last one with an answer.
+    silence: Option<Time>,
+    /// The causes that the status may blame since the last rest.
+    possible_causes: BTreeSet<Cause>,
+    /// The times in which the line was down.
+    outages: Vec<Range<Time>>,
+    power_cuts: Vec<Range<Time>>,
+    /// The causes of the alarms that have arrived since the status was last read.
+    new_alarms: Vec<Cause>,
+    /// Whether the user runs a command, whose lookups are no checks.
+    pub(super) is_command_running: bool,
+    /// The events that the webhook has received.
+    pub(super) notifications: Vec<Value>,
+    /// The paths of the pings.
+    pub(super) pings: Vec<String>,
+    /// The number of lookups, DNS queries and requests to the provider.
+    pub(super) requests: [usize; 3],
 }
 
 impl HistoryReferee {
-    pub(super) fn new() -> Self {
+    pub(super) fn new(operation: Operation) -> Self {
         Self {
+            operation,
             timeline: Timeline::new(&[]),
             addresses: BTreeMap::new(),
             changes: Vec::new(),
-            troubles: Vec::new(),
+            problems: ShownProblems::default(),
+            silence: None,
+            possible_causes: BTreeSet::new(),
+            outages: Vec::new(),
+            power_cuts: Vec::new(),
+            new_alarms: Vec::new(),
+            is_command_running: false,
+            notifications: Vec::new(),
+            pings: Vec::new(),
+            requests: [0; 3],
         }
     }
 
@@ -110,33 +75,104 @@ impl HistoryReferee {
         DayOutcome { breaches: self.timeline.breaches, outage_delays: Vec::new() }
     }
 
-    pub(super) fn note_start(&mut self, trouble: Trouble, now: Time) {
-        self.timeline.note(now, None, format!("{trouble:?}"));
-        self.troubles.push(TroubleFacts {
-            kind: trouble.kind,
-            start: now,
-            first_failure: None,
-            is_reported: false,
-            repair: None,
-            first_successes: BTreeMap::new(),
-        });
+    fn note_breach(&mut self, now: Time, promise: Promise, text: &str) {
+        self.timeline.note_breach(now, promise, HOME, text);
     }
 
-    pub(super) fn note_repair(&mut self, now: Time) {
-        self.timeline.note(now, None, "the trouble ends".to_owned());
-        self.troubles.last_mut().expect("a trouble").repair = Some(now);
+    pub(super) fn note_step(&mut self, step: Step, now: Time) {
+        self.timeline.note(now, None, format!("{step:?}"));
+        match step {
+            Step::Begin(trouble) => {
+                self.possible_causes.insert(cause_of(trouble));
+                if trouble.is_outage() {
+                    self.outages.push(now..Time::MAX);
+                }
+            }
+            Step::End(trouble) if trouble.is_outage() => {
+                self.outages.last_mut().expect("an outage").end = now;
+            }
+            Step::PowerCut(hours) if self.operation == Operation::Daemon => {
+                let time = now..now + hours * HOUR;
+                self.problems.note_power_cut(&time);
+                self.power_cuts.push(time);
+            }
+            Step::Rest => {
+                self.possible_causes.clear();
+                if self.problems.has_open_problem() {
+                    self.note_breach(now, Promise::HistoryHasEachProblem, "still has a problem");
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Notes the output of `dynflare status` after a check.
+    pub(super) fn note_status(&mut self, now: Time, status: &str) {
+        let Some(report) = StatusReport::parse(status) else { return };
+        self.problems.note_status(&report, self.silence, now);
+        for cause in self.new_alarms.drain(..) {
+            self.problems.note_alarm(cause);
+        }
+
+        let causes = BTreeSet::from_iter(report.causes.iter().copied());
+        if causes.len() < report.causes.len() || !causes.is_subset(&self.possible_causes) {
+            let text = format!("has a status with a wrong or a repeated cause:\n{status}");
+            self.note_breach(now, Promise::OneOutageIsOneProblem, &text);
+        }
+    }
+
+    /// Judges the daemon's status 90 seconds after the line has dropped.
+    pub(super) fn judge_warning(&mut self, now: Time, status: &str) {
+        let has_warning =
+            |report: StatusReport| report.warns_of_silence || report.causes.contains(&Cause::Line);
+        if !StatusReport::parse(status).is_some_and(has_warning)
+            && !self.problems.has_open_problem()
+        {
+            self.note_breach(
+                now,
+                Promise::StatusShowsOutageSoon,
+                &format!("looks fine:\n{status}"),
+            );
+        }
+    }
+
+    /// Judges the status of a hostname at the first check after its correction.
+    pub(super) fn judge_correction(&mut self, now: Time, status: &str) {
+        if StatusReport::parse(status).and_then(|report| report.is_outdated) != Some(false) {
+            let text = format!("is still outdated:\n{status}");
+            self.note_breach(now, Promise::CorrectionIsNoticed, &text);
+        }
+    }
+
+    /// Judges the JSON of a hostname's port check.
+    pub(super) fn judge_diagnosis(&mut self, now: Time, status: &str, diagnosis: &Value) {
+        let Some(report) = StatusReport::parse(status) else { return };
+        let mut families = diagnosis["families"].as_array().expect("two families").iter();
+        let is_broken = |family: &Value| family["links"][0]["state"] == "broken";
+
+        let is_as_bad = match report.is_outdated {
+            Some(true) => families.any(is_broken),
+            _ if report.causes.iter().all(|cause| *cause == Cause::UnlistedDomain) => true,
+            _ => families.any(|family| is_broken(family) || family["failure"].is_string()),
+        };
+        if !is_as_bad {
+            let text = format!("has a better diagnosis than its status:\n{status}\n{diagnosis}");
+            self.note_breach(now, Promise::DiagnosisIsNotBetter, &text);
+        }
     }
 
     /// Judges the output of `dynflare history`.
-    pub(super) fn judge(&mut self, now: Time, history: &str) {
+    pub(super) fn judge_history(&mut self, now: Time, history: &str) {
         let lines: Vec<Line> = history.lines().map(Line::parse).collect();
 
         for (promise, verdict) in [
             (Promise::HistoryHasEachAddress, self.check_addresses(&lines)),
             (Promise::HistoryHasEachProblem, self.check_problems(&lines)),
+            (Promise::OneOutageIsOneProblem, self.check_outages(&lines)),
+            (Promise::NoFalseGreenBar, self.check_gaps(&lines)),
         ] {
             if let Err(text) = verdict {
-                self.timeline.note_breach(now, promise, HOME, &format!("{text}\n{history}"));
+                self.note_breach(now, promise, &format!("{text}\n{history}"));
             }
         }
     }
@@ -144,14 +180,30 @@ impl HistoryReferee {
     pub(super) fn judge_restart(&mut self, now: Time, before: &str, after: &str) {
         if before != after {
             let text = format!("has another history after a restart:\n{after}");
-            self.timeline.note_breach(now, Promise::RestartLeavesHistory, HOME, &text);
+            self.note_breach(now, Promise::RestartLeavesHistory, &text);
+        }
+    }
+
+    /// Judges the first page of the web UI.
+    pub(super) fn judge_timeline(&mut self, now: Time, page: &str) {
+        let problems = self.problems.ended.iter();
+        let saved = problems.filter(|problem| problem.needs_entry(self.operation) == Some(true));
+        let times: Vec<_> = saved.map(|one| &one.time).chain(&self.power_cuts).collect();
+
+        let overlaps = |bar: &Range<Time>, time: &Range<Time>| {
+            bar.start + ROUNDING < time.end && time.start + ROUNDING < bar.end
+        };
+        let mut bars = green_bars(page, now).into_iter();
+        if let Some(bar) = bars.find(|bar| times.iter().any(|time| overlaps(bar, time))) {
+            let text = format!("has a green bar at {}", format_time(bar.start));
+            self.note_breach(now, Promise::NoFalseGreenBar, &text);
         }
     }
 
     fn check_addresses(&self, lines: &[Line]) -> Result<(), String> {
         let listed: Vec<_> = lines.iter().filter(|line| line.text.starts_with("new IPv")).collect();
         for SeenChange { at, from, to } in &self.changes {
-            let change = format!(": {from} -> {to} ");
+            let change = format!(": {from} -> {to}");
             let is_it =
                 |line: &&Line| line.text.contains(&change) && line.at.abs_diff(*at) <= CHECK_TIME;
             if !listed.iter().any(is_it) {
@@ -166,80 +218,98 @@ impl HistoryReferee {
     }
 
     fn check_problems(&self, lines: &[Line]) -> Result<(), String> {
-        let is_problem = |line: &&Line| {
-            ["updates failed", "been failing", "up to date"]
-                .iter()
-                .any(|one| line.text.contains(one))
-        };
-        let listed: Vec<_> = lines.iter().filter(is_problem).collect();
+        let mut entries: Vec<_> = lines.iter().filter(|line| line.problem().is_some()).collect();
 
-        let reported: Vec<_> = self.troubles.iter().filter(|one| one.is_reported).collect();
-        if reported.is_empty() || listed.len() != reported.len() {
-            return Err(format!("has {} problems instead of {}", listed.len(), reported.len()));
+        for problem in &self.problems.ended {
+            let describe = |flaw| {
+                format!(
+                    "has {flaw} for the problem at {}: {problem:?}",
+                    format_time(problem.time.start)
+                )
+            };
+            let mut candidates =
+                entries.iter().enumerate().filter(|(_, one)| problem.has_start_of(one));
+            let same_cause =
+                candidates.clone().find(|(_, one)| one.problem() == Some(problem.cause));
+
+            match (problem.needs_entry(self.operation), same_cause) {
+                (Some(false), _) | (None, None) => {}
+                (_, Some((index, _))) => problem.check(entries.remove(index)).map_err(describe)?,
+                (Some(true), None) if candidates.next().is_some() => {
+                    return Err(describe("a wrong cause"));
+                }
+                (Some(true), None) => return Err(describe("no entry with the right start")),
+            }
         }
 
-        for (line, trouble) in listed.into_iter().zip(reported) {
-            let describe =
-                |flaw| format!("has {flaw} for the trouble at {}", format_time(trouble.start));
-            self.check_problem(line, trouble).map_err(describe)?;
+        match entries.first() {
+            Some(extra) => Err(format!("has a problem that the status has not shown: {extra:?}")),
+            None => Ok(()),
+        }
+    }
+
+    /// No other trouble begins during an outage, and a prefix that it takes away is part of it.
+    fn check_outages(&self, lines: &[Line]) -> Result<(), String> {
+        for outage in &self.outages {
+            let time = outage.start.saturating_sub(ROUNDING)..outage.end;
+            let starts = lines.iter().filter(|line| time.contains(&line.at));
+            let causes: Vec<_> = starts.filter_map(Line::problem).collect();
+
+            let may_be_missed = outage.end - outage.start < 15 * MINUTE && causes.is_empty();
+            if causes != [Cause::Line] && !may_be_missed {
+                return Err(format!(
+                    "has {causes:?} for the outage at {}",
+                    format_time(outage.start)
+                ));
+            }
         }
         Ok(())
     }
 
-    fn check_problem(&self, line: &Line, trouble: &TroubleFacts) -> Result<(), &'static str> {
-        if !trouble.cause().iter().all(|word| line.text.contains(word)) {
-            return Err("a wrong cause");
-        }
+    fn check_gaps(&self, lines: &[Line]) -> Result<(), String> {
+        let gaps: Vec<_> = lines.iter().filter(|line| line.is_gap()).collect();
+        let is_its_gap = |(cut, gap): (&Range<Time>, &&Line)| {
+            (cut.start.saturating_sub(HOUR + ROUNDING)..=cut.start).contains(&gap.at)
+        };
 
-        // The daemon only concludes in a full check that its lookups fail.
-        let latest_start = trouble.first_failure.unwrap_or(trouble.start) + 6 * MINUTE;
-        if !(trouble.start - SECOND..=latest_start).contains(&line.at) {
-            return Err("a wrong start");
+        if gaps.len() != self.power_cuts.len() || !self.power_cuts.iter().zip(&gaps).all(is_its_gap)
+        {
+            return Err(format!("has the gaps {gaps:?} for the power cuts {:?}", self.power_cuts));
         }
-
-        let first_check = *trouble.first_successes.values().max().ok_or("no check at the end")?;
-        let end = line.at + line.duration_after("updates failed for ").ok_or("no duration")?;
-        if end.abs_diff(first_check) > CHECK_TIME + ROUNDING {
-            return Err("a wrong end");
-        }
-
-        let repair = trouble.repair.ok_or("no repair")?;
-        let change = self.changes.iter().find(|one| (trouble.start..repair).contains(&one.at));
-        let outdated = line
-            .duration_after("old address for up to ")
-            .or_else(|| line.duration_after("old address for "));
-        match (change, outdated) {
-            (None, None) => Ok(()),
-            (Some(change), Some(outdated))
-                if (change.at + outdated).abs_diff(first_check) <= CHECK_TIME + ROUNDING =>
-            {
-                Ok(())
-            }
-            _ => Err("a wrong time with an old address"),
-        }
+        Ok(())
     }
 
-    fn note_request(&mut self, family: Option<Family>, has_failed: bool, now: Time) {
-        if let Some(trouble) = self.troubles.last_mut() {
-            trouble.note_request(family, has_failed, now);
+    fn note_lookup(&mut self, family: Family, answer: Option<IpAddr>, now: Time) {
+        if family == Family::V4 {
+            self.silence = self.silence.or(Some(now)).filter(|_| answer.is_none());
         }
-    }
 
-    fn note_answer(&mut self, address: IpAddr, now: Time) {
-        let previous = self.addresses.insert(Family::of(address), address);
+        let Some(address) = answer else { return };
+        let previous = self.addresses.insert(family, address);
         if let Some(from) = previous.filter(|previous| *previous != address) {
             self.timeline.note(now, None, format!("  a lookup shows {address}"));
             self.changes.push(SeenChange { at: now, from, to: address });
         }
     }
 
-    fn note_notification(&mut self, event: &Value) {
-        assert!(!["address", "ended"].iter().any(|kind| event["what"] == *kind), "{event}");
+    fn note_notification(&mut self, event: Value) {
+        let only_for_history = ["address", "ended", "problem", "gap"];
+        assert!(!only_for_history.iter().any(|kind| event["what"] == *kind), "{event}");
 
-        let is_problem = event["kind"] == "failing" || event["kind"] == "refused";
-        if let Some(trouble) = self.troubles.last_mut() {
-            trouble.is_reported |= is_problem && !matches!(trouble.kind, TroubleKind::Edits);
+        if event["kind"] == "failing" || event["kind"] == "refused" {
+            self.new_alarms.push(Cause::of(event["cause"].as_str().expect("a cause")));
         }
+        self.notifications.push(event);
+    }
+}
+
+fn cause_of(trouble: Trouble) -> Cause {
+    match trouble {
+        Trouble::Ipv4Outage | Trouble::FullOutage => Cause::Line,
+        Trouble::Ipv6Loss => Cause::LostIpv6,
+        Trouble::ProviderOutage => Cause::Provider,
+        Trouble::RevokedToken => Cause::Token,
+        Trouble::ReadOnlyDomain => Cause::UnlistedDomain,
     }
 }
 
@@ -247,16 +317,17 @@ impl ServerObserver for HistoryReferee {
     fn note_server_event(&mut self, event: ServerEvent, now: Time, _: &Providers) {
         match event {
             ServerEvent::Lookup(family, answer) => {
-                self.note_request(Some(family), answer.is_none(), now);
-                if let Some(address) = answer {
-                    self.note_answer(address, now);
+                self.requests[0] += 1;
+                if !self.is_command_running {
+                    self.note_lookup(family, answer, now);
                 }
             }
-            ServerEvent::Provider(request) => self.note_request(None, request.fault.is_some(), now),
+            ServerEvent::DnsQuery(..) => self.requests[1] += 1,
+            ServerEvent::Provider(_) => self.requests[2] += 1,
             ServerEvent::Notification(body) => {
-                self.note_notification(&serde_json::from_str(&body).expect("JSON"));
+                self.note_notification(serde_json::from_str(&body).expect("JSON"));
             }
-            ServerEvent::DnsQuery(..) | ServerEvent::Ping(_) => {}
+            ServerEvent::Ping(path) => self.pings.push(path),
         }
     }
 }

@@ -2,11 +2,12 @@
 
 use super::knowledge::RecordKnowledge;
 use super::statements::Verdict;
-use crate::days::clock::{HOUR, MINUTE, Time};
+use crate::days::clock::{MINUTE, Time};
 use crate::days::program::Operation;
 use crate::days::providers::ProviderRequest;
 use crate::days::script::FaultKind;
 use crate::days::table::has_failed_for;
+use std::net::IpAddr;
 
 const ALARM_TIME: Time = 15 * MINUTE;
 
@@ -30,6 +31,8 @@ struct ReceivedAlarm {
     verdict: Option<Verdict>,
     /// The user can correct such a record in the dashboard, so a new address is still news.
     is_only_about_dns: bool,
+    /// The address that it has called unpublished. Each further one is news.
+    address: Option<IpAddr>,
 }
 
 #[derive(Default)]
@@ -40,19 +43,11 @@ pub(super) struct IncidentAlarms {
     is_told: bool,
     owed: Option<OwedAlarm>,
     end_of_wait: Time,
-    /// Since when the address has not been unpublished.
-    right_since: Option<Time>,
 }
 
 impl IncidentAlarms {
     /// Must be called whenever the knowledge has changed.
     pub(super) fn follow(&mut self, knowledge: &RecordKnowledge, now: Time) {
-        // After a day with the right address, the same alarm is news again.
-        if self.right_since.is_some_and(|since| now - since >= 24 * HOUR) {
-            self.received.retain(|alarm| alarm.verdict != Some(Verdict::Unpublished));
-        }
-        self.right_since = self.right_since.or(Some(now)).filter(|_| !knowledge.is_unpublished());
-
         if knowledge.is_in_order() {
             *self = Self::default();
         } else if self.is_told || !knowledge.is_unpublished() {
@@ -107,7 +102,8 @@ impl IncidentAlarms {
 
         let is_only_about_dns =
             verdict == Some(Verdict::Unpublished) && knowledge.is_only_wrong_in_dns();
-        let alarm = ReceivedAlarm { kind: kind.to_owned(), verdict, is_only_about_dns };
+        let address = knowledge.detected().filter(|_| tells);
+        let alarm = ReceivedAlarm { kind: kind.to_owned(), verdict, is_only_about_dns, address };
         let is_repeat = self.received.contains(&alarm);
         self.received.push(alarm);
         is_repeat

@@ -71,7 +71,7 @@ fn assert_messages(home: &mut MessageHome, expected: &[&str]) {
 }
 
 #[test]
-fn a_week_with_a_dead_token_and_nightly_reconnects_gives_two_alarms_and_one_all_clear() {
+fn a_week_with_a_dead_token_and_nightly_reconnects_gives_one_alarm_a_night_and_one_all_clear() {
     run_judged_day(|home| {
         home.live_through(&[DEAD_TOKEN], 24 * HOUR);
         home.live_through(&[Restart], 5 * MINUTE);
@@ -85,8 +85,8 @@ fn a_week_with_a_dead_token_and_nightly_reconnects_gives_two_alarms_and_one_all_
                 home.apply(Restart);
             }
             home.live_through(&NEW_ADDRESSES, 24 * HOUR);
+            assert_messages(home, &["unpublished"]);
         }
-        assert_messages(home, &["unpublished"]);
 
         home.live_through(&[Repair(Cloudflare)], 10 * MINUTE);
         assert_messages(home, &["all-clear"]);
@@ -114,7 +114,8 @@ fn a_brief_failover_does_not_use_up_the_alarm_about_a_later_address() {
         home.live_through(&[OldAddress(V4)], 48 * HOUR);
         assert_messages(home, &["harmless", "unpublished"]);
 
-        home.live_through(&[NewAddress(V4)], 10 * MINUTE);
+        // The first of these is the address of the failover.
+        home.live_through(&[NewAddress(V4), NewAddress(V4)], 10 * MINUTE);
         assert_messages(home, &["unpublished"]);
     });
 }
@@ -239,8 +240,11 @@ fn run_after_upgrade(sample: &str, script: impl Fn(&mut MessageHome) + Sync) {
 fn an_upgrade_repeats_no_alarm_about_an_unpublished_address() {
     run_after_upgrade("new-address", |home| {
         home.live_through(&NEW_ADDRESSES, 20 * MINUTE);
-        home.live_through(&[NewAddress(V4), Restart], 20 * MINUTE);
+        home.live_through(&[Restart], 20 * MINUTE);
         assert_messages(home, &[]);
+
+        home.live_through(&[NewAddress(V4)], 20 * MINUTE);
+        assert_messages(home, &["unpublished"]);
     });
 }
 

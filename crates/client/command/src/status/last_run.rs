@@ -43,7 +43,6 @@ impl LastRun {
         let mut history = history::read(folder).unwrap_or_default();
         let now = dynflare_engine::now();
         let at = state_file::last_run(folder, &saved_state, now);
-        let problems = MessageLosses::read(Some(folder)).warnings(now);
         let effect = FollowEffect::of_saved_jobs(settings, saved_state.unlisted());
         let following = FollowStatus::new(effect, settings, &saved_state);
         let settings = settings.filter(|_| at.is_some());
@@ -65,11 +64,14 @@ impl LastRun {
 
         let jobs = saved_state.entries().filter_map(|(key, _)| saved_state.job(key));
         let job_file = jobs.map(|job| job.file.as_deref()).all_equal_value().ok().flatten();
+        let records = LastRunRecords::new(&saved_state, history.events, configured.as_ref());
+        let mut problems = records.general_problems(at);
+        problems.extend(MessageLosses::read(Some(folder)).warnings(now));
         Self {
             at,
             job_file: job_file.map(PathBuf::from),
             has_ended: !may_have_daemon(folder),
-            records: LastRunRecords::new(&saved_state, history.events, configured.as_ref()),
+            records,
             problems,
             other_addresses: address_notes::find(&saved_state, settings, &LookedUpRecords::new()),
             left_behind: left_behind::find(&saved_state, settings),

@@ -3,6 +3,7 @@
 use crate::exit::Exit;
 use crate::reader_files;
 use crate::status::last_run::LastRun;
+use crate::status::unlisted::UnlistedNames;
 use crate::status::{StatusCommand, config_problem, identities, records_of};
 use dynflare_config::{self as config, Diagnostic, RecordSettings, SecretsToRead, Settings};
 use dynflare_messages::record::RecordIdentity;
@@ -22,6 +23,7 @@ const WITHOUT_DAEMON: &str = "without a daemon, records are only updated when yo
 pub(super) struct SavedStatus<'a> {
     command: StatusCommand<'a>,
     last_run: LastRun,
+    unlisted: UnlistedNames,
     /// Which of the state directories has that run.
     pub(super) folder_index: usize,
     settings: Option<Settings>,
@@ -44,7 +46,18 @@ impl<'a> SavedStatus<'a> {
         let runs = folders.all.iter().map(|folder| LastRun::read(folder, settings.as_ref()));
         let latest = runs.enumerate().rev().max_by_key(|(_, run)| run.at);
         let (folder_index, last_run) = latest.unwrap_or_default();
-        Self { command, last_run, folder_index, settings, config_errors, is_config_invalid: false }
+
+        let folder = folders.all.get(folder_index).map(AsRef::as_ref);
+        let unlisted = UnlistedNames::find(&command.arguments.names, &last_run.status(), folder);
+        Self {
+            command,
+            last_run,
+            unlisted,
+            folder_index,
+            settings,
+            config_errors,
+            is_config_invalid: false,
+        }
     }
 
     /// Adds the configuration's problem, which a run cannot save because it fails too early.
@@ -90,7 +103,7 @@ impl<'a> SavedStatus<'a> {
         let mut known = identities(&self.last_run.status());
         let configured = self.settings.iter().flat_map(Settings::known_records);
         known.extend(configured.map(RecordSettings::identity));
-        arguments.check_names(&known.into_iter().unique().collect_vec(), output)
+        arguments.check_names(&known.into_iter().unique().collect_vec(), &self.unlisted, output)
     }
 
     /// `reason` says why no daemon has answered.
@@ -110,7 +123,8 @@ impl<'a> SavedStatus<'a> {
             && output.detail < DetailLevel::Verbose;
         let last_line = if needs_no_daemon { WITHOUT_DAEMON } else { reason };
         let now = dynflare_engine::now();
-        output.blocks(&text::last_run_blocks(&status, now, output.detail, last_line));
+        let listed = text::last_run_blocks(&status, now, output.detail, last_line);
+        output.blocks(&self.unlisted.add_to_text(listed, &status, now));
 
         let has_advice = self.is_config_invalid
             || folders.service_hint("status").is_some()
@@ -131,6 +145,11 @@ impl<'a> SavedStatus<'a> {
         value["problems"] = json!(self.last_run.problems);
         value["exit"] = json!(Exit::Success.code());
 
+        let open_problems = self.last_run.records.open_problems();
+        if !open_problems.is_empty() {
+            value["open_problems"] = json!(open_problems);
+        }
+
         let is_included = arguments.filter();
         let mut notes = self.last_run.other_addresses.clone();
         notes.retain(|note| is_included(&note.record));
@@ -148,6 +167,8 @@ impl<'a> SavedStatus<'a> {
         if let Some(note) = &self.last_run.following.unlisted_note {
             value["unlisted_note"] = json!(note);
         }
+
+        self.unlisted.add_to_json(&mut value);
 
         output.json(&value);
         self.print_notes();

@@ -1,9 +1,11 @@
 //! Apps in a single run, such as `dynflare plan`.
 
 use crate::discovery::{
-    AppListing, empty_platform_note, note_listings, open, quote_labels, silent_platform,
+    AppListing, empty_platform_note, note_listings, note_silent_platforms, open, quote_labels,
+    silent_platform,
 };
 use dynflare_config::{DiscoverySettings, Settings};
+use dynflare_core::problem::ProblemKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::service_names::ServiceNeed;
 use dynflare_messages::problem::Problem;
@@ -22,6 +24,22 @@ pub struct AppProblems {
     pub stops: Vec<String>,
     /// A note for each platform without a name in the domains.
     pub empty_platforms: Vec<Problem>,
+}
+
+impl AppProblems {
+    /// Saves whether the search of an update has failed. The history gets that after as many runs as
+    /// a failing record needs for its alarm.
+    pub fn save(&self, settings: &Settings, state: &mut SavedState, now: u64) {
+        // Another job with the same state directory may have discovery.
+        if settings.discovery.is_none() {
+            return;
+        }
+
+        let age = note_silent_platforms(&self.failures, state, now);
+        if age.is_some_and(|age| age.checks >= settings.general.failing_after.value) {
+            state.problems.note_reported(&ProblemKey::Discovery);
+        }
+    }
 }
 
 /// Asks all platforms at the same time, notes their apps in the saved state, and adds the records
@@ -44,7 +62,7 @@ pub async fn find_apps(
         let answer =
             answer.await.unwrap_or_else(|_| Err("an internal error interrupted it".to_owned()));
         let mut listing = answer.unwrap_or_else(|reason| {
-            problems.failures.push(silent_platform(platform, &reason));
+            problems.failures.push(silent_platform(platform, &cleaner.clean(&reason)));
             AppListing { is_outdated: true, ..AppListing::default() }
         });
         // Every run has a new connection, so only an empty answer points to a restart.

@@ -3,8 +3,9 @@
 use crate::page::{PageContent, capitalize, prose, section, text, time, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_messages::duration::format_rounded_duration;
+use dynflare_report::history_entries::text::describe_gap;
 use dynflare_report::history_entries::{
-    AddressPeriod, EntryScope, HistoryEntry, HistoryProblem, HistoryTask, MAX_DETAILS, ProblemCause,
+    AddressPeriod, EntryScope, HistoryEntry, HistoryProblem, HistoryTask, MAX_DETAILS,
 };
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::words::{join_and, name_or_count};
@@ -61,6 +62,7 @@ fn render_entry(page: PageContent<'_>, entry: &HistoryEntry<'_>, names: &str) ->
     let is_current = matches!(entry, HistoryEntry::Address(period) if period.end.is_none());
     let is_incident = matches!(entry, HistoryEntry::Problem(_));
     let content = match entry {
+        HistoryEntry::Gap(time) => html! { (describe_gap(time)) },
         HistoryEntry::Address(period) => render_period(page, period),
         HistoryEntry::Problem(problem) => render_problem(problem),
         HistoryEntry::Task(task) => render_task(task),
@@ -107,33 +109,26 @@ fn render_task(task: &HistoryTask<'_>) -> Markup {
 }
 
 fn render_problem(problem: &HistoryProblem<'_>) -> Markup {
-    let causes = problem.main_causes();
-    let has_details = causes.iter().any(|cause| cause.texts().any(|one| one != cause.short_text()));
-
-    // A temporary error can give way to another one without an event.
-    let has_later_cause = problem.has_later_cause(&causes);
-    let first_errors = causes.iter().map(ProblemCause::short_text).unique().join("; ");
+    let has_details = problem.causes.iter().any(|cause| cause.text != cause.short_text);
 
     html! {
-        strong { (capitalize(&problem.headline())) "." }
-        @if !has_later_cause && !causes.is_empty() { " First error: " (prose(&first_errors)) "." }
-        @if let Some(outdated) = problem.outdated_sentence() { " " (capitalize(&outdated)) "." }
-        @if has_later_cause {
-            ul.causes { @for cause in &causes { li { (render_cause(cause)) } } }
-        }
+        (render_summary(problem))
         @if has_details {
             details {
                 summary.quiet { "Details" }
-                @for text in causes.iter().flat_map(ProblemCause::texts) {
-                    p { (prose(&capitalize(text))) }
-                }
+                @for cause in &problem.causes { p { (prose(&capitalize(cause.text))) } }
             }
         }
     }
 }
 
-fn render_cause(cause: &ProblemCause<'_>) -> Markup {
-    html! { (cause.duration_label()) (prose(&cause.short_text())) "." }
+/// A problem without its technical details.
+pub(super) fn render_summary(problem: &HistoryProblem<'_>) -> Markup {
+    html! {
+        strong { (capitalize(&problem.headline())) "." }
+        " " (prose(&capitalize(&problem.short_cause()))) "."
+        @if let Some(outdated) = problem.outdated_sentence() { " " (capitalize(&outdated)) "." }
+    }
 }
 
 /// The sentence of an event. In a log, the record's type comes before "created", but not here.

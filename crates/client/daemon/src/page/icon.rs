@@ -11,6 +11,8 @@ pub enum StatusIcon {
     Good,
     /// A problem.
     Bad,
+    /// Something needs attention, although visitors get the right address, or probably do.
+    Warning,
     /// No result yet.
     Waiting,
     /// Dynflare cannot tell.
@@ -25,6 +27,7 @@ impl StatusIcon {
                 ("M8 .5a7.5 7.5 0 1 0 0 15a7.5 7.5 0 1 0 0-15z", "M4.6 8.3 7 10.7 11.4 5.9")
             }
             Self::Bad => ("M8 1.5 15 14.3H1z", "M8 6v4M8 11.8v.4"),
+            Self::Warning => ("M8 .5 15.5 8 8 15.5 .5 8z", "M8 4.8v4M8 10.9v.3"),
             Self::Waiting => ("M8 .5a7.5 7.5 0 1 0 0 15a7.5 7.5 0 1 0 0-15z", "M8 4.2V8.3L10.6 10"),
             Self::Unknown => (
                 "M8 .5a7.5 7.5 0 1 0 0 15a7.5 7.5 0 1 0 0-15z",

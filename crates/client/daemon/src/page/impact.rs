@@ -3,24 +3,32 @@
 use crate::page::icon::StatusIcon;
 use crate::page::{PageContent, capitalize, text};
 use dynflare_core::address::Family;
+use dynflare_core::problem::ProblemKey;
 use dynflare_report::status::{
-    DaemonStatus, FailureImpact, ImpactGroup, IpVersions, RecordCondition, RecordStatus,
+    DaemonStatus, FailureImpact, ImpactGroup, IpVersions, RecordCondition, RecordImpact,
+    RecordState, RecordStatus,
 };
 use maud::{Markup, html};
 
-/// One sentence for each kind of impact, or nothing if no update fails.
+/// One sentence about the worst impact, or nothing if no update fails.
 pub(super) fn render_impact(page: PageContent<'_>) -> Markup {
-    let groups = ImpactGroup::all(page.status);
     html! {
-        @if !groups.is_empty() {
-            ul.impact {
-                @for group in groups {
-                    @let sentence = capitalize(&text(&group.sentence(page.now)));
-                    li { (icon(group.impact).with_text(&sentence)) }
-                }
-            }
+        @if let Some(worst) = ImpactGroup::all(page.status).first() {
+            @let sentence = capitalize(&text(&worst.summary(page.now)));
+            p.impact { (icon(worst.impact).with_text(&sentence)) }
         }
     }
+}
+
+/// For the card of a problem, what the banner leaves out about these records.
+pub(super) fn render_addresses_of<'a>(
+    page: PageContent<'a>,
+    impacts: impl Iterator<Item = RecordImpact<'a>>,
+    worst: Option<FailureImpact>,
+) -> Markup {
+    let mut groups = ImpactGroup::among(impacts, page.status);
+    groups.retain(|group| group.impact.is_wrong_address() || Some(group.impact) != worst);
+    html! { @for group in groups { p { (capitalize(&text(&group.sentence(page.now)))) } } }
 }
 
 /// Whether updates fail, but the address of all hostnames with a problem is still the same.
@@ -38,7 +46,17 @@ pub(super) fn failing_version<'a>(
     versions: IpVersions,
 ) -> Option<Family> {
     let failing = records.into_iter().filter(|one| one.condition() == RecordCondition::Failing);
-    versions.only_version(failing.map(|one| &one.record))
+    let failing: Vec<_> = failing.collect();
+
+    // If IPv4 is down, the update of an AAAA record fails although IPv6 works.
+    let is_cut_off = |one: &&RecordStatus| {
+        one.state != RecordState::NotAgreed
+            && matches!(one.problem_keys.first(), Some(ProblemKey::Connection { .. }))
+    };
+    if failing.iter().any(is_cut_off) {
+        return None;
+    }
+    versions.only_version(failing.iter().map(|one| &one.record))
 }
 
 /// The state in the row of a failing hostname with these records.

@@ -1,5 +1,5 @@
 //! The hostnames that still have an old address, and that Dynflare does not update. Another device
-//! may update them later, so they do not look like a problem.
+//! may update them later, so they only turn the banner amber.
 
 use crate::page::follow_line::render_prevention;
 use crate::page::{PageContent, paragraph, section, text, value};
@@ -11,10 +11,9 @@ pub(super) fn render_left_behind(page: PageContent<'_>) -> Markup {
         return html! { div #left-behind {} };
     };
 
-    let pronoun = if note.count == 1 { "it" } else { "them" };
     let content = html! {
         article.card.panel {
-            (paragraph(&format!("{}, and Dynflare does not update {pronoun}", note.summary())))
+            (paragraph(&format!("{}, and {}", note.summary(), note.reason())))
             @if !note.records.is_empty() {
                 ul {
                     @for one in &note.records {

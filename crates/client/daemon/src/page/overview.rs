@@ -3,10 +3,10 @@
 
 use crate::page::icon::StatusIcon;
 use crate::page::impact::{failing_version, is_harmless, render_impact};
-use crate::page::outage::is_offline;
 use crate::page::problems::{PageProblem, only_repair};
 use crate::page::vote::Vote;
 use crate::page::{PageButton, PageContent, ago, capitalize, detection, records, text, value};
+use dynflare_core::problem::ProblemKey;
 use dynflare_core::quantity::pluralize;
 use dynflare_messages::duration::format_wait;
 use dynflare_report::address_notes::text::count_clauses;
@@ -26,6 +26,8 @@ pub(super) enum OverallStatus {
     Updating,
     /// The addresses of some records have disappeared. This is only a problem if it lasts.
     AddressGone,
+    /// The questions between two checks get no answer.
+    Silent,
     /// The number of problems.
     Problems(usize),
 }
@@ -40,6 +42,8 @@ impl OverallStatus {
             Self::Problems(problems)
         } else if status.is_starting() {
             Self::Starting
+        } else if status.addresses.iter().any(|address| address.silent_since.is_some()) {
+            Self::Silent
         } else if is_each(&[UpToDate, Skipped, Paused, LeftAlone]) {
             Self::UpToDate
         } else if is_each(&[UpToDate, Skipped, Paused, LeftAlone, AddressGone, EndsSoon]) {
@@ -55,6 +59,7 @@ impl OverallStatus {
             Self::UpToDate => "Up to date".to_owned(),
             Self::Updating => "Updating".to_owned(),
             Self::AddressGone => "IP address is gone".to_owned(),
+            Self::Silent => "No answer".to_owned(),
             Self::Problems(problems) => pluralize(problems, "problem"),
         }
     }
@@ -69,7 +74,13 @@ pub(super) fn render_overview(
     if state == OverallStatus::Starting {
         return render_start(page);
     }
-    let (icon, summary) = summarize(page.status, state, problems);
+    let silence = page.status.silence(page.now);
+    let (icon, summary) = match summarize(page.status, state, problems) {
+        (StatusIcon::Bad, summary) => (StatusIcon::Bad, summary),
+        _ if silence.is_some() => (StatusIcon::Warning, "Your connection may be down".to_owned()),
+        (_, summary) if page.status.left_behind.is_some() => (StatusIcon::Warning, summary),
+        headline => headline,
+    };
     let counts = count_clauses(&page.status.other_addresses).join("; ");
     html! {
         section.card.overview #overview aria-labelledby="overview-title" {
@@ -77,6 +88,7 @@ pub(super) fn render_overview(
                 div {
                     h2 #overview-title { (icon.with_text(&summary)) }
                     (render_impact(page))
+                    @if let Some(silence) = silence { p { (capitalize(&silence)) } }
                     @if !counts.is_empty() { p.quiet { (counts) } }
                     @if let Some(note) = &page.status.left_behind {
                         p { a href="#left-behind" { (note.summary()) } }
@@ -220,7 +232,14 @@ fn summarize(
         return (StatusIcon::Bad, headline);
     }
 
-    match (problems.first(), waiting, total) {
+    // A TTL that differs does not keep visitors away.
+    let worst = problems.iter().min_by_key(|problem| problem.is_warning);
+    let icon = match worst {
+        Some(problem) if problem.is_warning => StatusIcon::Warning,
+        Some(_) | None => StatusIcon::Bad,
+    };
+
+    match (worst, waiting, total) {
         _ if failing > 0 && is_offline(status) => {
             (StatusIcon::Bad, "No Internet connection".to_owned())
         }
@@ -230,8 +249,8 @@ fn summarize(
         _ if failing > 0 && failing == status.count_names(&[RecordCondition::Failing]) => {
             (StatusIcon::Bad, cannot("update", "updated"))
         }
-        _ if failing > 0 => (StatusIcon::Bad, not_up_to_date(failing)),
-        (Some(problem), ..) => (StatusIcon::Bad, problem.title.clone()),
+        _ if failing > 0 => (icon, not_up_to_date(failing)),
+        (Some(problem), ..) => (icon, problem.title.clone()),
         (None, 0, _) if unconfirmed > 0 => (
             StatusIcon::Waiting,
             names(unconfirmed, "is not confirmed by DNS", "are not confirmed by DNS"),
@@ -257,8 +276,16 @@ fn is_only_address_unknown(status: &DaemonStatus) -> bool {
     let mut problems = status.records.iter().filter(|record| record.condition().is_problem());
     problems.all(|record| {
         record.state == RecordState::NotAgreed
-            || status.addresses.iter().any(|address| address.is_down_for(record))
+            || matches!(record.problem_keys.first(), Some(ProblemKey::Connection { .. }))
     })
+}
+
+/// Whether no connection works. If one IP version or uplink does, the Internet is reachable. That
+/// also holds if a service has only replied with an error.
+fn is_offline(status: &DaemonStatus) -> bool {
+    status.addresses.iter().any(|address| address.line_down)
+        && !status.has_source_answer()
+        && !status.addresses.iter().any(|address| address.has_error_reply)
 }
 
 /// How often the address is looked up, and the last check of the records.

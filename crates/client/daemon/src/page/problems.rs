@@ -3,52 +3,105 @@
 use crate::page::buttons::PageButton;
 use crate::page::explanation::main_sentence;
 use crate::page::icon::StatusIcon;
-use crate::page::{PageContent, ago, capitalize, detection, outage, prose, records, section, text};
+use crate::page::impact::render_addresses_of;
+use crate::page::{PageContent, ago, capitalize, detection, prose, records, section, text};
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_report::status::text::next_step;
-use dynflare_report::status::{DaemonProblem, DaemonStatus, RecordStatus};
-use dynflare_report::words::group;
+use dynflare_report::status::problem_text::next_step;
+use dynflare_report::status::{
+    CurrentProblem, DaemonProblem, DaemonStatus, ImpactGroup, ProblemSeverity, RecordStatus,
+    record_impacts,
+};
 use itertools::Itertools as _;
 use maud::{Markup, html};
+
+/// How many further causes of a problem its details list.
+const MAX_FURTHER_CAUSES: usize = 5;
 
 /// A problem. Records that fail for the same reason share one.
 #[derive(Debug)]
 pub(super) struct PageProblem<'a> {
     /// The headline of the page, unless a record is not up to date.
     pub(super) title: String,
+    /// Whether the records have the right address despite it.
+    pub(super) is_warning: bool,
     /// The affected records.
     records: Vec<&'a RecordStatus>,
     explanation: Explanation,
+    /// Whether the hint's action is all that its records need.
+    has_one_action: bool,
+    /// In seconds since 1970-01-01 UTC.
+    since: Option<u64>,
+}
+
+impl<'a> PageProblem<'a> {
+    fn general(title: &str, explanation: Explanation) -> Self {
+        let title = capitalize(&text(title));
+        Self {
+            title,
+            is_warning: false,
+            records: Vec::new(),
+            explanation,
+            has_one_action: true,
+            since: None,
+        }
+    }
+
+    fn of_records(problem: CurrentProblem<'a>) -> Self {
+        let CurrentProblem { severity, since, records, causes, .. } = problem;
+        let mut actions = causes.iter().map(|cause| cause.explanation.hint.as_ref()?.action());
+        let has_one_action = actions.all_equal();
+
+        let mut causes = causes.into_iter().map(|cause| cause.explanation);
+        let mut explanation = causes.next().unwrap_or_default();
+
+        let others = causes.map(|other| other.cause).filter(|other| *other != explanation.cause);
+        let others = others.unique().take(MAX_FURTHER_CAUSES).join("; ");
+        if !others.is_empty() {
+            explanation.short_cause = Some(format!("for example: {}", main_sentence(&explanation)));
+            explanation.cause = format!("{}; {others}", explanation.cause);
+        }
+
+        let is_warning = severity == ProblemSeverity::Warning;
+        let title =
+            if is_warning { "Updated with a warning" } else { "A problem is not solved yet" };
+        Self { title: title.to_owned(), is_warning, records, explanation, has_one_action, since }
+    }
 }
 
 /// All problems, with the most general first.
 pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
     let status = page.status;
-    let general = |title: &str, explanation| PageProblem {
-        title: capitalize(&text(title)),
-        records: Vec::new(),
-        explanation,
-    };
 
     let mut problems = Vec::new();
-    for DaemonProblem { title, cause, hint, page_hint, .. } in status.all_problems(page.now) {
+    for problem in status.all_problems(page.now) {
+        let DaemonProblem { title, cause, hint, page_hint, is_warning, key, .. } = problem;
         let mut explanation = Explanation::of_texts(&cause, hint.as_deref());
         explanation.hint = page_hint.or(explanation.hint);
-        problems.push(general(&title, explanation));
+
+        let saved = status.open_problems.iter().find(|saved| Some(&saved.key) == key.as_ref());
+        let since = saved.map(|saved| saved.problem.since);
+        problems.push(PageProblem {
+            is_warning,
+            since,
+            ..PageProblem::general(&title, explanation)
+        });
     }
 
     let is_missing = |address| detection::is_missing(status, address);
     if !status.addresses.is_empty() && status.addresses.iter().all(is_missing) {
         let cause = "this machine has no public IP address, or cannot reach the Internet";
         let solution = "check the Internet connection; updates resume as soon as it works again";
-        problems.push(general("No public IP address", Explanation::new(cause, solution)));
+        problems
+            .push(PageProblem::general("No public IP address", Explanation::new(cause, solution)));
     }
     problems.extend(find_record_problems(status));
-    if let (true, Err(reason)) = (problems.is_empty(), status.health(page.now)) {
+    if problems.iter().all(|problem| problem.is_warning)
+        && let Err(reason) = status.health(page.now)
+    {
         let solution =
             Hint::command("run `dynflare doctor` to find the cause", HintAction::Diagnose);
-        problems.push(general(
+        problems.push(PageProblem::general(
             "The records have not been checked recently",
             Explanation::new(reason, solution),
         ));
@@ -56,48 +109,9 @@ pub(super) fn find_problems(page: PageContent<'_>) -> Vec<PageProblem<'_>> {
     problems
 }
 
-/// The problems of the records. An outage is one, and so are those that only differ in the name.
+/// The problems of the records.
 pub(super) fn find_record_problems(status: &DaemonStatus) -> Vec<PageProblem<'_>> {
-    let mut in_outage = Vec::new();
-    let mut others = Vec::new();
-    for record in &status.records {
-        let without_name = |text: &str| text.replace(&record.record.name, "");
-        for explanation in record.explain_problems() {
-            let is_warning = record.cause.as_ref() != Some(&explanation.cause);
-            if !is_warning && outage::is_affected(status, record) {
-                in_outage.push((record, explanation));
-                continue;
-            }
-
-            let key =
-                (without_name(&explanation.cause), explanation.hint.as_deref().map(without_name));
-            others.push((key, (record, explanation)));
-        }
-    }
-
-    let mut problems = Vec::new();
-    let (records, explanations): (Vec<_>, Vec<_>) = in_outage.into_iter().unzip();
-    if let Some(explanation) = outage::explain(status, &explanations) {
-        let title = "The public IP address is unknown".to_owned();
-        problems.push(PageProblem { title, records, explanation });
-    }
-
-    problems.extend(group(others).into_iter().map(|(_, members)| shared_problem(&members)));
-    problems
-}
-
-fn shared_problem<'a>(members: &[(&'a RecordStatus, Explanation)]) -> PageProblem<'a> {
-    let mut explanation = members[0].1.clone();
-    if members.iter().any(|(_, other)| other.cause != explanation.cause) {
-        explanation
-            .short_cause
-            .as_mut()
-            .unwrap_or(&mut explanation.cause)
-            .insert_str(0, "for example: ");
-    }
-
-    let records = members.iter().map(|(record, _)| *record).collect();
-    PageProblem { title: "Updated with a warning".to_owned(), records, explanation }
+    status.current_problems().into_iter().map(PageProblem::of_records).collect()
 }
 
 /// The button for the change that all failing records need, if there is such a change.
@@ -105,7 +119,9 @@ pub(super) fn only_repair(problems: &[PageProblem<'_>]) -> Option<PageButton> {
     let failures = problems
         .iter()
         .filter(|problem| problem.records.iter().any(|record| record.condition().is_failure()));
-    let mut actions = failures.map(|problem| problem.explanation.hint.as_ref()?.action());
+    let mut actions = failures.map(|problem| {
+        problem.explanation.hint.as_ref()?.action().filter(|_| problem.has_one_action)
+    });
 
     match actions.all_equal_value().ok()?? {
         repair @ (HintAction::LogIn(_) | HintAction::SetOptions { .. }) => PageButton::of(repair),
@@ -118,17 +134,22 @@ pub(super) fn render_problems(page: PageContent<'_>, problems: &[PageProblem<'_>
     if problems.is_empty() {
         return html! { div #problems {} };
     }
-    section(
-        "problems",
-        "Problems",
-        &html! { @for problem in problems { (render_problem(page, problem)) } },
-    )
+
+    // A record can have two problems, and only the first one shows its addresses.
+    let mut impacts = record_impacts(page.status);
+    let worst = ImpactGroup::all(page.status).first().map(|group| group.impact);
+    let mut cards = Vec::new();
+    for problem in problems {
+        let own = problem.records.iter().filter(|_| !problem.is_warning);
+        let own = own.filter_map(|status| impacts.remove(&status.record));
+        cards.push(render_problem(page, problem, &render_addresses_of(page, own, worst)));
+    }
+    section("problems", "Problems", &html! { @for card in cards { (card) } })
 }
 
-fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>) -> Markup {
+fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>, addresses: &Markup) -> Markup {
     let records = &problem.records;
-    let since =
-        records.iter().filter(|record| record.warnings.is_empty()).map(|record| record.since).min();
+    let icon = if problem.is_warning { StatusIcon::Warning } else { StatusIcon::Bad };
     let (hint, next) = next_step(records, problem.explanation.hint.clone(), page.now);
     let explanation = Explanation { hint, ..problem.explanation.clone() };
 
@@ -145,17 +166,18 @@ fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>) -> Markup {
     };
 
     html! {
-        article.problem {
+        article.problem.caution[problem.is_warning] {
             @if records.is_empty() {
-                h3 { (StatusIcon::Bad.with_text(&problem.title)) }
+                h3 { (icon.with_text(&problem.title)) }
                 (page.frame.explanation(&explanation, fallback.as_ref()))
             } @else {
                 @let cause = prose(&capitalize(main_sentence(&explanation)));
-                h3 { (StatusIcon::Bad.with_markup(&cause)) }
+                h3 { (icon.with_markup(&cause)) }
                 p.quiet.affected { (records::list_names(records.iter().copied())) }
+                (addresses)
                 (page.frame.solution(&explanation, fallback.as_ref()))
             }
-            @if let Some(since) = since {
+            @if let Some(since) = problem.since {
                 p.quiet {
                     "Started " (ago(page, since))
                     @if let Some(next) = next { ", " (next) }

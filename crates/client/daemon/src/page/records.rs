@@ -296,6 +296,7 @@ impl<'a> NameRow<'a> {
             RecordCondition::Outdated if is_line_down => (StatusIcon::Bad, "Not confirmed"),
             RecordCondition::UpToDate if is_partly_paused => (StatusIcon::Waiting, "Partly paused"),
             RecordCondition::UpToDate => (StatusIcon::Good, describe_state(worst)),
+            RecordCondition::Different => (StatusIcon::Warning, describe_state(worst)),
             condition if condition.is_problem() => (StatusIcon::Bad, describe_state(worst)),
             _ => (StatusIcon::Waiting, describe_state(worst)),
         };

@@ -4,13 +4,15 @@ use super::PageRoute;
 use super::frame::{SCRIPT, STYLE};
 use super::*;
 use domain::utils::base64;
+use dynflare_core::problem::{OpenProblem, ProblemKey, ProblemStage, RefusalReason};
 use dynflare_core::saved_state::RecordWarning;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEventDetails, StoredBallot};
 use dynflare_report::status::{
-    AddressStatus, AddressVerdict, ConfirmationState, RecordState, RecordStatus, RoundStatus,
+    AddressStatus, AddressVerdict, ConfirmationState, FailureImpact, ProblemStatus, RecordState,
+    RecordStatus, RoundStatus,
 };
 use ring::digest;
 
@@ -56,6 +58,24 @@ fn failing(name: &str) -> RecordStatus {
         hint,
         ..up_to_date(name)
     }
+}
+
+/// Saves a problem that these records of the status have had for long enough.
+pub(super) fn save_problem(
+    status: &mut DaemonStatus,
+    key: ProblemKey,
+    records: std::ops::Range<usize>,
+    explanation: &Explanation,
+) {
+    let mut problem = OpenProblem::default();
+    problem.since = status.records[records.start].since;
+    problem.text = explanation.into();
+    problem.stage = ProblemStage::Reported;
+
+    for record in &mut status.records[records] {
+        record.problem_keys.push(key.clone());
+    }
+    status.open_problems.push(ProblemStatus { key, problem });
 }
 
 fn warned(differs: bool) -> RecordStatus {
@@ -268,7 +288,8 @@ fn the_headline_never_contradicts_a_record_or_a_problem() {
             expected.ends_with("up to date") && !expected.contains("not"),
             "{text}"
         );
-        assert_eq!(colour == "bad", visible_text(&page).contains("Problems"), "{text}");
+        let is_alarming = colour == "bad" || colour == "warning";
+        assert_eq!(is_alarming, visible_text(&page).contains("Problems"), "{text}");
 
         // A problem of the daemon is the headline, unless records fail as well.
         let address = AddressStatus {
@@ -346,10 +367,35 @@ fn a_url_in_brackets_becomes_the_link_of_its_clause() {
 #[test]
 fn a_warning_is_shown_with_its_solution_and_is_never_green() {
     let page = shown(&checked(vec![RecordStatus { proxied: true, ..warned(false) }]), &[]);
-    assert_eq!(headline(&page), ("bad".to_owned(), "Updated with a warning".to_owned()));
+    assert_eq!(headline(&page), ("warning".to_owned(), "Updated with a warning".to_owned()));
     let text = visible_text(&page);
     assert!(text.contains("The proxy is off a.example.org Turn it on"), "{text}");
     assert!(text.contains("a.example.org Proxied 203.0.113.7 Up to date"), "{text}");
+}
+
+#[test]
+fn a_differing_ttl_is_amber_unless_another_hostname_fails() {
+    for (other, colour) in [(up_to_date("b"), "warning"), (failing("b"), "bad")] {
+        let page = shown(&checked(vec![warned(true), other]), &[]);
+        assert!(page.contains(&format!("banner is-{colour}")), "{page}");
+    }
+}
+
+#[test]
+fn the_banner_has_one_sentence_and_the_card_has_the_addresses() {
+    let outdated = |name| RecordStatus {
+        impact: Some(FailureImpact::WrongAddress { since: 40, or_earlier: false }),
+        desired: vec!["203.0.113.8".into()],
+        ..failing(name)
+    };
+    let same = RecordStatus { impact: Some(FailureImpact::RightAddress), ..failing("c") };
+    let page = shown(&checked(vec![outdated("a"), outdated("b"), same]), &[]);
+
+    let (banner, rest) = page.split_once("id=\"problems\"").expect("the problems");
+    let banner = visible_text(banner);
+    assert!(!banner.contains("example.org") && !banner.contains("203.0.113"), "{banner}");
+    assert_eq!(page.matches("<p class=\"impact\">").count(), 1, "{page}");
+    assert!(rest.contains("should have 203.0.113.8, but last had 203.0.113.7"), "{rest}");
 }
 
 #[test]
@@ -493,6 +539,7 @@ fn an_error_reply_of_a_lookup_service_shows_that_the_internet_is_reachable() {
     assert_eq!(headline(&shown(&status, &[])).1, "No Internet connection");
 
     status.addresses[0].has_error_reply = true;
+    status.open_problems[0].problem.text.cause = "the IP lookup services fail".into();
     let page = shown(&status, &[]);
     assert_eq!(headline(&page).1, "The hostname cannot be checked");
     assert!(!visible_text(&page).contains("cannot reach the Internet"), "{page}");
@@ -524,6 +571,9 @@ fn offline() -> DaemonStatus {
             ..failing("a")
         });
     }
+
+    let outage = Explanation::new("this machine cannot reach the Internet", "check the router");
+    save_problem(&mut status, ProblemKey::Connection { uplink: None }, 0..2, &outage);
     status
 }
 
@@ -534,22 +584,8 @@ fn an_outage_is_one_problem_and_the_failed_lookups_are_only_counted() {
     assert!(page.contains("12 IP lookups failed") && !page.contains("<i class="), "{page}");
 
     let problem = "Problems This machine cannot reach the Internet a.example.org Check the router \
-                   Details No connection over IPv4; no connection over IPv6 Started";
+                   Started";
     assert!(visible_text(&page).contains(problem), "{page}");
-}
-
-#[test]
-fn without_any_route_the_advice_for_each_ip_version_is_only_a_detail() {
-    let mut status = offline();
-    for (address, record) in status.addresses.iter_mut().zip(&mut status.records) {
-        address.line_down = false;
-        record.hint = Some(format!("turn off IPv{}", address.family));
-    }
-
-    let text = visible_text(&shown(&status, &[]));
-    let problem = "Problems Cannot look up the public IP address a.example.org Check the Internet \
-                   connection Details";
-    assert!(text.contains(problem) && text.contains("Turn off IPv4; turn off IPv6"), "{text}");
 }
 
 #[test]
@@ -599,7 +635,11 @@ fn a_problem_whose_texts_only_differ_in_the_name_appears_once() {
         record.record.account = account.into();
         record
     };
-    let page = shown(&checked(vec![alias("a", "one"), alias("b", "two")]), &[]);
+    let mut status = checked(vec![alias("a", "one"), alias("b", "two")]);
+    let key = ProblemKey::Refusal { reason: RefusalReason::Alias };
+    save_problem(&mut status, key, 0..2, &Explanation::of_texts("b.example.org is an alias", None));
+
+    let page = shown(&status, &[]);
     assert_eq!(page.matches("<article").count(), 1);
     assert!(
         visible_text(&page).contains("Problems For example: a.example.org is an alias"),

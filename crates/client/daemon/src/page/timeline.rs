@@ -1,8 +1,6 @@
-//! The timeline of up to 30 days: a row of green bars that changes its shade with each new address,
-//! and is red where updates have failed. Each part has a tooltip, which needs no script.
-//!
-//! It only shows what the history and the status know. Dynflare does not record when it runs, so
-//! green means that no problem was reported, and is no uptime.
+//! The timeline of up to 30 days: a row of green bars that changes its shade with each new address.
+//! It is red during a problem, and grey where the daemon was not running. Each part has a tooltip,
+//! which needs no script.
 
 mod bars;
 #[cfg(test)]
@@ -10,15 +8,19 @@ mod tests;
 
 pub(super) use bars::MONTH;
 
-use crate::page::{PageContent, PageRoute, capitalize, prose, section, text, time, value};
-use bars::{TimelineAddress, TimelinePart, TimelineProblem, TimelineScale};
+use crate::page::history::render_summary;
+use crate::page::{PageContent, PageRoute, capitalize, section, text, time, value};
+use bars::{TimelineAddress, TimelinePart, TimelineScale};
 use dynflare_core::quantity::pluralize;
+use dynflare_report::history_entries::text::describe_gap;
 use dynflare_report::history_entries::{
     AddressPeriod, EntryScope, HistoryEntry, HistoryProblem, ProblemState,
 };
 use dynflare_report::status::{FailureImpact, RecordStatus};
+use dynflare_report::words::name_or_count;
 use itertools::Itertools as _;
 use maud::{Markup, html};
+use std::ops::Range;
 
 /// The maximum number of addresses, and of problems, in a tooltip and below the bars.
 const MAX_ITEMS: usize = 3;
@@ -27,28 +29,30 @@ const MAX_ITEMS: usize = 3;
 pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
     let month_ago = page.now.saturating_sub(MONTH);
     let mut periods = Vec::new();
-    let mut incidents = Vec::new();
+    let mut problems = Vec::new();
+    let mut gaps = Vec::new();
     for entry in page.entries(EntryScope::All) {
         match entry {
             HistoryEntry::Address(period) => periods.push(period),
-            HistoryEntry::Problem(problem) => incidents.push(problem),
+            HistoryEntry::Problem(problem) => problems.push(problem),
+            HistoryEntry::Gap(time) => gaps.push(time),
             HistoryEntry::Task(_) | HistoryEntry::Other(_) => {}
         }
     }
-    incidents.retain(|incident| incident.time.end > month_ago);
+    problems.retain(|problem| problem.time.end > month_ago);
+    gaps.retain(|gap| gap.end > month_ago);
 
     let mut addresses = bars::list_addresses(page, &periods);
     addresses.retain(|address| address.end.is_none_or(|end| end > month_ago));
-    let mut problems = bars::list_problems(&incidents);
-    problems.retain(|problem| problem.time.end > month_ago);
 
     let first_use = bars::first_use(page);
     let starts = addresses.iter().map(|address| address.start.unwrap_or(first_use));
-    let Some(oldest) = starts.chain(problems.iter().map(|problem| problem.time.start)).min() else {
+    let times = problems.iter().map(|problem| &problem.time).chain(&gaps);
+    let Some(oldest) = starts.chain(times.map(|time| time.start)).min() else {
         return html! { div #timeline {} };
     };
     let scale = TimelineScale::reaching(oldest, page.now);
-    let parts = bars::divide(scale, first_use, &addresses, &problems);
+    let parts = bars::divide(scale, first_use, &addresses, &problems, &gaps);
 
     let content = html! {
         div.card.panel {
@@ -63,11 +67,12 @@ pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
                 @if parts.iter().any(|part| part_class(part) == "alternate") {
                     li.alternate { "A new shade is a new address" }
                 }
-                li.failed[!incidents.is_empty()].none[incidents.is_empty()] {
-                    (summarize_incidents(&incidents))
+                li.failed[!problems.is_empty()].none[problems.is_empty()] {
+                    (summarize_problems(&problems))
                 }
+                @if !gaps.is_empty() { li.off { (summarize_gaps(&gaps)) } }
             }
-            (render_past_incidents(page, &incidents))
+            (render_past_problems(page, &problems))
         }
     };
     section("timeline", &format!("Last {}", scale.label), &content)
@@ -82,8 +87,9 @@ fn render_part(page: PageContent<'_>, part: &TimelinePart<'_>) -> Markup {
             div.ticks { @for _ in part.bars.clone() { i {} } }
             div.tip {
                 (render_latest(&part.problems, "problem", |problem| render_problem(page, problem)))
+                (render_latest(&part.gaps, "gap", |gap| render_gap(page, gap)))
                 (render_latest(&part.addresses, "change", |address| render_address(page, address)))
-                @if part.problems.is_empty() && part.addresses.is_empty() {
+                @if part_class(part) == "unknown" {
                     p {
                         b { "No address in the history" } " "
                         span.quiet { "Until " (time(page, part.time.end.min(page.now))) }
@@ -97,6 +103,7 @@ fn render_part(page: PageContent<'_>, part: &TimelinePart<'_>) -> Markup {
 fn part_class(part: &TimelinePart<'_>) -> &'static str {
     match part {
         _ if !part.problems.is_empty() => "failed",
+        _ if !part.gaps.is_empty() => "off",
         _ if part.addresses.is_empty() => "unknown",
         _ if part.is_alternate => "alternate",
         _ => "published",
@@ -107,7 +114,7 @@ fn part_class(part: &TimelinePart<'_>) -> &'static str {
 fn render_label(part: &TimelinePart<'_>) -> Markup {
     let latest = part.addresses.iter().max_by_key(|one| one.address.is_ipv4());
     html! {
-        @if let Some(latest) = latest.filter(|_| part.problems.is_empty()) {
+        @if let Some(latest) = latest.filter(|_| part.problems.is_empty() && part.gaps.is_empty()) {
             span { (latest.address.to_string()) }
         }
     }
@@ -124,20 +131,24 @@ fn render_latest<T>(items: &[T], noun: &str, render: impl Fn(&T) -> Markup) -> M
     }
 }
 
-fn render_problem(page: PageContent<'_>, problem: &TimelineProblem<'_>) -> Markup {
-    let TimelineProblem { headline, names, cause, time: during, is_partial } = problem;
-    let end = Some(during.end).filter(|end| *end < page.now);
+fn render_problem(page: PageContent<'_>, problem: &HistoryProblem<'_>) -> Markup {
+    let end = Some(problem.time.end).filter(|end| *end < page.now);
     html! {
         p {
-            b.bad { (headline) } " "
+            b.bad { (capitalize(&problem.headline())) } " "
             // A link could not be reached in a tooltip, so this is plain text.
-            @if let Some(cause) = cause {
-                @let label = if *is_partial { cause.duration_label() } else { String::new() };
-                @let sentence = label + &text(&cause.short_text()).replace('`', "");
-                span { (capitalize(&sentence)) } " "
-            }
-            span.quiet { (render_times(page, Some(during.start), end)) } " "
-            span.quiet { (names) }
+            span { (capitalize(&text(&problem.short_cause()).replace('`', ""))) } " "
+            span.quiet { (render_times(page, Some(problem.time.start), end)) } " "
+            span.quiet { (text(&name_or_count(&problem.names))) }
+        }
+    }
+}
+
+fn render_gap(page: PageContent<'_>, gap: &Range<u64>) -> Markup {
+    html! {
+        p {
+            b { (describe_gap(gap)) } " "
+            span.quiet { (render_times(page, Some(gap.start), Some(gap.end))) }
         }
     }
 }
@@ -164,19 +175,18 @@ fn render_times(page: PageContent<'_>, start: Option<u64>, end: Option<u64>) -> 
     }
 }
 
-/// The latest incidents that are over, each with its longest cause. The page shows the current
-/// problems with their solutions instead.
-fn render_past_incidents(page: PageContent<'_>, incidents: &[HistoryProblem<'_>]) -> Markup {
-    let past = incidents.iter().filter(|incident| incident.state != ProblemState::Lasts);
+/// The latest problems that are over. The page shows the current ones with their solutions instead.
+fn render_past_problems(page: PageContent<'_>, problems: &[HistoryProblem<'_>]) -> Markup {
+    let past = problems.iter().filter(|problem| problem.state != ProblemState::Lasts);
     let latest = past.rev().take(MAX_ITEMS + 1).collect_vec();
 
     html! {
         @if !latest.is_empty() {
             ol.incidents {
-                @for incident in latest.iter().take(MAX_ITEMS) {
+                @for problem in latest.iter().take(MAX_ITEMS) {
                     li {
-                        span.quiet { (time(page, incident.time.start)) } " "
-                        span { (render_summary(incident)) }
+                        span.quiet { (time(page, problem.time.start)) } " "
+                        span { (render_summary(problem)) }
                     }
                 }
             }
@@ -185,22 +195,6 @@ fn render_past_incidents(page: PageContent<'_>, incidents: &[HistoryProblem<'_>]
             p.remark { a href=(PageRoute::History.address()) { "Show earlier problems" } }
         }
     }
-}
-
-fn render_summary(incident: &HistoryProblem<'_>) -> Markup {
-    html! {
-        strong { (capitalize(&incident.headline())) "." }
-        (render_main_cause(incident))
-        @if let Some(outdated) = incident.outdated_sentence() { " " (capitalize(&outdated)) "." }
-    }
-}
-
-fn render_main_cause(incident: &HistoryProblem<'_>) -> Markup {
-    let causes = incident.causes();
-    let Some(longest) = causes.iter().max_by_key(|cause| cause.seconds()) else { return html! {} };
-
-    let label = if incident.has_later_cause(&causes) { "Main cause: " } else { "" };
-    html! { " " (prose(&capitalize(&format!("{label}{}", longest.short_text())))) "." }
 }
 
 /// `The IP address has changed 3 times`, or the same for both IP versions.
@@ -233,9 +227,14 @@ fn summarize_changes(
     }
 }
 
-fn summarize_incidents(incidents: &[HistoryProblem<'_>]) -> String {
-    match incidents.len() {
+fn summarize_problems(problems: &[HistoryProblem<'_>]) -> String {
+    match problems.len() {
         0 => "No problems reported".to_owned(),
         count => format!("{} reported", pluralize(count, "problem")),
     }
+}
+
+fn summarize_gaps(gaps: &[Range<u64>]) -> String {
+    let seconds = gaps.iter().map(|gap| gap.end.saturating_sub(gap.start));
+    describe_gap(&(0..seconds.fold(0, u64::saturating_add)))
 }

@@ -12,6 +12,11 @@ use dynflare_report::warning::dns_problem;
 use dynflare_report::words;
 
 impl RecordTracker {
+    /// Since when visitors have got other values than the provider has, if that is an error.
+    pub(crate) fn dns_error_since(&self) -> Option<u64> {
+        self.dns.error().map(|error| error.since)
+    }
+
     /// Saves the state after this event. Returns what the user should be notified of.
     pub(crate) fn note_dns(
         &mut self,

@@ -2,11 +2,15 @@
 //! why a record that becomes outdated gets a further alarm.
 
 use crate::recorder::Recorder;
+use crate::recorder::problems::note_report;
 use dynflare_core::incident::{Incident, IncidentEntry, Incidents, SentNotification};
+use dynflare_core::problem::ProblemKey;
+use dynflare_core::record::{AccountRrSetKey, RecordType};
+use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{CurrentTime, IncidentNotification, SchedulerAction};
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::history_event::{EventNovelty, HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::{RecordState, record_impacts};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What the results of a round mean for the user.
 pub(crate) struct IncidentNews {
@@ -14,8 +18,8 @@ pub(crate) struct IncidentNews {
     pub(crate) events: Vec<HistoryEvent>,
     /// The further alarms. Only the saved state keeps them from being repeated.
     pub(crate) outdated_alarms: Vec<HistoryEvent>,
-    /// The ends of those incidents whose recovery is reported as a warning. They are only for the
-    /// history, and precede the events there.
+    /// The problems that are over, and the ends of those incidents whose recovery is reported as a
+    /// warning. They are only for the history, and precede the events there.
     pub(crate) ends: Vec<HistoryEvent>,
 }
 
@@ -31,22 +35,24 @@ pub(crate) fn notifications(actions: &[SchedulerAction]) -> Vec<&IncidentNotific
 }
 
 impl Recorder {
-    /// Updates the saved incidents, so that a later process knows which records have failed, and
-    /// returns the events for these notifications of the scheduler.
+    /// Updates the saved incidents and problems, so that a later process knows which records have
+    /// failed, and returns the events for these notifications of the scheduler.
     pub(crate) fn note_incidents(
-        &self,
+        &mut self,
         notifications: &[&IncidentNotification],
-        incidents: &mut Incidents,
+        state: &mut SavedState,
         now: CurrentTime,
     ) -> IncidentNews {
-        let further = self.save_incidents(notifications, incidents, now.wall);
+        let ended_problems = self.settle_problems(state, now.wall);
+        let further = self.save_incidents(notifications, &mut state.troubles, now.wall);
 
         let event = |notification| self.incident_event(notification, now);
-        let further_event = |alarm| HistoryEvent { is_further_alarm: true, ..event(alarm) };
+        let further_event =
+            |alarm| HistoryEvent { novelty: EventNovelty::FurtherAlarm, ..event(alarm) };
         let mut news = IncidentNews {
             events: notifications.iter().copied().map(event).collect(),
             outdated_alarms: further.iter().map(further_event).collect(),
-            ends: Vec::new(),
+            ends: ended_problems,
         };
         for (notification, event) in notifications.iter().zip(&news.events) {
             if let IncidentNotification::Recovered { record, since } = **notification
@@ -57,7 +63,41 @@ impl Recorder {
         }
 
         self.add_impacts(&mut news, now);
+        let all = notifications.iter().copied().chain(&further);
+        let alarms = all.zip(news.events.iter_mut().chain(&mut news.outdated_alarms));
+        self.add_problems(
+            alarms.filter_map(|(one, event)| Some((alarmed_record(one)?, event))),
+            state,
+        );
+        self.show_problems(state);
         news
+    }
+
+    /// Links each alarm, given with the index of its record, to the problem that has caused it.
+    fn add_problems<'a>(
+        &self,
+        alarms: impl Iterator<Item = (usize, &'a mut HistoryEvent)>,
+        state: &mut SavedState,
+    ) {
+        let mut alarms: BTreeMap<_, _> = alarms.collect();
+        let alarmed: BTreeSet<usize> = alarms.keys().copied().collect();
+
+        for (record, index) in &self.positions {
+            let Some(alarm) = alarms.remove(index) else { continue };
+            let problem = state.problems.of_record(record).next().cloned();
+
+            let is_new_record = !self.records[*index].status.has_values();
+            if is_new_record
+                && !alarm.has_wrong_address()
+                && let Some(problem) = &problem
+                && let Some(other) = other_version(record)
+                && self.positions.get(&other).is_some_and(|other| !alarmed.contains(other))
+                && was_reported_with(&other, problem, state)
+            {
+                alarm.novelty = EventNovelty::KnownToPeople;
+            }
+            note_report(alarm, problem, state);
+        }
     }
 
     /// Returns the further alarms, which are saved as sent.
@@ -82,7 +122,6 @@ impl Recorder {
                 continue;
             };
 
-            incidents.renew_further_alarm(key, now);
             let was_reported = incidents.of(key).is_some_and(IncidentEntry::is_known_as_outdated);
             let cause = record.status.cause.as_deref().unwrap_or_default();
             incidents.note(key, incident, cause, now);
@@ -91,11 +130,23 @@ impl Recorder {
                 incidents.note_values(key, &record.impact, shown);
             }
 
-            if alarmed.contains(&index) {
-                let is_outdated = record.impact.outdated_since().is_some();
-                incidents.note_alarm(key, was_reported || is_outdated);
-            } else if !was_reported && let Some(alarm) = self.further_alarm(index, incident, now) {
-                incidents.note_alarm(key, true);
+            let desired = &record.details.desired;
+            let Some(saved) = incidents.of(key) else { continue };
+            let lacks_reported_addresses =
+                saved.has_reported_outdated == Some(true) && saved.reported_addresses.is_empty();
+
+            if alarmed.contains(&index) && record.impact.outdated_since().is_some() {
+                incidents.note_reported_addresses(key, desired);
+            } else if alarmed.contains(&index) {
+                incidents.note_alarm(key, was_reported);
+            } else if lacks_reported_addresses {
+                // An earlier version has not saved which addresses its alarm was about.
+                incidents.note_reported_addresses(key, desired);
+            } else if saved.needs_further_alarm(desired, now)
+                && let Some(alarm) = self.further_alarm(index, incident, now)
+            {
+                incidents.note_reported_addresses(key, desired);
+                incidents.note_further_alarm(key, now);
                 further.push((index, alarm));
             }
         }
@@ -178,6 +229,26 @@ impl Recorder {
             alarm.note_impact(alarm.record.as_ref().and_then(|record| impacts.get(record)));
         }
     }
+}
+
+/// The AAAA record for an A record, and the other way round.
+fn other_version(record: &AccountRrSetKey) -> Option<AccountRrSetKey> {
+    let mut other = record.clone();
+    other.key.rtype = RecordType::from(record.key.rtype.family()?.other());
+    Some(other)
+}
+
+/// Whether a record has this problem, and has had its alarm. If IPv6 starts later than IPv4, the
+/// AAAA record of a refused hostname would repeat that alarm.
+fn was_reported_with(record: &AccountRrSetKey, problem: &ProblemKey, state: &SavedState) -> bool {
+    let needs_user = matches!(problem, ProblemKey::Refusal { .. } | ProblemKey::Fault { .. });
+    let has_asked_user = |incident: &IncidentEntry| {
+        incident.known != SentNotification::Nothing && !incident.is_known_as_temporary
+    };
+
+    needs_user
+        && state.problems.of_record(record).next() == Some(problem)
+        && state.troubles.of(record).is_some_and(has_asked_user)
 }
 
 /// The index of the record, if a notification says that its updates fail.

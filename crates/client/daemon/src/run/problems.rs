@@ -1,12 +1,14 @@
 //! Finds the problems of the daemon that do not concern a single record, and notifies the user of
 //! failures.
 
-use crate::discovery::{quote_labels, silent_platform};
+use crate::discovery::{note_silent_platforms, quote_labels, silent_platform};
 use crate::run::{BackgroundOutcome, Daemon};
 use crate::trigger::TriggerKind;
 use dynflare_config::Installation;
+use dynflare_core::problem::ProblemKey;
 use dynflare_core::quantity::pluralize;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
+use dynflare_report::problem_ends;
 use dynflare_report::status::DaemonProblem;
 use std::time::Duration;
 
@@ -39,6 +41,10 @@ impl Daemon {
             problems.push(DaemonProblem::new("the state file cannot be saved", cause, Some(&hint)));
         }
         problems.extend(self.refused_app_names());
+
+        let saved = self.recorder.daemon.open_problems.iter();
+        let saved = saved.filter_map(|one| DaemonProblem::of_saved(&one.key, &one.problem));
+        problems.extend(saved.filter(DaemonProblem::is_about_unlisted));
         problems
     }
 
@@ -78,6 +84,7 @@ impl Daemon {
         }
 
         let now = self.clock.now().wall;
+        self.save_platform_problem(&silent, now);
         match (silent.is_empty(), self.platform_outage) {
             (false, None) => {
                 self.platform_outage = Some(PlatformOutage { since: now, is_reported: false });
@@ -100,7 +107,36 @@ impl Daemon {
         }
     }
 
-    /// Gives a reported outage its end in the history, because the next process will not know it.
+    /// The saved problem outlasts a restart, until each platform has answered.
+    fn save_platform_problem(&self, silent: &[DaemonProblem], now: u64) {
+        let is_open = self.state.lock().problems.get(&ProblemKey::Discovery).is_some();
+        if silent.is_empty() && (!is_open || !self.has_asked_platforms()) {
+            return;
+        }
+
+        if !self.settings.platforms().is_empty() {
+            note_silent_platforms(silent, &mut self.state.lock(), now);
+        } else if self.platform_outage.is_some() {
+            self.state.lock().problems.end(&ProblemKey::Discovery, ProblemEnd::Disabled, now);
+        } else {
+            // The problem belongs to another job.
+            return;
+        }
+
+        if silent.is_empty() {
+            self.publish_ended_problems(now);
+        }
+    }
+
+    /// Writes the problems that are over to the history, and then saves the state.
+    pub(super) fn publish_ended_problems(&self, now: u64) {
+        let events = problem_ends::take_events(&mut self.state.lock(), now);
+        self.publish_events(&events);
+        self.save_state_if_changed();
+    }
+
+    /// Ends the incident of a reported outage in the history, because the next process starts its
+    /// own.
     pub(super) fn end_platform_outage_at_stop(&self) {
         if let Some(PlatformOutage { since, is_reported: true }) = self.platform_outage {
             let details = HistoryEventDetails::Ended { since, reason: ProblemEnd::Stopped };
@@ -116,6 +152,8 @@ impl Daemon {
             .filter(|outage| outage.since == since && !outage.is_reported);
         let Some(outage) = outage else { return };
         outage.is_reported = true;
+        self.state.lock().problems.note_reported(&ProblemKey::Discovery);
+        self.save_state_if_changed();
 
         let now = self.clock.now().wall;
         let event = |problem: DaemonProblem| {
@@ -125,7 +163,7 @@ impl Daemon {
                 cause: problem.sentence(),
                 hint: problem.hint,
             };
-            HistoryEvent::new(now, None, details)
+            HistoryEvent { key: problem.key, ..HistoryEvent::new(now, None, details) }
         };
         let events: Vec<HistoryEvent> = self.silent_platforms().into_iter().map(event).collect();
         self.publish_events(&events);

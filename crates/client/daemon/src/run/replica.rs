@@ -39,8 +39,9 @@ impl Daemon {
             && let Some(mut shared) = self.replica().and_then(Replica::writer_state)
         {
             let mut state = self.state.lock();
-            // This replica observes the apps itself.
+            // This replica observes the apps itself, and has problems of its own.
             shared.services = std::mem::take(&mut state.services);
+            shared.problems = std::mem::take(&mut state.problems);
             state.adopt_shared_part(shared);
         }
     }
@@ -70,6 +71,7 @@ impl Daemon {
             inherited.services.note_interruption(self.settings.app_grace());
             if self.has_own_alarm {
                 inherited.troubles = self.state.lock().troubles.clone();
+                inherited.problems = self.state.lock().problems.clone();
             }
             self.state.lock().adopt_shared_part(inherited);
         }

@@ -61,6 +61,7 @@ impl Daemon {
         now: u64,
     ) -> AttemptOutcome {
         self.check_writer(event);
+        self.recorder.lines.add_evidence(event);
         note_requester(event, &self.settings.records[record]);
         self.recorder.note_attempt(record, event, now)
     }

@@ -57,7 +57,7 @@ impl Daemon {
     }
 
     /// Whether each platform has answered or failed.
-    fn has_asked_platforms(&self) -> bool {
+    pub(super) fn has_asked_platforms(&self) -> bool {
         let states = self.dependencies.watcher_states.borrow();
         self.settings
             .platforms()

@@ -105,6 +105,8 @@ impl Daemon {
         // A round that panicked reports nothing, which the scheduler handles.
         let Ok(round) = result else { return RoundReport::default() };
 
+        // The machine may have slept during the round.
+        self.give_sign_of_life_if_due();
         let mut report = self.store_detections(&round, now);
         self.with_unlisted(|unlisted, context| unlisted.note_round(context, &round, now));
         let was_interrupted = running.interrupt.is_set();
@@ -134,6 +136,8 @@ impl Daemon {
             let events = note_public_addresses(check, &self.settings, &mut self.state.lock());
             self.publish_events(&events);
         }
+
+        self.recorder.lines.note(&round.detections, &self.state.lock());
 
         let mut report = RoundReport::default();
         for detection in &round.detections {

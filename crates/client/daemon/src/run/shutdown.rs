@@ -18,6 +18,7 @@ impl Daemon {
     pub(super) async fn finish(&mut self) {
         let has_open_writes = self.report_unfinished() || self.unlisted.is_updating();
         self.end_platform_outage_at_stop();
+        self.give_sign_of_life();
         self.save_with_lease();
         self.write_state_file();
         self.leave(has_open_writes).await;

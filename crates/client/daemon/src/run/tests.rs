@@ -1,7 +1,7 @@
 //! Tests the loop next to other processes: those with the same state directory, and other replicas.
 
 use crate::service::ServiceManager;
-use crate::trigger::{Sentinel, Trigger};
+use crate::trigger::{Sentinel, SentinelAnswer, Trigger};
 use crate::{
     self as daemon, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
     Replica, RoundEvent,
@@ -23,7 +23,6 @@ use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -88,8 +87,8 @@ impl DaemonActions for Actions {
         })
     }
 
-    fn ask(&self, _: Arc<Sentinel>, _: DetectionPath) -> BoxFuture<'static, Option<IpAddr>> {
-        Box::pin(std::future::ready(None))
+    fn ask(&self, _: Arc<Sentinel>, _: DetectionPath) -> BoxFuture<'static, SentinelAnswer> {
+        Box::pin(std::future::ready(SentinelAnswer::NotAsked))
     }
 
     fn load(&self, _: ConfigLoader) -> BoxFuture<'static, ConfigLoadResult> {
@@ -213,7 +212,8 @@ async fn notifications(hours: &[(LeaseRole, bool)]) -> Vec<bool> {
 
     let was_permitted = actions.was_permitted_to_write.load(Ordering::SeqCst);
     assert!(!was_permitted, "no script has a valid lease, also before the first term");
-    host.take().0.iter().map(|event| event.details.is_recovered()).collect()
+    let sent = host.take().0.into_iter().filter(|event| !event.details.is_only_for_history());
+    sent.map(|event| event.details.is_recovered()).collect()
 }
 
 #[dynflare_testkit::test(start_paused)]
@@ -222,9 +222,13 @@ async fn a_replica_reports_the_end_of_an_alarm_that_it_has_sent_without_the_leas
 
     for next_role in [Standby, Writer] {
         let hours = [(Standby, true), (Unknown, false), (next_role, true)];
-        assert_eq!(notifications(&hours).await, [false, true], "{next_role:?}");
+        assert_eq!(Box::pin(notifications(&hours)).await, [false, true], "{next_role:?}");
     }
 
     let hours = [(Unknown, false), (Standby, true), (Standby, false), (Standby, true)];
-    assert_eq!(notifications(&hours).await, [false, true], "the writer reports the second failure");
+    assert_eq!(
+        Box::pin(notifications(&hours)).await,
+        [false, true],
+        "the writer reports the second failure"
+    );
 }

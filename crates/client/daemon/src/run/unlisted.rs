@@ -56,8 +56,9 @@ impl Daemon {
                 self.publish_events(&note.warnings(self.clock.now().wall));
             }
             UnlistedEvent::FollowingEnded => {
-                self.start_unlisted_work(self.clock.now().wall);
-                self.save_state_if_changed();
+                let now = self.clock.now().wall;
+                self.start_unlisted_work(now);
+                self.publish_ended_problems(now);
                 self.report_other_addresses();
                 self.show_unlisted_hostnames();
                 self.share_results();
@@ -86,14 +87,14 @@ impl Daemon {
 
         let now = self.clock.now().wall;
         let news = listings.take_announcement(&self.settings, &mut self.state.lock(), now);
-        self.save_state_if_changed();
+        self.publish_ended_problems(now);
         self.show_unlisted_hostnames();
         self.share_results();
 
-        if let Some(news) = news {
-            self.log_notice(news.note.sentence());
-            self.publish_events(&news.warnings);
+        if let Some(note) = &news.note {
+            self.log_notice(note.sentence());
         }
+        self.publish_events(&news.warnings);
         self.publish_status();
     }
 

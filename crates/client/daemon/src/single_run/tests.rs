@@ -209,7 +209,9 @@ fn deleting_an_outdated_record_is_no_recovery_but_ends_its_problem() {
 
     let outcome = runs.evaluate(&[without_address(RecordOutcome::Absent(Family::V4))]);
     assert_eq!([outcome.events, outcome.remembered_events].concat(), []);
-    assert_eq!(outcome.problem_ends.into_iter().map(|event| event.details).collect_vec(), [end]);
+    let ends = outcome.problem_ends.into_iter().map(|event| event.details).collect_vec();
+    assert!(ends.len() == 2 && ends.contains(&end), "{ends:?}");
+    assert!(ends.iter().any(HistoryEventDetails::is_problem), "{ends:?}");
 }
 
 #[test]
@@ -294,7 +296,7 @@ fn a_new_address_during_a_reported_failure_causes_one_more_alarm() {
         Some(FailureImpact::WrongAddress { since: 1_000 + run * 3600, or_earlier: true })
     };
 
-    // The user must act, so the alarm does not wait. Neither the old address nor a third one is news.
+    // The user must act, so the alarm does not wait. The same address is no news a second time.
     let same = &failed(FaultClass::Denied, "it fails");
     let new = &with_new_address(FaultClass::Denied);
     assert_eq!(
@@ -316,16 +318,20 @@ fn a_new_address_during_a_reported_failure_causes_one_more_alarm() {
 }
 
 #[test]
-fn a_day_with_the_right_address_allows_another_alarm() {
+fn a_further_address_causes_an_alarm_six_hours_after_the_last_one() {
     let same = &failed(FaultClass::Denied, "it fails");
     let new = &with_new_address(FaultClass::Denied);
+    let mut third = new.clone();
+    third.desired.as_mut().expect("an address").values = vec!["203.0.113.9".to_owned()];
 
-    for (hours, expected) in [(23, 0), (24, 1)] {
-        let mut runs = Runs::after_update();
-        assert_eq!(runs.alarms(&[same, new]).iter().flatten().count(), 2);
-        assert_eq!(runs.alarms(&vec![same; hours]).iter().flatten().count(), 0);
-        assert_eq!(runs.alarms(&[new, new]).iter().flatten().count(), expected, "{hours}");
-    }
+    let mut runs = Runs::after_update();
+    assert_eq!(runs.alarms(&[same, new]).iter().flatten().count(), 2);
+    let hours = runs.alarms(&[&third; 30]).iter().positions(Option::is_some).collect_vec();
+    assert_eq!(hours, [5]);
+
+    // Time alone allows no alarm.
+    assert_eq!(runs.alarms(&[same; 30]).iter().flatten().count(), 0);
+    assert_eq!(runs.alarms(&[&third; 2]), [None, None]);
 }
 
 #[test]

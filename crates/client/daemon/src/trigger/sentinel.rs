@@ -21,6 +21,7 @@ use dynflare_core::address::Family;
 use dynflare_core::quorum::{Opinion, VotingRight, check_address};
 use dynflare_engine::round::{DetectionPath, DetectionSetup};
 use dynflare_net::Network;
+use dynflare_report::network_state::is_unanswered;
 use dynflare_report::words::group;
 use dynflare_source::table::SOURCES;
 use dynflare_source::{BuiltInSource, Source, SourceQuestion, detection, time_limits};
@@ -51,6 +52,27 @@ const UDP_WAIT: Duration = Duration::from_secs(1);
 
 /// How long a source is avoided after it has not answered over UDP.
 const UDP_PAUSE: Duration = Duration::from_secs(60 * 60);
+
+/// What has become of a question.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SentinelAnswer {
+    /// A source has reported this address.
+    Address(IpAddr),
+    /// A source has replied, but with an error or with an address that is not accepted.
+    Unusable,
+    /// A source has not replied over TCP.
+    Silence,
+    /// No source may be asked now, or this machine has no route. If only UDP could be tried, that
+    /// shows nothing either, because many networks block it.
+    NotAsked,
+}
+
+impl SentinelAnswer {
+    /// The reported address, if there is one.
+    pub fn address(self) -> Option<IpAddr> {
+        if let Self::Address(address) = self { Some(address) } else { None }
+    }
+}
 
 /// Selects and asks the sources.
 pub struct Sentinel {
@@ -111,16 +133,16 @@ impl Sentinel {
         }
     }
 
-    /// Asks one source for this detection path, with the time limit of a detection. `None` if there
-    /// is no acceptable answer, or if no source may be asked now.
-    pub async fn ask(&self, path: &DetectionPath) -> Option<IpAddr> {
-        let (network, source) = (self.network(path)?, self.choose(path)?);
+    /// Asks one source for this detection path, with the time limit of a detection.
+    pub async fn ask(&self, path: &DetectionPath) -> SentinelAnswer {
+        let Some(network) = self.network(path) else { return SentinelAnswer::NotAsked };
+        let Some(source) = self.choose(path) else { return SentinelAnswer::NotAsked };
         if detection::is_out_of_reach(
             source,
             path.family,
             detection::system_route(path.family, network.socket_binding()),
         ) {
-            return None;
+            return SentinelAnswer::NotAsked;
         }
 
         if uses_udp(source) {
@@ -234,34 +256,34 @@ impl Sentinel {
         source: &Source,
         path: &DetectionPath,
         network: &Network,
-    ) -> Option<IpAddr> {
+    ) -> SentinelAnswer {
         let ask = async {
             self.udp_silent_since.lock().entry(path.clone()).or_insert_with(Instant::now);
-            let address = self.ask_source(source, path.family, network).await?;
+            let address = self.ask_source(source, path.family, network).await.address()?;
             self.udp_silent_since.lock().remove(path);
             Some(address)
         };
 
         let mut over_udp = pin!(ask);
         let is_pending = match tokio::time::timeout(UDP_WAIT, &mut over_udp).await {
-            Ok(Some(address)) => return Some(address),
+            Ok(Some(address)) => return SentinelAnswer::Address(address),
             Ok(None) => false,
             Err(_) => true,
         };
         self.udp_failures.lock().insert((path.clone(), source.id.clone()), Instant::now());
+
+        let mut tcp_answer = SentinelAnswer::NotAsked;
         let over_tcp = async {
-            self.ask_source(
-                self.choose_rested(path, |other| !uses_udp(other))?,
-                path.family,
-                network,
-            )
-            .await
+            let other = self.choose_rested(path, |other| !uses_udp(other))?;
+            tcp_answer = self.ask_source(other, path.family, network).await;
+            tcp_answer.address()
         };
-        tokio::select! {
+        let address = tokio::select! {
             Some(address) = over_udp, if is_pending => Some(address),
             Some(address) = over_tcp => Some(address),
             else => None,
-        }
+        };
+        address.map_or(tcp_answer, SentinelAnswer::Address)
     }
 
     async fn ask_source(
@@ -269,7 +291,7 @@ impl Sentinel {
         source: &Source,
         family: Family,
         network: &Network,
-    ) -> Option<IpAddr> {
+    ) -> SentinelAnswer {
         let details = std::sync::Mutex::default();
         let route = detection::route(family, network.socket_binding()).await;
         let filters = &self.setup.filters;
@@ -280,11 +302,20 @@ impl Sentinel {
             SourceQuestion { family, route, network, timeout, filters, details: &details };
         // Enforces the time limit even if the source does not.
         let result = network.timeout(timeout, source.ask(question)).await;
-        let Ok(Ok(Opinion::Address(address))) = result else { return None };
+        let address = match result {
+            Ok(Ok(Opinion::Address(address))) => address,
+            Ok(Err(error)) if is_unanswered(&error.fault) => return SentinelAnswer::Silence,
+            Ok(_) => return SentinelAnswer::Unusable,
+            Err(_) => return SentinelAnswer::Silence,
+        };
 
         let has_family = Family::of(address) == family;
         let is_allowed = check_address(address, &filters.allow, &filters.deny).is_ok();
-        (has_family && is_allowed).then_some(address)
+        if has_family && is_allowed {
+            SentinelAnswer::Address(address)
+        } else {
+            SentinelAnswer::Unusable
+        }
     }
 }
 
@@ -592,7 +623,11 @@ mod tests {
         // Questions for more than two hours.
         for question in 0..260 {
             let start = Instant::now();
-            assert_eq!(sentinel.ask(&line(Family::V4)).await, Some(ADDRESS), "question {question}");
+            assert_eq!(
+                sentinel.ask(&line(Family::V4)).await.address(),
+                Some(ADDRESS),
+                "question {question}"
+            );
             delayed.extend(Some(start.elapsed()).filter(|delay| !delay.is_zero()));
             tokio::time::sleep_until(start + Duration::from_secs(30)).await;
         }
@@ -612,7 +647,7 @@ mod tests {
         let mut delayed = Vec::new();
         for second in (0..20 * 60).step_by(30) {
             let start = Instant::now();
-            assert_eq!(sentinel.ask(&line(Family::V4)).await, Some(ADDRESS));
+            assert_eq!(sentinel.ask(&line(Family::V4)).await.address(), Some(ADDRESS));
             if !start.elapsed().is_zero() {
                 assert_eq!(start.elapsed(), Duration::from_secs(1));
                 delayed.push(second);
@@ -626,8 +661,20 @@ mod tests {
     }
 
     #[dynflare_testkit::test(start_paused)]
+    async fn only_a_question_without_an_answer_over_tcp_is_silence() {
+        let ipv4 = &line(Family::V4);
+        assert_eq!(behind_firewall(3600).ask(ipv4).await, SentinelAnswer::Silence);
+
+        let only_udp = sentinel(vec![Source::new("stun", BehindFirewall("stun", 0))]);
+        assert_eq!(only_udp.ask(ipv4).await, SentinelAnswer::NotAsked);
+
+        let refused_address = sentinel(vec![Source::new("web", BehindFirewall("url", 0))]);
+        assert_eq!(refused_address.ask(ipv4).await, SentinelAnswer::Unusable);
+    }
+
+    #[dynflare_testkit::test(start_paused)]
     async fn waits_for_a_second_name_server() {
-        assert_eq!(behind_firewall(6).ask(&line(Family::V4)).await, Some(ADDRESS));
+        assert_eq!(behind_firewall(6).ask(&line(Family::V4)).await.address(), Some(ADDRESS));
     }
 
     #[dynflare_testkit::test]
@@ -642,6 +689,6 @@ mod tests {
     async fn an_unknown_uplink_has_no_address() {
         let source = Source::parse_spec("url:http://127.0.0.1:9/").expect("a source");
         let path = DetectionPath { family: Family::V4, uplink: Some("wan2".into()) };
-        assert_eq!(sentinel(vec![source]).ask(&path).await, None);
+        assert_eq!(sentinel(vec![source]).ask(&path).await, SentinelAnswer::NotAsked);
     }
 }

@@ -4,6 +4,7 @@
 use crate::event::RecordEvent;
 use crate::round::context::RoundContext;
 use crate::round::desired::absence::skip_unneeded;
+use crate::round::dns::failing::look_at_failing;
 use crate::round::isolation::isolate;
 use crate::round::readable::zone::ReadableAdapter;
 use crate::round::readable::zone_lookup::{explain_wrong_zone, saved_zone};
@@ -116,6 +117,7 @@ impl RecordGroup {
 
         skip_unneeded(&mut events).await;
         note_refused_ipv6(&mut events);
+        Box::pin(look_at_failing(&mut events)).await;
         if let Some(zone) = &self.zone {
             explain_wrong_zone(zone, &mut events).await;
         }

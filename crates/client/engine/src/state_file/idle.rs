@@ -22,11 +22,13 @@ pub(super) fn is_idle(saved: &SavedState, current: &SavedState, now: u64) -> boo
         let mut refreshed = with_uplink_times(saved, current);
         refreshed.tracks.clone_from(&current.tracks);
         refreshed.troubles.clone_from(&current.troubles);
+        refreshed.problems.clone_from(&current.problems);
         refreshed == *current
     };
     age.is_some_and(|age| age < SAVE_INTERVAL)
         && has_same_breakers(saved, current, now)
         && has_same_incidents(saved, current)
+        && saved.problems.has_same_progress(&current.problems)
         && has_same_rest()
 }
 
@@ -69,9 +71,8 @@ fn has_same_incidents(saved: &SavedState, current: &SavedState) -> bool {
             // The number of failures only decides when the user is notified.
             let times = (entry.known == SentNotification::Nothing).then_some(entry.times);
             let causes = [&entry.cause, entry.overall_cause()].map(cause_without_details);
-            let alarms = (entry.known, entry.is_known_as_outdated());
             let effect = (entry.impact, entry.probably_outdated_since, entry.is_repaired);
-            (key, entry.since, alarms, times, causes, effect)
+            (key, entry.since, entry.sent_alarms(), times, causes, effect)
         })
     });
     saved.eq(current)

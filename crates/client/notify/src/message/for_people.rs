@@ -11,11 +11,15 @@ use dynflare_report::left_behind;
 use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::status::{ImpactGroup, IpVersions};
 use dynflare_report::words::{capitalize, group, join_and, join_some, pluralize};
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 #[cfg(test)]
 mod tests;
+
+/// How many devices with addresses of their own a message names.
+const MAX_DEVICES: usize = 3;
 
 /// The title and the text for events that share a message. There is at least one.
 pub(super) fn title_and_text(
@@ -127,23 +131,28 @@ fn describe_recoveries(recoveries: &News<'_>, changes: &News<'_>) -> (String, St
     (title, lines.join("\n"))
 }
 
-/// Returns the new address of each IP version whose records have all received the same one, and the
-/// lines about the remaining changes.
+/// Returns the new address of each IP version, and the lines about the remaining changes.
 fn find_new_addresses<'a>(changes: &News<'a>) -> (Vec<NewAddress<'a>>, Option<String>) {
     let mut addresses = Vec::new();
+    let mut lines = Vec::new();
     let mut remaining = changes.clone();
 
     for family in [Family::V4, Family::V6] {
         let (changes, others) = remaining
             .split(|event| changes.context.new_own_address(event).map(Family::of) == Some(family));
-        if let Some(address) = common(changes.events.iter().map(|event| event.new_address())) {
-            addresses.push(NewAddress { address, changes });
+
+        // With `host_id`, a new prefix gives each device its own IPv6 address.
+        let mut new = NewAddress::all(&changes).into_iter();
+        if let Some(main) = new.next()
+            && (new.len() == 0 || family == Family::V6)
+        {
+            addresses.push(main);
+            lines.extend(describe_devices(new.as_slice()));
             remaining = others;
         }
     }
 
     let (restored, others) = remaining.split(|event| changes.context.is_restoration(event));
-    let mut lines = Vec::new();
     if !others.events.is_empty() {
         lines.push(wording::changes(&others.events));
     }
@@ -151,6 +160,22 @@ fn find_new_addresses<'a>(changes: &News<'a>) -> (Vec<NewAddress<'a>>, Option<St
         lines.push(describe_restorations(&restored));
     }
     (addresses, (!lines.is_empty()).then(|| lines.join("\n")))
+}
+
+/// The IPv6 addresses of other devices. `None` if there are none.
+fn describe_devices(devices: &[NewAddress<'_>]) -> Option<String> {
+    let (named, others) = devices.split_at(devices.len().min(MAX_DEVICES));
+    let describe = |NewAddress { address, changes }: &NewAddress<'_>| {
+        let has = changes.verb("has", "have");
+        format!("{} now {has} {address}.", join_some(&changes.hostnames()))
+    };
+
+    let mut sentences: Vec<_> = named.iter().map(describe).collect();
+    let count = others.iter().map(|device| device.changes.hostnames().len()).sum();
+    if count > 0 {
+        sentences.push(format!("Also updated {}.", pluralize(count, "more hostname")));
+    }
+    (!sentences.is_empty()).then(|| sentences.join(" "))
 }
 
 /// The user may have edited these records on purpose, and must learn how to make that last.
@@ -191,7 +216,20 @@ struct NewAddress<'a> {
     changes: News<'a>,
 }
 
-impl NewAddress<'_> {
+impl<'a> NewAddress<'a> {
+    /// The addresses of these changes. The first one is this machine's, or else the most frequent.
+    fn all(changes: &News<'a>) -> Vec<Self> {
+        let with_address = changes.events.iter().filter_map(|one| Some((one.new_address()?, *one)));
+        let new = |(address, events)| Self { address, changes: News { events, ..*changes } };
+
+        let mut all: Vec<_> = group(with_address).into_iter().map(new).collect();
+        all.sort_by_key(|one| {
+            let is_public = changes.context.public_addresses.contains(&one.address);
+            Reverse((is_public, one.changes.events.len()))
+        });
+        all
+    }
+
     fn headline(&self) -> String {
         let version = if self.address.is_ipv6() { "IPv6" } else { "IP" };
         format!("New {version} address: {}", self.address)

@@ -114,9 +114,10 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
         HistoryEventDetails::Task { summary, .. } => {
             ("dynflare's configuration changed".to_owned(), summary.clone())
         }
-        HistoryEventDetails::Ended { .. } | HistoryEventDetails::Address { .. } => {
-            (short.clone(), events[0].sentence())
-        }
+        HistoryEventDetails::Ended { .. }
+        | HistoryEventDetails::Problem { .. }
+        | HistoryEventDetails::Gap { .. }
+        | HistoryEventDetails::Address { .. } => (short.clone(), events[0].sentence()),
         HistoryEventDetails::ConfigRight => (
             "dynflare's configuration is valid again".to_owned(),
             "the configuration is valid again and active".to_owned(),

@@ -2,6 +2,7 @@
 
 use crate::history::{FILE_NAME, MAX_READ_SIZE, ROTATED_FILES};
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_core::problem::ProblemKey;
 use dynflare_core::quantity::format_size;
 use dynflare_net::files::atomic_file::{open_regular, read_at_most};
 use dynflare_net::files::rotating_file::rotated_path;
@@ -53,12 +54,14 @@ pub fn read(folder: &Path) -> io::Result<HistoryContents> {
 /// Like [`read`], but passes on one event at a time. Returns the number of invalid lines.
 pub fn read_each(folder: &Path, mut receive: impl FnMut(HistoryEvent)) -> io::Result<usize> {
     let mut changes = SeenChanges::default();
+    let mut problems = BTreeSet::new();
     let mut skipped = 0;
     for file in open_files(folder)?.into_iter().rev() {
         for line in BufReader::new(file.take(MAX_READ_SIZE)).split(b'\n') {
             let line = line?;
             match serde_json::from_slice(&line) {
                 Ok(event) if changes.is_repeated(&event) => {}
+                Ok(event) if is_repeated_problem(&event, &mut problems) => {}
                 Ok(event) => receive(event),
                 Err(_) if line.is_empty() => {}
                 Err(_) => skipped += 1,
@@ -66,6 +69,16 @@ pub fn read_each(folder: &Path, mut receive: impl FnMut(HistoryEvent)) -> io::Re
         }
     }
     Ok(skipped)
+}
+
+/// Two processes that share the state can both see a problem end. And a process that is killed
+/// after saving the event leaves the problem in the state for the next one.
+fn is_repeated_problem(event: &HistoryEvent, seen: &mut BTreeSet<(ProblemKey, u64)>) -> bool {
+    let (HistoryEventDetails::Problem { since, .. }, Some(key)) = (&event.details, &event.key)
+    else {
+        return false;
+    };
+    !seen.insert((key.clone(), *since))
 }
 
 /// The changes that were read so far, as hashes to save memory.

@@ -1,17 +1,19 @@
 //! The public addresses, and for how long the connection has had them.
 //!
-//! Each address starts with its event. Older files and rotated ones lack those events, and so does
-//! a router that reads its address from an interface. Until the first event of an IP version, a
-//! record's change to a public address therefore starts that address, unless it is a correction.
+//! Each `address` event starts a period, and ends that of the address which it names as the
+//! previous one. Jobs that share the history have events of their own. If their sources agree, they
+//! share the periods, and otherwise each job has its own.
 
-use crate::history_entries::EventSet;
+mod record_changes;
+
+use crate::history_entries::ShownEvents;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::status::{DaemonStatus, RecordStatus};
-use dynflare_core::address::{Family, is_local_address};
+use crate::status::DaemonStatus;
+use dynflare_core::address::Family;
 use dynflare_messages::record::RecordIdentity;
+use record_changes::{AddressChange, network, unrelated_records};
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, Ipv6Addr};
-use std::ptr;
+use std::net::IpAddr;
 
 /// The time during which the connection has had an address. Times are in seconds since 1970-01-01
 /// UTC.
@@ -29,193 +31,168 @@ pub struct AddressPeriod<'a> {
     pub previous: Option<IpAddr>,
     /// Whether the previous address has its own period.
     pub has_previous_period: bool,
-    /// The event with which it has started.
-    pub(super) origin: &'a HistoryEvent,
-    /// The events that say no more than this period.
-    pub(super) events: Vec<&'a HistoryEvent>,
+    /// The position of the event with which it has started.
+    pub(super) position: usize,
     /// The records that have received the address.
     records: BTreeSet<&'a RecordIdentity>,
 }
 
 impl<'a> AddressPeriod<'a> {
+    fn new(position: usize, event: &HistoryEvent, address: IpAddr) -> Self {
+        Self {
+            address,
+            uplink: None,
+            start: event.at,
+            end: None,
+            previous: None,
+            has_previous_period: false,
+            position,
+            records: BTreeSet::new(),
+        }
+    }
+
     pub(super) fn names(&self) -> BTreeSet<&'a str> {
         self.records.iter().map(|record| record.name.as_str()).collect()
     }
 }
 
-/// An IP version on an uplink. It has one address at a time.
-type Line<'a> = (Family, Option<&'a str>);
-
-/// The periods, oldest first. `of_tasks` are the events that a task shows.
+/// The periods, oldest first. `shown` must have the events of the tasks.
 pub(super) fn find_periods<'a>(
     events: &'a [HistoryEvent],
     status: &DaemonStatus,
-    of_tasks: &EventSet,
+    shown: &mut ShownEvents,
 ) -> Vec<AddressPeriod<'a>> {
     let unrelated = unrelated_records(status);
 
     let mut periods = Periods::default();
-    for event in events {
+    for (position, event) in events.iter().enumerate() {
         if let HistoryEventDetails::Address { address, previous, uplink } = &event.details {
-            periods.note_address(event, *address, *previous, uplink.as_deref());
-        } else if let Some(change) = AddressChange::of(event, of_tasks) {
+            let new = AddressPeriod::new(position, event, *address);
+            periods.note_event(AddressPeriod {
+                previous: *previous,
+                uplink: uplink.as_deref(),
+                ..new
+            });
+            shown.insert(position);
+        } else if let Some(change) = AddressChange::of(event, shown.contains(&position)) {
             if !unrelated.contains(change.record) {
-                periods.start_by_rule(&change);
+                periods.infer_from(position, &change);
             }
-            periods.note_follower(&change);
+            if periods.note_follower(&change) {
+                shown.insert(position);
+            }
         }
     }
+
+    periods.end_abandoned(status);
     periods.all
-}
-
-/// The records with a fixed address, or with another source than that of the connection.
-fn unrelated_records(status: &DaemonStatus) -> BTreeSet<&RecordIdentity> {
-    let without_source = status.records.iter().filter(|record| record.source.is_none());
-    let public_types: BTreeSet<_> = without_source.map(|record| &record.record.rtype).collect();
-
-    let is_unrelated = |RecordStatus { record, source, .. }: &&RecordStatus| {
-        let Some(source) = source else { return false };
-        source.starts_with("static:") || public_types.contains(&record.rtype)
-    };
-    status.records.iter().filter(is_unrelated).map(|status| &status.record).collect()
-}
-
-/// The change of an A or AAAA record to one address.
-struct AddressChange<'a> {
-    event: &'a HistoryEvent,
-    record: &'a RecordIdentity,
-    /// `None` if the record was created, or if its provider cannot list its records.
-    from: Option<IpAddr>,
-    to: IpAddr,
-    is_creation: bool,
-    is_of_task: bool,
-}
-
-impl<'a> AddressChange<'a> {
-    fn of(event: &'a HistoryEvent, of_tasks: &EventSet) -> Option<Self> {
-        let HistoryEventDetails::Changed { from, to } = &event.details else { return None };
-        let record = event.record.as_ref().filter(|one| matches!(&*one.rtype, "A" | "AAAA"))?;
-        let [to] = to.as_slice() else { return None };
-
-        let replaced = match from.as_deref() {
-            None | Some([]) => None,
-            Some([from]) => Some(from.parse().ok()?),
-            Some(_) => return None,
-        };
-        Some(Self {
-            event,
-            record,
-            from: replaced,
-            to: to.parse().ok()?,
-            is_creation: from.as_ref().is_some_and(Vec::is_empty),
-            is_of_task: of_tasks.contains(&ptr::from_ref(event)),
-        })
-    }
 }
 
 #[derive(Default)]
 struct Periods<'a> {
     all: Vec<AddressPeriod<'a>>,
-    /// The index of each line's current period.
-    current: BTreeMap<Line<'a>, usize>,
-    /// The IP versions that have had an event for an address.
+    /// The index of each period without an end, by the network of its address.
+    open: BTreeMap<IpAddr, usize>,
+    /// The IP versions that have had an `address` event.
     with_events: BTreeSet<Family>,
+    /// Until then, the address that each of the others has according to the records.
+    inferred: BTreeMap<Family, IpAddr>,
     /// The networks of the addresses that were replaced.
     replaced: BTreeSet<IpAddr>,
 }
 
 impl<'a> Periods<'a> {
-    fn current_address(&self, line: Line<'a>) -> Option<IpAddr> {
-        self.current.get(&line).map(|index| self.all[*index].address)
+    fn note_event(&mut self, mut period: AddressPeriod<'a>) {
+        let family = Family::of(period.address);
+        self.with_events.insert(family);
+
+        // The first event continues what the records have shown.
+        if let Some(inferred) = self.inferred.remove(&family)
+            && inferred != period.address
+        {
+            period.previous.get_or_insert(inferred);
+            self.end(inferred, period.start);
+        }
+
+        // Another job has already reported this address.
+        if self.open_index(period.address).is_some() {
+            if let Some(previous) = period.previous {
+                self.end(previous, period.start);
+            }
+            return;
+        }
+        self.start(period);
     }
 
-    fn note_address(
-        &mut self,
-        event: &'a HistoryEvent,
-        address: IpAddr,
-        previous: Option<IpAddr>,
-        uplink: Option<&'a str>,
-    ) {
-        let family = Family::of(address);
-        let line = (family, uplink);
-
-        // The rule does not know the uplink, and its address is less certain than the event's.
-        let is_first = self.with_events.insert(family);
-        if is_first && let Some(index) = self.current.remove(&(family, None)) {
-            self.current.insert(line, index);
-        }
-        let current = self.current_address(line);
-        let previous = if is_first { previous.or(current) } else { current.or(previous) };
-
-        // Each job that shares the history reports the same address.
-        if current != Some(address) {
-            self.start(line, address, previous, event);
-        }
-        self.all[self.current[&line]].events.push(event);
-    }
-
-    fn start_by_rule(&mut self, change: &AddressChange<'a>) {
-        let line = (Family::of(change.to), None);
-        if self.with_events.contains(&line.0) || is_local_address(change.to) {
+    /// Older files and rotated ones lack `address` events, and so does a router that reads its
+    /// address from an interface. The changes of records stand in for them.
+    fn infer_from(&mut self, position: usize, change: &AddressChange<'a>) {
+        let family = Family::of(change.to);
+        let current = self.inferred.get(&family).copied();
+        if self.with_events.contains(&family) || !change.shows_new_address(current) {
             return;
         }
 
-        // Several hosts get their addresses in a new IPv6 network, which is one change.
-        let current = self.current_address(line);
-        let leaves_current = current.is_some() && change.from == current;
-        let has_other_network = current.map(network) != Some(network(change.to));
-        if leaves_current || (has_other_network && !change.event.is_correction) {
-            let from = change.from.filter(|from| !is_local_address(*from) && !change.is_of_task);
-            self.start(line, change.to, current.or(from), change.event);
-        }
-    }
-
-    fn start(
-        &mut self,
-        line: Line<'a>,
-        address: IpAddr,
-        previous: Option<IpAddr>,
-        origin: &'a HistoryEvent,
-    ) {
-        let has_previous_period = previous.is_some() && previous == self.current_address(line);
-        if let Some(index) = self.current.insert(line, self.all.len()) {
-            self.all[index].end = Some(origin.at);
-        }
-
-        self.replaced.extend(previous.map(network));
-        self.all.push(AddressPeriod {
-            address,
-            uplink: line.1,
-            start: origin.at,
-            end: None,
+        self.inferred.insert(family, change.to);
+        let previous = current.or(change.replaced_public_address());
+        self.start(AddressPeriod {
             previous,
-            has_previous_period,
-            origin,
-            events: Vec::new(),
-            records: BTreeSet::new(),
+            ..AddressPeriod::new(position, change.event, change.to)
         });
     }
 
-    /// Notes that a record has received a current address. If it had anything but an earlier one,
-    /// its change keeps its own entry, so that the replaced value is shown.
-    fn note_follower(&mut self, change: &AddressChange<'a>) {
-        let mut current = self.current.values().copied();
-        let has_address = |index: &usize| network(self.all[*index].address) == network(change.to);
-        let Some(index) = current.find(has_address) else { return };
-
-        let period = &mut self.all[index];
-        let is_first_time = period.records.insert(change.record);
-        let had_own_address = change.from.is_none_or(|from| self.replaced.contains(&network(from)));
-        if is_first_time && had_own_address && !change.is_creation && !change.is_of_task {
-            period.events.push(change.event);
+    fn start(&mut self, mut period: AddressPeriod<'a>) {
+        if let Some(previous) = period.previous {
+            period.has_previous_period = self.end(previous, period.start);
         }
-    }
-}
 
-/// An IPv4 address, or the /64 network of an IPv6 address.
-fn network(address: IpAddr) -> IpAddr {
-    match address {
-        IpAddr::V4(_) => address,
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+        // A network has one period at a time.
+        if let Some(same) = self.open.insert(network(period.address), self.all.len()) {
+            self.all[same].end = Some(period.start);
+        }
+        self.all.push(period);
+    }
+
+    /// Returns whether the address had a period without an end.
+    fn end(&mut self, address: IpAddr, at: u64) -> bool {
+        self.replaced.insert(network(address));
+        let Some(index) = self.open_index(address) else { return false };
+
+        self.open.remove(&network(address));
+        self.all[index].end = Some(at);
+        true
+    }
+
+    fn open_index(&self, address: IpAddr) -> Option<usize> {
+        let index = *self.open.get(&network(address))?;
+        (self.all[index].address == address).then_some(index)
+    }
+
+    /// Notes that a record has received a current address. Returns whether the period says all about
+    /// that change. If the record had anything but an earlier address, the change keeps its own
+    /// entry, so that the replaced value is shown.
+    fn note_follower(&mut self, change: &AddressChange<'a>) -> bool {
+        let Some(index) = self.open.get(&network(change.to)) else { return false };
+
+        let is_first_time = self.all[*index].records.insert(change.record);
+        let had_own_address = change.from.is_none_or(|from| self.replaced.contains(&network(from)));
+        is_first_time && had_own_address && !change.is_creation
+    }
+
+    /// No event ends an address if the state was lost or its job was removed. Unless a record still
+    /// has it, it ends with the next period of its uplink and IP version.
+    fn end_abandoned(&mut self, status: &DaemonStatus) {
+        let working = status.records.iter().filter(|record| record.condition().is_accepted());
+        let values = working.flat_map(|record| record.values.iter().flatten());
+        let in_use: BTreeSet<IpAddr> = values.filter_map(|value| value.parse().ok()).collect();
+
+        let mut next_starts = BTreeMap::new();
+        for period in self.all.iter_mut().rev() {
+            let line = (Family::of(period.address), period.uplink);
+            let next_start = next_starts.insert(line, period.start);
+            if period.end.is_none() && !in_use.contains(&period.address) {
+                period.end = next_start;
+            }
+        }
     }
 }

@@ -1,61 +1,127 @@
-//! Joins the failures of single records to the problems that a user has had.
-//!
-//! Failures are one problem if they overlap and have the same cause, for whichever IP version. If
-//! the provider rejects the token after an outage, the problem continues with a second cause.
+//! The problems in the history. Those that are over have one event each, and the status has the
+//! others. Both were decided by the checks, so this module only lists them.
 
-use crate::history_entries::causes::{ProblemCause, join_causes};
-use crate::history_entries::failures::{
-    HistoryProblemKind, ProblemState, RecordFailure, find_failures,
-};
-use crate::history_entries::{MAX_DETAILS, ONE_CHECK};
-use crate::history_event::HistoryEvent;
-use crate::status::DaemonStatus;
-use crate::words::{failure_duration, format_rounded_duration};
-use dynflare_messages::record::RecordIdentity;
+use crate::history_entries::{ShownEvents, older_alarms};
+use crate::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd, end_clause};
+use crate::status::{DaemonStatus, ProblemStatus, RecordCondition};
+use crate::words::format_rounded_duration;
+use dynflare_core::problem::{ProblemKey, ProblemStage};
 use itertools::Itertools as _;
-use std::cmp::Reverse;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU64;
 use std::ops::Range;
 
-/// Failures that belong together.
+/// Whether a problem is over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProblemState {
+    /// The status still shows it.
+    Lasts,
+    /// It is over, for this reason.
+    Ended(ProblemEnd),
+    /// Neither, because an earlier version has not saved the end, or it belongs to another job.
+    EndUnknown,
+}
+
+/// What has not worked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum HistoryProblemKind {
+    FailedUpdates,
+    /// A platform such as Docker does not answer.
+    FailedSearch,
+    /// No update fails, but DNS has other values.
+    WrongRecords,
+    UnlistedHostnames,
+}
+
+impl HistoryProblemKind {
+    fn of(key: &ProblemKey) -> Self {
+        match key {
+            ProblemKey::Discovery => Self::FailedSearch,
+            ProblemKey::WrongDns => Self::WrongRecords,
+            ProblemKey::UnlistedZone { .. } => Self::UnlistedHostnames,
+            _ => Self::FailedUpdates,
+        }
+    }
+}
+
+/// The reason for a problem.
+#[derive(Clone, Debug)]
+pub struct ProblemCause<'a> {
+    /// The complete text.
+    pub text: &'a str,
+    /// The same without technical details.
+    pub short_text: Cow<'a, str>,
+}
+
+impl<'a> ProblemCause<'a> {
+    fn new(text: &'a str, short_text: Option<&'a str>) -> Self {
+        Self { text, short_text: short_text.unwrap_or(text).into() }
+    }
+}
+
+/// One problem.
 pub struct HistoryProblem<'a> {
-    /// From the first failed check to the last time at which a record is known to have failed, in
+    /// From its start to its end, or to the last time at which it is known to have lasted, in
     /// seconds since 1970-01-01 UTC.
     pub time: Range<u64>,
     /// Whether it is over.
     pub state: ProblemState,
-    kind: HistoryProblemKind,
-    failures: Vec<RecordFailure<'a>>,
+    /// Whether it has only just begun, and will leave no entry if it ends now.
+    pub is_brief: bool,
+    /// The hostnames that it concerns.
+    pub names: BTreeSet<&'a str>,
+    /// Its cause. The alarms of an earlier version can have several.
+    pub causes: Vec<ProblemCause<'a>>,
+    pub(super) kind: HistoryProblemKind,
+    /// For how many seconds a record had an old address.
+    pub(super) outdated_seconds: u64,
+    /// Whether that time may have been shorter.
+    pub(super) is_outdated_time_uncertain: bool,
+    /// The position of its event.
+    pub(super) position: usize,
 }
 
 impl<'a> HistoryProblem<'a> {
-    fn of(failure: RecordFailure<'a>) -> Self {
-        let RecordFailure { state, kind, .. } = failure;
-        Self { time: failure.time.clone(), state, kind, failures: vec![failure] }
+    /// `None` for any other event.
+    fn of_event(position: usize, event: &'a HistoryEvent) -> Option<Self> {
+        let HistoryEventDetails::Problem { since, cause, hostnames, reason, outdated_at_most } =
+            &event.details
+        else {
+            return None;
+        };
+
+        Some(Self {
+            time: *since..event.at,
+            state: ProblemState::Ended(*reason),
+            is_brief: false,
+            names: hostnames.iter().map(String::as_str).collect(),
+            causes: vec![ProblemCause::new(cause, event.short_cause.as_deref())],
+            kind: event
+                .key
+                .as_ref()
+                .map_or(HistoryProblemKind::FailedUpdates, HistoryProblemKind::of),
+            outdated_seconds: event.outdated_for.map_or(0, NonZeroU64::get),
+            is_outdated_time_uncertain: *outdated_at_most,
+            position,
+        })
     }
 
-    /// Adds a failure that has not begun earlier.
-    fn add(&mut self, later: RecordFailure<'a>) {
-        self.time.end = self.time.end.max(later.time.end);
-        self.state = self.state.min(later.state);
-        self.kind = self.kind.min(later.kind);
-        self.failures.push(later);
-    }
-
-    /// Whether a failure has begun and ended in the same checks. During an outage, each provider
-    /// fails with its own words.
-    fn coincides_with(&self, failure: &RecordFailure<'_>) -> bool {
-        let first = &self.failures[0];
-        first.record.is_some() == failure.record.is_some()
-            && first.state == failure.state
-            && first.time.start.abs_diff(failure.time.start) <= ONE_CHECK
-            && first.time.end.abs_diff(failure.time.end) <= ONE_CHECK
-    }
-
-    /// The hostnames that it concerns.
-    pub fn names(&self) -> BTreeSet<&'a str> {
-        let records = self.failures.iter().filter_map(|failure| failure.record);
-        records.map(|record| record.name.as_str()).collect()
+    /// A problem of the saved state, as far as it has lasted until `end`.
+    fn of_status(saved: &'a ProblemStatus, state: ProblemState, end: u64) -> Self {
+        let ProblemStatus { key, problem } = saved;
+        let text = &problem.text;
+        Self {
+            time: problem.since..end.max(problem.since),
+            state,
+            is_brief: problem.stage == ProblemStage::Brief,
+            names: problem.hostnames.iter().map(String::as_str).collect(),
+            causes: vec![ProblemCause::new(&text.cause, text.short_cause.as_deref())],
+            kind: HistoryProblemKind::of(key),
+            outdated_seconds: problem.outdated.seconds(end),
+            is_outdated_time_uncertain: problem.outdated.may_be_shorter,
+            position: usize::MAX,
+        }
     }
 
     /// What has happened, and for how long: `updates failed for 3 hours`.
@@ -68,107 +134,128 @@ impl<'a> HistoryProblem<'a> {
             HistoryProblemKind::WrongRecords => {
                 ("DNS was not up to date", "DNS has not been up to date")
             }
+            HistoryProblemKind::UnlistedHostnames => (
+                "updates of unlisted hostnames failed",
+                "updates of unlisted hostnames have been failing",
+            ),
         };
         let duration = format_rounded_duration(self.time.end.saturating_sub(self.time.start));
 
-        match (self.state, self.end_clause()) {
-            (ProblemState::Lasts, _) => format!("{present} for {duration}"),
-            (ProblemState::Ended, None) => format!("{past} for {duration}"),
-            (ProblemState::Ended, Some(end)) => format!("{past} for {duration}, until {end}"),
-            (ProblemState::EndUnknown, _) => past.to_owned(),
+        match self.state {
+            ProblemState::Lasts => format!("{present} for {duration}"),
+            ProblemState::Ended(reason) => match end_clause(reason, self.names.len() > 1) {
+                None => format!("{past} for {duration}"),
+                Some(end) => format!("{past} for {duration}, until {end}"),
+            },
+            ProblemState::EndUnknown => past.to_owned(),
         }
     }
 
-    /// What has ended the last failures, unless that was a recovery.
-    fn end_clause(&self) -> Option<&'static str> {
-        let last = self.failures.iter().filter(|failure| failure.time.end == self.time.end);
-        let end = last.map(|failure| failure.end).all_equal_value().ok()??;
-        end.clause(self.names().len() > 1)
+    /// The causes without technical details, in one line.
+    pub fn short_cause(&self) -> String {
+        self.causes.iter().map(|cause| &cause.short_text).unique().join("; ")
     }
 
-    /// For how much of the time the records had an old address, as a sentence without a final
-    /// period. `None` if Dynflare has not seen that.
+    /// For how much of the time a record had an old address, as a sentence without a final period.
+    /// `None` if Dynflare has not seen that.
     pub fn outdated_sentence(&self) -> Option<String> {
-        let outdated = self.failures.iter().filter(|one| one.outdated_seconds > 0).collect_vec();
-        let is_current = outdated.iter().any(|failure| failure.state == ProblemState::Lasts);
+        if self.outdated_seconds == 0 {
+            return None;
+        }
 
-        let subject = match (outdated.len(), is_current) {
-            (0, _) => return None,
-            (1, false) => "the record had",
-            (1, true) => "the record has had",
-            (_, false) => "the records had",
-            (_, true) => "the records have had",
+        let subject = match (self.names.len() > 1, self.state == ProblemState::Lasts) {
+            (false, false) => "the record had",
+            (false, true) => "the record has had",
+            (true, false) => "records had",
+            (true, true) => "records have had",
         };
-        let at_least =
-            |one: &RecordFailure<'_>| if one.lacks_update { 0 } else { one.outdated_seconds };
-        let duration =
-            failure_duration(outdated.iter().flat_map(|one| [at_least(one), one.outdated_seconds]));
-        Some(format!("{subject} an old address for {duration}"))
-    }
-
-    /// The known causes, oldest first. Records with the same cause share it.
-    pub fn causes(&self) -> Vec<ProblemCause<'a>> {
-        join_causes(self.failures.iter().flat_map(|failure| failure.causes.iter().cloned()))
-    }
-
-    /// Those that have lasted longest, oldest first.
-    pub fn main_causes(&self) -> Vec<ProblemCause<'a>> {
-        let mut causes = self.causes();
-        causes.sort_by_key(|cause| Reverse(cause.seconds()));
-        causes.truncate(MAX_DETAILS);
-        causes.sort_by_key(|cause| cause.time.start);
-        causes
-    }
-
-    /// Whether one of these causes has replaced an earlier one.
-    pub fn has_later_cause(&self, causes: &[ProblemCause<'_>]) -> bool {
-        causes.iter().any(|cause| cause.time.start.saturating_sub(self.time.start) > ONE_CHECK)
-    }
-
-    /// The events that need no entry of their own.
-    pub(super) fn events(&self) -> impl Iterator<Item = &'a HistoryEvent> {
-        self.failures.iter().flat_map(|failure| &failure.events).copied()
+        let up_to = if self.is_outdated_time_uncertain { "up to " } else { "" };
+        let duration = format_rounded_duration(self.outdated_seconds);
+        Some(format!("{subject} an old address for {up_to}{duration}"))
     }
 }
 
-/// What overlapping failures have in common if they are one problem.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Link<'a> {
-    Cause(String),
-    Record(Option<&'a RecordIdentity>),
-}
-
-/// The problems of the history and the status, oldest first.
-pub(super) fn find_problems<'a>(
+/// The problems of the history and the status. The alarms and recoveries of their records need no
+/// entries of their own.
+pub(super) fn list_problems<'a>(
     events: &'a [HistoryEvent],
     status: &'a DaemonStatus,
     now: u64,
+    shown: &mut ShownEvents,
 ) -> Vec<HistoryProblem<'a>> {
-    let mut failures = find_failures(events, status, now);
-    failures.sort_by_key(|failure| failure.time.start);
-
-    let mut problems: Vec<HistoryProblem<'a>> = Vec::new();
-    // For each link, the problem that has had it last, and until when.
-    let mut latest: BTreeMap<Link<'a>, (usize, u64)> = BTreeMap::new();
-    for failure in failures {
-        let causes = failure.causes.iter().map(|cause| Link::Cause(cause.for_both_versions()));
-        let links = causes.chain([Link::Record(failure.record)]).collect_vec();
-        let Range { start, end } = failure.time;
-
-        let mut earlier = links.iter().filter_map(|link| latest.get(link));
-        let overlapping = earlier.find(|(_, until)| start < *until).map(|(index, _)| *index);
-        let last = problems.len().checked_sub(1);
-        let found = overlapping.or(last.filter(|last| problems[*last].coincides_with(&failure)));
-
-        let index = found.unwrap_or(problems.len());
-        match problems.get_mut(index) {
-            Some(problem) => problem.add(failure),
-            None => problems.push(HistoryProblem::of(failure)),
+    let mut problems = Vec::new();
+    let mut ended = BTreeSet::new();
+    let mut has_seen_key = false;
+    for (position, event) in events.iter().enumerate() {
+        if let Some(problem) = HistoryProblem::of_event(position, event) {
+            ended.insert((event.key.as_ref(), problem.time.start));
+            problems.push(problem);
         }
-        for link in links {
-            let known = latest.entry(link).or_insert((index, end));
-            *known = (index, end.max(known.1));
+
+        // The end of an incident has no key, because the incident can span several problems.
+        has_seen_key |= event.key.is_some();
+        if event.key.is_some() || (has_seen_key && is_plain_end(event)) {
+            shown.insert(position);
+        }
+    }
+
+    // The status can be a moment older than the history.
+    let is_open = |one: &&ProblemStatus| !ended.contains(&(Some(&one.key), one.problem.since));
+    problems.extend(list_open(status.open_problems.iter().filter(is_open), status, now));
+
+    let older = older_alarms::list_problems(events, &problems, shown);
+    problems.extend(older);
+    problems
+}
+
+/// Whether an event only says that an incident is over. That a record is skipped now keeps its own
+/// entry, or the user would think that the record is updated again.
+pub(super) fn is_plain_end(event: &HistoryEvent) -> bool {
+    matches!(
+        event.details,
+        HistoryEventDetails::Recovered { skipped: false, .. } | HistoryEventDetails::Ended { .. }
+    )
+}
+
+fn list_open<'a>(
+    open: impl Iterator<Item = &'a ProblemStatus>,
+    status: &'a DaemonStatus,
+    now: u64,
+) -> Vec<HistoryProblem<'a>> {
+    let lasting = lasting_problems(status);
+
+    let mut problems = Vec::new();
+    for saved in open {
+        if let Some(names) = lasting.get(&saved.key) {
+            let mut problem = HistoryProblem::of_status(saved, ProblemState::Lasts, now);
+            problem.names.extend(names);
+            problems.push(problem);
+        } else if saved.problem.stage == ProblemStage::Reported {
+            // Its remaining records belong to another job, which may never run again.
+            let state = saved.problem.end.map_or(ProblemState::EndUnknown, ProblemState::Ended);
+            problems.push(HistoryProblem::of_status(saved, state, saved.problem.last_seen));
         }
     }
     problems
+}
+
+/// The problems that the status shows, with their hostnames.
+fn lasting_problems(status: &DaemonStatus) -> BTreeMap<&ProblemKey, Vec<&str>> {
+    let general = status.problems.iter().filter_map(|problem| problem.key.as_ref());
+    let mut lasting: BTreeMap<_, Vec<&str>> = general.map(|key| (key, Vec::new())).collect();
+
+    for problem in status.current_problems() {
+        if let Some(key) = problem.key {
+            lasting.insert(key, problem.records.iter().map(|one| &*one.record.name).collect());
+        }
+    }
+
+    // A restart ends nothing, so these problems last until the first check.
+    for record in status.records.iter().filter(|one| one.condition() == RecordCondition::NotChecked)
+    {
+        for key in &record.problem_keys {
+            lasting.entry(key).or_default().push(&record.record.name);
+        }
+    }
+    lasting
 }

@@ -4,38 +4,51 @@
 //! hostname, so that the history of a single hostname is complete. The summaries all have the same
 //! time and wording.
 
-use crate::history_entries::ONE_CHECK;
+use crate::history_entries::{ONE_CHECK, ShownEvents};
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::words::join_some;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// The events of one task.
 pub struct HistoryTask<'a> {
     /// In seconds since 1970-01-01 UTC.
     pub(super) at: u64,
+    /// The position of its first summary among the events.
+    pub(super) position: usize,
     /// The summaries, one for each hostname.
-    pub(super) summaries: Vec<&'a HistoryEvent>,
+    summaries: Vec<&'a HistoryEvent>,
     /// The changes of values and options.
-    pub(super) changes: Vec<&'a HistoryEvent>,
+    changes: Vec<&'a HistoryEvent>,
 }
 
 impl<'a> HistoryTask<'a> {
-    /// `earlier` are the events between the previous task and these summaries.
-    fn new(summaries: &'a [HistoryEvent], earlier: &'a [HistoryEvent]) -> Self {
+    /// `own` has the positions of the summaries, and `earlier` those since the previous task.
+    fn new(
+        events: &'a [HistoryEvent],
+        own: Range<usize>,
+        earlier: Range<usize>,
+        shown: &mut ShownEvents,
+    ) -> Self {
+        let summaries = &events[own.clone()];
         let at = summaries[0].at;
         let records: BTreeSet<_> = summaries.iter().flat_map(HistoryEvent::records).collect();
 
         // A change has the time of its request, which can be a little earlier. A check may have
         // changed the same record in that time, but it also saves its vote.
-        let is_own = |event: &&HistoryEvent| {
+        let is_own = |position: &usize| {
+            let event = &events[*position];
             let is_change = event.details.is_changed() || event.details.is_options();
             let is_in_time =
                 event.at == at || (at.abs_diff(event.at) <= ONE_CHECK && !event.has_vote());
             is_change && is_in_time && event.records().any(|record| records.contains(record))
         };
-        let changes = earlier.iter().filter(is_own).collect();
-        Self { at, summaries: summaries.iter().collect(), changes }
+        let positions = earlier.filter(is_own).collect_vec();
+        let changes = positions.iter().map(|position| &events[*position]).collect();
+
+        shown.extend(own.clone().chain(positions));
+        Self { at, position: own.start, summaries: summaries.iter().collect(), changes }
     }
 
     pub(super) fn names(&self) -> BTreeSet<&'a str> {
@@ -67,7 +80,10 @@ fn split_at_name(event: &HistoryEvent) -> Option<((&str, &str), &str)> {
 }
 
 /// The tasks among these events, oldest first.
-pub(super) fn find_tasks(events: &[HistoryEvent]) -> Vec<HistoryTask<'_>> {
+pub(super) fn find_tasks<'a>(
+    events: &'a [HistoryEvent],
+    shown: &mut ShownEvents,
+) -> Vec<HistoryTask<'a>> {
     // A script can run several tasks within one second.
     let is_same_task = |first: &HistoryEvent, second: &HistoryEvent| {
         let [first, second] = [first, second]
@@ -76,13 +92,15 @@ pub(super) fn find_tasks(events: &[HistoryEvent]) -> Vec<HistoryTask<'_>> {
     };
 
     let mut tasks = Vec::new();
-    let mut earlier: &[HistoryEvent] = &[];
+    let mut start = 0;
+    let mut end_of_previous = 0;
     for run in events.chunk_by(is_same_task) {
+        let end = start + run.len();
         if run[0].details.is_task() {
-            tasks.push(HistoryTask::new(run, std::mem::take(&mut earlier)));
-        } else {
-            earlier = run;
+            tasks.push(HistoryTask::new(events, start..end, end_of_previous..start, shown));
+            end_of_previous = end;
         }
+        start = end;
     }
     tasks
 }

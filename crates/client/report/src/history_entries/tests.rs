@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::history_event::{HistoryEventDetails, ProblemEnd};
-use crate::status::{RecordState, RecordStatus};
+use crate::status::{ProblemStatus, RecordState, RecordStatus};
+use dynflare_core::problem::{OpenProblem, ProblemKey, ProblemStage, ProblemText};
 use dynflare_messages::record::RecordIdentity;
 use std::num::NonZeroU64;
 
@@ -64,10 +65,66 @@ fn lines(events: &[HistoryEvent]) -> Vec<String> {
     lines_with(&DaemonStatus::default(), events)
 }
 
+const LINE: ProblemKey = ProblemKey::Connection { uplink: None };
+
+/// An outage that has had its alarm.
+fn outage(since: u64, last_seen: u64) -> OpenProblem {
+    let mut problem = OpenProblem::default();
+    (problem.since, problem.last_seen) = (since, last_seen);
+    problem.text = ProblemText { cause: NO_IPV4.into(), ..ProblemText::default() };
+    problem.stage = ProblemStage::Reported;
+    problem
+}
+
+fn end_of_outage(since: u64, at: u64) -> HistoryEvent {
+    let mut problem = outage(since, at);
+    problem.hostnames.insert("a".into());
+    problem.end = Some(ProblemEnd::Resolved);
+    HistoryEvent::of_problem((LINE, problem))
+}
+
 #[test]
-fn an_outage_of_one_ip_version_is_one_problem_from_its_first_check() {
-    let reports = [alarm("only-ipv4 A", 600, NO_IPV4), lost_address("dual A", 1_800)];
-    let ends = [
+fn a_problem_has_one_entry_from_the_status_and_later_from_its_event() {
+    let failing = RecordStatus {
+        record: record("a A"),
+        state: RecordState::NotAgreed,
+        cause: Some(NO_IPV4.into()),
+        problem_keys: vec![LINE],
+        ..RecordStatus::default()
+    };
+    let status = DaemonStatus {
+        records: vec![failing],
+        open_problems: vec![ProblemStatus { key: LINE, problem: outage(500, 900) }],
+        ..DaemonStatus::default()
+    };
+    let mut events = vec![HistoryEvent { key: Some(LINE), ..alarm("a A", 600, "older words") }];
+    assert_eq!(
+        lines_with(&status, &events),
+        [format!("500 a: updates have been failing for 27 hours: {NO_IPV4}")]
+    );
+
+    // The status can be a moment older than the history.
+    events.extend([end_of_outage(500, 2_900), recovery("a A", 600, 2_900)]);
+    let ended = [format!("500 a: updates failed for 40 minutes: {NO_IPV4}")];
+    assert_eq!(lines_with(&status, &events), ended);
+    assert_eq!(lines(&events), ended);
+
+    // A rotation has removed the alarm.
+    assert_eq!(lines(&events[1..]), ended);
+}
+
+#[test]
+fn an_alarm_from_before_an_upgrade_adds_no_entry_to_its_problem() {
+    let events =
+        [alarm("a A", 600, NO_IPV4), end_of_outage(600, 3_000), recovery("a A", 600, 3_000)];
+    assert_eq!(lines(&events), [format!("600 a: updates failed for 40 minutes: {NO_IPV4}")]);
+}
+
+#[test]
+fn the_older_alarms_of_one_minute_are_one_problem_from_its_first_check() {
+    let events = [
+        alarm("only-ipv4 A", 600, NO_IPV4),
+        lost_address("dual A", 1_800),
         address(3_000, Some(OLD), NEW),
         end("dual A", 600, 3_000, ProblemEnd::Resolved),
         change("dual A", 3_000, &[OLD], NEW),
@@ -75,41 +132,28 @@ fn an_outage_of_one_ip_version_is_one_problem_from_its_first_check() {
         recovery("only-ipv4 A", 600, 3_000),
     ];
     assert_eq!(
-        lines(&[&reports[..], &ends].concat()),
+        lines(&events),
         [
             format!("600 2 hostnames: updates failed for 40 minutes: {NO_IPV4}"),
             format!("3000 new IPv4 address: {OLD} -> {NEW} (2 hostnames)"),
         ]
     );
-
-    let failing = |of, state, cause: &str| RecordStatus {
-        record: record(of),
-        state,
-        since: 600,
-        cause: Some(cause.to_owned()),
-        ..RecordStatus::default()
-    };
-    let records = vec![
-        failing("only-ipv4 A", RecordState::NotAgreed, NO_IPV4),
-        failing("dual A", RecordState::LeftOver, "the address could not be confirmed"),
-    ];
-    assert_eq!(
-        lines_with(&DaemonStatus { records, ..DaemonStatus::default() }, &reports),
-        [format!("600 2 hostnames: updates have been failing for 27 hours: {NO_IPV4}")]
-    );
 }
 
 #[test]
-fn an_outage_of_both_ip_versions_is_one_problem_that_names_both() {
+fn older_alarms_that_start_in_different_minutes_are_not_joined() {
     let events = [
         alarm("a A", 0, NO_IPV4),
-        alarm("b AAAA", 100, "cannot reach the Internet over IPv6"),
-        recovery("b AAAA", 100, 2_600),
+        alarm("b AAAA", 100, "no token"),
+        recovery("b AAAA", 100, 2_500),
         recovery("a A", 0, 2_700),
     ];
     assert_eq!(
         lines(&events),
-        [format!("0 2 hostnames: updates failed for 45 minutes: {NO_IPV4} or IPv6")]
+        [
+            format!("0 a: updates failed for 45 minutes: {NO_IPV4}"),
+            "100 b: updates failed for 40 minutes: no token".to_owned(),
+        ]
     );
 }
 
@@ -140,26 +184,11 @@ fn a_change_during_a_failure_has_the_time_of_its_check() {
     assert_eq!(
         lines(&events),
         [
-            "0 a: updates failed for 91 minutes: it is down; the record had an old address for 26 \
-             minutes"
+            "0 a: updates failed for 91 minutes: it is down; the record had an old address for up \
+             to 26 minutes"
                 .to_owned(),
             format!("3900 new IPv4 address: {OLD} -> {NEW} (a)"),
         ]
-    );
-}
-
-#[test]
-fn a_record_that_is_found_right_may_have_been_corrected_earlier() {
-    let outdated_for = NonZeroU64::new(1_560);
-    let events = [
-        alarm("a A", 0, "no token"),
-        HistoryEvent { outdated_for, ..recovery("a A", 0, 5_460) },
-        change("a A", 9_000, &[OLD], NEW),
-    ];
-    assert_eq!(
-        lines(&events)[0],
-        "0 a: updates failed for 91 minutes: no token; the record had an old address for up to 26 \
-         minutes"
     );
 }
 
@@ -223,6 +252,25 @@ fn the_changes_of_records_only_start_addresses_until_the_first_event() {
             format!("0 new IPv4 address: 203.0.113.6 -> {OLD} (a)"),
             format!("100 new IPv4 address: {OLD} -> {NEW}"),
             "200 b A at cloudflare: 198.51.100.8 -> 198.51.100.9".to_owned(),
+        ]
+    );
+}
+
+#[test]
+fn two_jobs_with_different_sources_only_have_their_own_changes() {
+    let events = [
+        address(0, None, OLD),
+        address(100, None, "198.51.100.1"),
+        address(200, Some(OLD), NEW),
+        address(300, Some("198.51.100.1"), "198.51.100.2"),
+    ];
+    assert_eq!(
+        lines(&events),
+        [
+            format!("0 IPv4 address: {OLD}"),
+            "100 IPv4 address: 198.51.100.1".to_owned(),
+            format!("200 new IPv4 address: {OLD} -> {NEW}"),
+            "300 new IPv4 address: 198.51.100.1 -> 198.51.100.2".to_owned(),
         ]
     );
 }

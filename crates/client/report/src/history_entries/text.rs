@@ -1,12 +1,12 @@
 //! The entries as lines for a terminal.
 
 use crate::history_entries::{
-    AddressPeriod, HistoryEntry, HistoryProblem, HistoryTask, MAX_DETAILS, ProblemCause,
-    SimilarEvents,
+    AddressPeriod, HistoryEntry, HistoryProblem, HistoryTask, MAX_DETAILS, SimilarEvents,
 };
-use crate::history_event::HistoryEvent;
+use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::words::{join_some, name_or_count, pluralize, public_address};
 use itertools::Itertools as _;
+use std::ops::Range;
 
 impl HistoryEntry<'_> {
     /// The entry in one line, without its time. `describe` words the event of a single record.
@@ -18,6 +18,7 @@ impl HistoryEntry<'_> {
         match self {
             Self::Address(period) => address_sentence(period, &names),
             Self::Problem(problem) => about_names(problem_sentence(problem)),
+            Self::Gap(time) => describe_gap(time),
             Self::Task(task) => task_sentence(task),
             Self::Other(SimilarEvents(events)) => {
                 if let [only] = events[..] {
@@ -30,20 +31,18 @@ impl HistoryEntry<'_> {
     }
 }
 
+/// Says for how long the daemon was not running.
+pub fn describe_gap(time: &Range<u64>) -> String {
+    HistoryEventDetails::Gap { since: time.start }.sentence(time.end)
+}
+
 fn address_sentence(period: &AddressPeriod<'_>, names: &str) -> String {
     let text = public_address(period.address, period.previous, period.uplink, "->");
     if names.is_empty() { text } else { format!("{text} ({names})") }
 }
 
 fn problem_sentence(problem: &HistoryProblem<'_>) -> String {
-    let causes = problem.main_causes();
-    let separator = if problem.has_later_cause(&causes) { "; then " } else { "; " };
-    let causes = causes.iter().map(ProblemCause::short_text).dedup().join(separator);
-
-    let mut sentence = problem.headline();
-    if !causes.is_empty() {
-        sentence = format!("{sentence}: {causes}");
-    }
+    let mut sentence = format!("{}: {}", problem.headline(), problem.short_cause());
     if let Some(outdated) = problem.outdated_sentence() {
         sentence = format!("{sentence}; {outdated}");
     }

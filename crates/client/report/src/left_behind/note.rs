@@ -12,8 +12,9 @@ use dynflare_config::following::FollowEffect;
 use dynflare_config::record::complete_notation;
 use dynflare_core::address::Family;
 use dynflare_core::known_zones::ZoneQuery;
+use dynflare_core::problem::ProblemKey;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
-use dynflare_core::saved_state::ZoneFindings;
+use dynflare_core::saved_state::{SavedState, ZoneFindings};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
@@ -43,6 +44,9 @@ pub struct LeftBehindNote {
     /// The part of the hint that follows the hostnames to add.
     #[serde(skip)]
     further_advice: String,
+    /// Why `update_unlisted` could not update some of them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    failure: Option<String>,
 }
 
 /// A record of such a hostname.
@@ -69,8 +73,9 @@ impl LeftBehindNote {
     pub fn new(
         zones: &[(ZoneQuery, ZoneFindings)],
         settings: Option<&Settings>,
-        effect: FollowEffect,
+        state: &SavedState,
     ) -> Option<Self> {
+        let effect = FollowEffect::of_saved_jobs(settings, state.unlisted());
         let (_, first) = zones.iter().find(|(_, found)| found.count() > 0)?;
         let count = zones.iter().map(|(_, found)| found.count()).sum();
 
@@ -120,7 +125,21 @@ impl LeftBehindNote {
             adding_hint(&condition(count), &entries, count, &first.list, settings)
         };
         let hint = remedy.clone().and(further_advice.as_str()).to_string();
-        Some(Self { count, records, hint, page_hint: remedy.and(dismissal), further_advice })
+        let page_hint = remedy.and(dismissal);
+        Some(Self {
+            count,
+            records,
+            hint,
+            page_hint,
+            further_advice,
+            failure: failure(zones, state),
+        })
+    }
+
+    /// Why they keep the old address, as a clause.
+    pub fn reason(&self) -> String {
+        let pronoun = if self.count == 1 { "it" } else { "them" };
+        self.failure.clone().unwrap_or_else(|| format!("Dynflare does not update {pronoun}"))
     }
 
     /// The number of hostnames in a few words, to follow that of the user's own ones.
@@ -140,12 +159,9 @@ impl LeftBehindNote {
         }
 
         let addresses = self.records.iter().map(|record| record.address).unique().collect_vec();
-        let (verb, pronoun) = if self.count == 1 { ("points", "it") } else { ("point", "them") };
-        format!(
-            "{} still {verb} to {}, and Dynflare does not update {pronoun}",
-            join_and(&names),
-            join_some(&addresses)
-        )
+        let verb = if self.count == 1 { "points" } else { "point" };
+        let (names, addresses) = (join_and(&names), join_some(&addresses));
+        format!("{names} still {verb} to {addresses}, and {}", self.reason())
     }
 
     /// The note for the output of a single run.
@@ -197,6 +213,15 @@ impl LeftBehindNote {
     fn names(&self) -> impl Iterator<Item = &str> {
         self.records.iter().map(|one| one.record.name.as_str()).dedup()
     }
+}
+
+/// Says that the hostnames of one of these zones should have followed the address, if that is so.
+fn failure(zones: &[(ZoneQuery, ZoneFindings)], state: &SavedState) -> Option<String> {
+    zones.iter().filter(|(_, found)| found.count() > 0).find_map(|(zone, _)| {
+        let text = &state.problems.get(&ProblemKey::of_zone(zone))?.text;
+        let cause = text.short_cause.as_ref().unwrap_or(&text.cause);
+        Some(format!("Dynflare's update of {} has failed: {cause}", zone.name))
+    })
 }
 
 fn condition(count: usize) -> String {

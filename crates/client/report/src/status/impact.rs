@@ -4,6 +4,7 @@ use crate::impact::{AddressMismatch, ImpactGroup, IpVersions, RecordImpact};
 use crate::status::{DaemonStatus, RecordCondition, RecordStatus};
 use crate::words::group;
 use dynflare_core::incident::impact::FailureImpact;
+use dynflare_core::problem::ProblemKey;
 use dynflare_messages::record::RecordIdentity;
 use std::collections::BTreeMap;
 
@@ -30,7 +31,9 @@ fn hostname_impacts<'a>(records: &[&'a RecordStatus]) -> Vec<RecordImpact<'a>> {
     for record in addresses {
         match record_impact(record) {
             Some(impact) if impact.impact == FailureImpact::Unknown && !record.has_values() => {
-                without_values.push(impact);
+                let is_refusal = |key: &ProblemKey| matches!(key, ProblemKey::Refusal { .. });
+                let lacks_record = record.problem_keys.iter().any(is_refusal);
+                without_values.push(RecordImpact { lacks_record, ..impact });
             }
             Some(impact) => impacts.push(impact),
             None if record.condition().is_accepted() => {
@@ -92,7 +95,14 @@ impl IpVersions {
 impl<'a> ImpactGroup<'a> {
     /// The groups of a status, the worst first. There are none unless an update fails.
     pub fn all(status: &'a DaemonStatus) -> Vec<Self> {
-        let impacts = record_impacts(status).into_values();
+        Self::among(record_impacts(status).into_values(), status)
+    }
+
+    /// The groups of some of the [impacts](record_impacts) of a status.
+    pub fn among(
+        impacts: impl IntoIterator<Item = RecordImpact<'a>>,
+        status: &DaemonStatus,
+    ) -> Vec<Self> {
         let mut groups = Self::of_records(impacts, IpVersions::of(status));
 
         let hostnames = status.name_conditions().len();

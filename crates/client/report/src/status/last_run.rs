@@ -3,9 +3,12 @@
 use crate::existing_names::reason_of_hostname;
 use crate::history::TaskRemovals;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::status::{DaemonStatus, RecordState, RecordStatus, RoundStatus};
+use crate::status::{
+    DaemonProblem, DaemonStatus, ProblemStatus, RecordState, RecordStatus, RoundStatus,
+};
 use dynflare_core::incident::IncidentEntry;
 use dynflare_core::name::DomainName;
+use dynflare_core::problem::{GAP_TIME, ProblemKey};
 use dynflare_core::saved_state::dns_state::DnsState;
 use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_core::saved_state::{RecordDetails, ReportedWait, SavedState};
@@ -33,7 +36,10 @@ impl ConfiguredRecords {
 
 /// What is known about the records after the last run.
 #[derive(Default)]
-pub struct LastRunRecords(BTreeMap<RecordIdentity, KnownRecord>);
+pub struct LastRunRecords {
+    records: BTreeMap<RecordIdentity, KnownRecord>,
+    open_problems: Vec<ProblemStatus>,
+}
 
 #[derive(Default)]
 struct KnownRecord {
@@ -48,6 +54,9 @@ struct KnownRecord {
     left_over_since: Option<u64>,
     last: Option<HistoryEvent>,
     incident: Option<IncidentEntry>,
+    problem_keys: Vec<ProblemKey>,
+    /// Why the machine no longer has the address, if a check has saved that.
+    loss: Option<String>,
     wait: Option<ReportedWait>,
     details: RecordDetails,
     dns: DnsState,
@@ -97,6 +106,14 @@ impl LastRunRecords {
             known.dns = saved_state.dns_state(record_key);
             known.left_name = saved_state.left_name(record_key).cloned();
         }
+        for record_key in saved_state.problems.records() {
+            let known = records.entry(record_key.into()).or_default();
+            known.problem_keys = saved_state.problems.of_record(record_key).cloned().collect();
+
+            let latest = known.problem_keys.first().and_then(|key| saved_state.problems.get(key));
+            let text = latest.filter(|_| known.left_over).map(|problem| &problem.text);
+            known.loss = text.map(|text| text.short_cause.as_ref().unwrap_or(&text.cause).clone());
+        }
         let in_state: BTreeSet<RecordIdentity> = records.keys().cloned().collect();
 
         let mut removed_by_tasks = TaskRemovals::default();
@@ -137,22 +154,40 @@ impl LastRunRecords {
             }
         }
         records.retain(|record, _| !removed_by_tasks.contains(record) || is_configured(record));
-        Self(records)
+        Self { records, open_problems: ProblemStatus::list(&saved_state.problems) }
     }
 
     /// The records in the form of a running daemon. `at` is the time of the last run.
     pub fn status(&self, at: Option<u64>) -> DaemonStatus {
         DaemonStatus {
-            records: self.0.iter().map(|(record, known)| known.status(record)).collect(),
+            records: self.records.iter().map(|(record, known)| known.status(record)).collect(),
             round: at.map(|at| RoundStatus { at, ..RoundStatus::default() }),
             healthy_until: u64::MAX,
+            problems: self.general_problems(at),
+            open_problems: self.open_problems.clone(),
             ..DaemonStatus::default()
         }
     }
 
+    /// The saved problems that concern no configured record. `at` is the time of the last run.
+    pub fn general_problems(&self, at: Option<u64>) -> Vec<DaemonProblem> {
+        // If the user has turned discovery off, no run ends its problem.
+        let is_current = |one: &&ProblemStatus| {
+            let age = at.map_or(0, |at| at.saturating_sub(one.problem.last_seen));
+            one.key != ProblemKey::Discovery || age <= GAP_TIME
+        };
+        let current = self.open_problems.iter().filter(is_current);
+        current.filter_map(|one| DaemonProblem::of_saved(&one.key, &one.problem)).collect()
+    }
+
+    /// The saved problems.
+    pub fn open_problems(&self) -> &[ProblemStatus] {
+        &self.open_problems
+    }
+
     /// Whether a record had no address when it left the configuration.
     pub fn was_skipped_and_removed(&self, record: &RecordIdentity) -> bool {
-        let known = self.0.get(record);
+        let known = self.records.get(record);
         known.is_some_and(|known| {
             known.usage == RecordUsage::Removed && known.details.needs_no_value()
         })
@@ -160,7 +195,7 @@ impl LastRunRecords {
 
     /// The included records for `--json`.
     pub fn to_json(&self, is_included: impl Fn(&RecordIdentity) -> bool) -> Value {
-        let records = self.0.iter().filter(|(record, _)| is_included(record));
+        let records = self.records.iter().filter(|(record, _)| is_included(record));
         records.map(|(record, known)| known.to_json(record)).collect()
     }
 }
@@ -200,6 +235,10 @@ impl KnownRecord {
             right: cause.is_none(),
             since: incident.map(|incident| incident.since).or(self.left_over_since).unwrap_or(0),
             cause,
+            problem_keys: match self.usage {
+                RecordUsage::Active => self.problem_keys.clone(),
+                RecordUsage::Paused | RecordUsage::Removed => Vec::new(),
+            },
             impact: incident.and_then(|incident| incident.impact),
             next_try: wait.and_then(|wait| wait.until),
             waits_for_user: wait.is_some_and(|wait| wait.until.is_none()),
@@ -219,6 +258,10 @@ impl KnownRecord {
     }
 
     fn outdated_cause(&self) -> String {
+        if let Some(loss) = &self.loss {
+            return format!("the record still has its last IP address, but {loss}");
+        }
+
         let reason = match &self.details.source {
             Some(source) => format!("the source `{source}` does not report"),
             None => "is gone, or has no Internet connection".to_owned(),
@@ -252,6 +295,7 @@ impl KnownRecord {
             next_try,
             waits_for_user,
             left_alone,
+            problem_keys,
             ..
         } = self.status(record);
         // The status leaves out the warnings of a record that has another problem.
@@ -267,6 +311,9 @@ impl KnownRecord {
         });
         if let Some(reason) = left_alone {
             value["left_alone"] = json!(reason);
+        }
+        if !problem_keys.is_empty() {
+            value["problems"] = json!(problem_keys);
         }
         if !desired.is_empty() {
             value["desired"] = json!(desired);

@@ -2,6 +2,8 @@
 
 use crate::status::{DaemonStatus, LeaseStatus};
 use crate::time_format::format_ago;
+use crate::words::join_some;
+use dynflare_core::problem::{OpenProblem, ProblemKey};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
@@ -24,6 +26,9 @@ pub struct DaemonProblem {
     /// Whether the records are updated as configured despite it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_warning: bool,
+    /// Which problem of the saved state it is. `None` if the history does not get it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<ProblemKey>,
 }
 
 impl DaemonProblem {
@@ -37,7 +42,34 @@ impl DaemonProblem {
             page_hint: None,
             is_failure: false,
             is_warning: false,
+            key: None,
         }
+    }
+
+    /// A problem of the saved state. `None` if it is about records.
+    pub fn of_saved(key: &ProblemKey, problem: &OpenProblem) -> Option<Self> {
+        let mut hint = problem.text.hint.clone();
+        let title = match key {
+            ProblemKey::Discovery => "the search for apps has failed".to_owned(),
+            ProblemKey::UnlistedZone { zone, .. } => {
+                if !problem.hostnames.is_empty() {
+                    let names = join_some(&Vec::from_iter(&problem.hostnames));
+                    let step = format!("if the problem lasts, correct {names} at Cloudflare");
+                    hint = Some(Hint::from(hint.unwrap_or_default()).and(step).into());
+                }
+                format!("cannot update the unlisted hostnames of {zone}")
+            }
+            _ => return None,
+        };
+        Some(Self {
+            key: Some(key.clone()),
+            ..Self::new(title, &problem.text.cause, hint.as_deref())
+        })
+    }
+
+    /// Whether the unlisted hostnames of a zone cannot follow the address.
+    pub fn is_about_unlisted(&self) -> bool {
+        matches!(self.key, Some(ProblemKey::UnlistedZone { .. }))
     }
 
     /// A container has no configuration. Its user may be switching from variables to the page, but

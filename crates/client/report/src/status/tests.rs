@@ -289,7 +289,7 @@ fn text(status: &DaemonStatus, detail: DetailLevel) -> String {
 #[test]
 fn the_text_begins_with_the_result_and_lists_errors_before_the_records() {
     let expected = "1 of 2 hostnames failing · last checked 10 seconds ago, next check in 5 minutes
-Dynflare cannot tell whether www.example.org still has the right IP address
+Dynflare cannot tell whether www.example.org has the right IP address
 error: cannot \
          update www.example.org A at cloudflare
   cause: the token was rejected [2J

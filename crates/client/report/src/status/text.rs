@@ -2,13 +2,12 @@
 
 use crate::address_notes::{self, AddressNote, AddressNoteKind};
 use crate::block::Block;
-use crate::dns_text::{difference_error, remark};
+use crate::dns_text::remark;
 use crate::existing_names::grouped_lines;
-use crate::fault_text::waiting_hint;
 use crate::human::DetailLevel;
 use crate::left_behind::LeftBehindNote;
-use crate::record_problem::{ListLength, WAITS_FOR_USER, describe_records};
 use crate::status::name_rows::{group_rows, name_rows};
+use crate::status::problem_text::record_problems;
 use crate::status::{
     AddressStatus, AddressVerdict, AppStatus, ConfirmationState, DaemonProblem, DaemonStatus,
     FailureImpact, ImpactGroup, IpVersions, RecordCondition, RecordStatus, TriggerStatus,
@@ -16,23 +15,20 @@ use crate::status::{
 };
 use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
-use crate::warning::record_warning;
-use crate::words::{format_count, group, pluralize};
+use crate::words::{format_count, pluralize};
 use dynflare_core::saved_state::dns_finding::DnsObstacle;
 use dynflare_core::scheduler::RoundCause;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::duration::{format_rounded_duration, format_wait};
-use dynflare_messages::hint::Hint;
-use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;
-use std::collections::BTreeMap;
 
 /// The output for a running daemon: whether the records are up to date, errors, the other records,
 /// and the addresses. With [`DetailLevel::Verbose`], complete tables. `now` is in seconds since
 /// 1970-01-01 UTC.
 pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<Block> {
     let mut blocks = vec![Block::Text(headline(status, now))];
+    blocks.extend(status.silence(now).map(|text| Block::Text(Style::Warning.paint(text))));
     blocks.extend(impact_lines(status, |group| group.sentence(now)));
     if let Some(lease) = &status.lease
         && lease.cause.is_none()
@@ -191,9 +187,13 @@ pub fn result_text(status: &DaemonStatus, now: u64) -> String {
 
 /// The summary, and how many hostnames were left behind. Monitors do not get that number.
 fn full_summary(status: &DaemonStatus, now: u64) -> String {
+    let summary = summary(status, now);
     match &status.left_behind {
-        Some(note) => format!("{}; {}", summary(status, now), note.summary()),
-        None => summary(status, now),
+        Some(note) => format!("{summary}; {}", note.summary()),
+        None if status.problems.iter().any(DaemonProblem::is_about_unlisted) => {
+            format!("{summary}; {}", Style::Bad.paint("unlisted hostnames cannot be updated"))
+        }
+        None => summary,
     }
 }
 
@@ -275,103 +275,6 @@ fn condition_summary(status: &DaemonStatus, now: u64) -> String {
             }
             format!("{state}: {}{}", pluralize(up_to_date, "hostname"), list(others))
         }
-    }
-}
-
-/// Errors and warnings about records. Records with the same problem share one message.
-pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<String> {
-    let mut problems = Vec::new();
-    // The first hint for each difference in DNS and each outdated address. The others usually only
-    // have another hostname.
-    let mut first_hints = BTreeMap::new();
-    for record in &status.records {
-        for (position, (cause, hint)) in record.problems().enumerate() {
-            let kind = match record.condition() {
-                RecordCondition::Failing => ProblemKind::FailedUpdate,
-                RecordCondition::WrongInDns if position == 0 => ProblemKind::WrongInDns,
-                _ => ProblemKind::Warning,
-            };
-
-            let mut hint = hint;
-            if position == 0 && detail.is_brief() {
-                hint = record.short_hint.as_deref().or(hint);
-            }
-            let shares_hint =
-                record.in_dns.is_some() || record.condition() == RecordCondition::Outdated;
-            if shares_hint && position == 0 && kind != ProblemKind::FailedUpdate {
-                hint = *first_hints.entry(cause).or_insert(hint);
-            }
-            let problem = SharedProblem { kind, cause: clean(cause), hint: hint.map(clean) };
-            problems.push((problem, record));
-        }
-    }
-
-    let mut problems = group(problems);
-    problems.sort_by_key(|(problem, _)| problem.kind);
-    let length = detail.list_length();
-    problems.iter().map(|(problem, records)| problem.text(records, length, now)).collect()
-}
-
-/// An error or a warning that several records can have.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct SharedProblem {
-    kind: ProblemKind,
-    cause: String,
-    hint: Option<String>,
-}
-
-/// The worst first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum ProblemKind {
-    FailedUpdate,
-    WrongInDns,
-    Warning,
-}
-
-impl SharedProblem {
-    /// The message for the records that have this problem.
-    fn text(&self, records: &[&RecordStatus], length: ListLength, now: u64) -> String {
-        let names = records.iter().map(|record| record.record.clone()).collect_vec();
-        let names = clean(describe_records(&names, length));
-        let hint = self.hint.as_deref();
-
-        let problem = match self.kind {
-            ProblemKind::Warning => record_warning(&names, &self.cause, hint),
-            ProblemKind::WrongInDns => difference_error(&names, &self.cause, hint),
-            ProblemKind::FailedUpdate => {
-                let (hint, next) = next_step(records, hint.map(Hint::from), now);
-                let problem = Problem::error(format!("cannot update {names}"))
-                    .with_cause(&self.cause)
-                    .with_optional_hint(hint);
-                match next {
-                    Some(next) => problem.with_line(format!("  {next}")),
-                    None => problem,
-                }
-            }
-        };
-        problem.to_string()
-    }
-}
-
-/// The hint for these records, and a clause about the next attempt if the hint does not include it.
-/// A failure without a hint ends by itself.
-pub fn next_step(
-    records: &[&RecordStatus],
-    hint: Option<Hint>,
-    now: u64,
-) -> (Option<Hint>, Option<String>) {
-    let Some(at) = records.iter().filter_map(|record| record.next_try).min() else {
-        if records.iter().any(|record| record.waits_for_user) {
-            return (hint, Some(WAITS_FOR_USER.to_owned()));
-        }
-        let is_failing = records.iter().any(|record| is_failing(record));
-        return (hint.or_else(|| is_failing.then(|| waiting_hint(None))), None);
-    };
-
-    let time = format_until(at, now);
-    match hint {
-        None => (Some(waiting_hint(time.as_deref())), None),
-        hint => (hint, Some(format!("next attempt {}", time.as_deref().unwrap_or("is due")))),
     }
 }
 

@@ -2,6 +2,7 @@
 //! round. That round reads them again, so it notices a record that was changed in the meantime.
 
 use crate::rules::{self, ConfigFacts, Replacement, stays};
+use crate::zone_problems;
 use crate::zone_search::FurtherSearch;
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
 use dynflare_config::following::FollowEffect;
@@ -16,6 +17,7 @@ use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::now;
 use dynflare_engine::round::{AddressInput, ManagedRecord, RoundMode};
+use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
 use dynflare_report::history_event::HistoryEvent;
@@ -24,6 +26,7 @@ use dynflare_round_setup::listable_zones::ListableZone;
 use dynflare_round_setup::time_limit;
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, stream};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 use tokio::time::{Instant, sleep_until};
@@ -95,6 +98,7 @@ impl FollowUp {
         let update = ZoneUpdates {
             context,
             targets: &self.targets,
+            may_write: self.may_write,
             config,
             cleaner: context.settings.cleaner(),
             deadline: Instant::now() + time_limit(context.settings, TIME_LIMIT),
@@ -115,10 +119,19 @@ impl FollowUp {
     }
 }
 
+/// What has gone wrong in a zone.
+#[derive(Default)]
+struct ZoneFailures {
+    /// One of each class that has occurred.
+    faults: Vec<Fault>,
+    hostnames: BTreeSet<String>,
+}
+
 /// What the updates of all zones share.
 struct ZoneUpdates<'a, R> {
     context: UnlistedContext<'a>,
     targets: &'a [IpAddr],
+    may_write: bool,
     config: ConfigFacts<'a>,
     cleaner: Cleaner,
     /// No further zone is started after this time.
@@ -186,6 +199,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
             &self.config,
             now(),
         );
+        let still_outdated = self.find_earlier_failures(&query, &listing, &plan.replacements);
         drop(listing);
 
         if !plan.replacements.is_empty() {
@@ -195,8 +209,14 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
             }
         }
 
-        let faults = self.replace_all(zone, &plan.replacements).await;
-        if let Some(fault) = faults.iter().find(|fault| is_temporary(fault)) {
+        let ZoneFailures { faults, hostnames } = self.replace_all(zone, &plan.replacements).await;
+        let temporary = faults.iter().find(|fault| is_temporary(fault));
+        match temporary.or(faults.last()) {
+            Some(fault) => self.note_problem(&query, fault, &hostnames),
+            None => zone_problems::note_listing(&mut state.lock(), &query, &still_outdated, now()),
+        }
+
+        if let Some(fault) = temporary {
             return self.report_failure(query.name.as_str(), fault);
         }
         if let Some(fault) = faults.last() {
@@ -205,9 +225,44 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
         stays::note_finished(state.lock().unlisted_mut().following_mut(), &query, &plan.sources);
     }
 
+    /// The hostnames that could not follow an earlier change, and that this one leaves behind, too.
+    fn find_earlier_failures(
+        &self,
+        zone: &ZoneQuery,
+        listing: &ZoneListing,
+        replacements: &[Replacement],
+    ) -> BTreeSet<String> {
+        let state = self.context.state.lock();
+        let failed = zone_problems::failed_hostnames(&state, zone);
+        let planned: BTreeSet<_> =
+            replacements.iter().map(|replacement| &replacement.key).collect();
+
+        let mut outdated = BTreeSet::new();
+        for record in listing.zone.hostnames().values().flatten() {
+            let name = record.key.name.as_str();
+            let is_old = |address| state.unlisted().replaced_at(address).is_some();
+            if failed.contains(name)
+                && !planned.contains(&record.key)
+                && record.content.parse().is_ok_and(is_old)
+            {
+                outdated.insert(name.to_owned());
+            }
+        }
+        outdated
+    }
+
+    fn note_problem(&self, zone: &ZoneQuery, fault: &Fault, hostnames: &BTreeSet<String>) {
+        let UnlistedContext { settings, state, .. } = self.context;
+        zone_problems::note_failure(&mut state.lock(), zone, (fault, hostnames), settings, now());
+    }
+
     fn note_failed_listing(&self, zone: &ZoneQuery, fault: &Fault) {
         self.report_failure(zone.name.as_str(), fault);
         if is_temporary(fault) {
+            // A refusal is no problem, because the user has limited the token on purpose.
+            if self.may_write {
+                self.note_problem(zone, fault, &BTreeSet::new());
+            }
             return;
         }
 
@@ -217,10 +272,10 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
         }
     }
 
-    /// Updates the records, and returns one fault of each class that has occurred.
-    async fn replace_all(&self, zone: &ListableZone, replacements: &[Replacement]) -> Vec<Fault> {
+    /// Updates the records.
+    async fn replace_all(&self, zone: &ListableZone, replacements: &[Replacement]) -> ZoneFailures {
         let round_size = replacements.len().div_ceil(MAX_ROUNDS).max(USUAL_ROUND_SIZE);
-        let mut faults: Vec<Fault> = Vec::new();
+        let mut failures = ZoneFailures::default();
 
         for part in replacements.chunks(round_size) {
             let mut changes = Vec::new();
@@ -230,9 +285,11 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
                     changes.push(change);
                 } else if let Some(fault) = event.outcome.fault()
                     && !has_moved_away(&event, replacement)
-                    && faults.iter().all(|other| other.class != fault.class)
                 {
-                    faults.push(fault.clone());
+                    failures.hostnames.insert(event.key.name.to_string());
+                    if failures.faults.iter().all(|other| other.class != fault.class) {
+                        failures.faults.push(fault.clone());
+                    }
                 }
             }
 
@@ -240,7 +297,7 @@ impl<R: Fn(FollowNews)> ZoneUpdates<'_, R> {
                 (self.report)(FollowNews::Changed(changes));
             }
         }
-        faults
+        failures
     }
 
     /// The real state would call these records configured from now on, so the round gets its own.

@@ -131,6 +131,8 @@ async fn check_with_accounts(
     findings.extend(providers::check_credentials(settings, &events, &permissions, cleaner));
     findings.extend(last_run::judge(&events, &saved_state.troubles, now, cleaner));
     findings.extend(last_run::judge_outdated(&events, &saved_state));
+    findings.extend(last_run::judge_unread(&events, &saved_state));
+    findings.extend(last_run::judge_unlisted(&saved_state, cleaner));
     let has_silent_platform = !problems.failures.is_empty();
     let coverage = NameCoverage { settings, state: &saved_state, has_silent_platform };
     findings.extend(judge_records(coverage, &events, cleaner));

@@ -3,13 +3,11 @@
 
 use crate::findings::Finding;
 use crate::findings::FindingSubject::Clock;
+use dynflare_core::problem::EARLIEST_TIME;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::text::suggest::quoted_list;
 use dynflare_net::time::http_date;
 use dynflare_report::words::{format_rounded_duration, pluralize};
-
-/// The earliest time that a correct clock can show: 2025-01-01, in seconds since 1970.
-const MIN_TIME: u64 = 1_735_689_600;
 
 /// The maximum difference between clocks that agree, in seconds. A response can take this long.
 const MAX_SPREAD: i64 = 30;
@@ -35,7 +33,7 @@ pub fn judge(
     signed_accounts: &[&str],
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    if now < MIN_TIME {
+    if now < EARLIEST_TIME {
         let message = format!(
             "this machine's clock shows {}, which is wrong",
             http_date::format_utc_minutes(now)

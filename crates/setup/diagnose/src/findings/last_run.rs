@@ -2,11 +2,13 @@
 //! updating them, so the other checks can pass nevertheless.
 
 use crate::findings::{Finding, FindingSubject};
+use dynflare_core::incident::impact::ValueVerdict;
 use dynflare_core::incident::{IncidentEntry, Incidents};
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::status::DaemonProblem;
 use dynflare_report::time_format::format_ago;
 use dynflare_report::words::{group, join_some};
 
@@ -61,6 +63,42 @@ pub fn judge_outdated(events: &[RecordEvent], state: &SavedState) -> Option<Find
         Finding::warning(FindingSubject::LastRun, message)
             .hint(Hint::command("run `dynflare update`", HintAction::TryAgain)),
     )
+}
+
+/// The errors about records that cannot be read at their provider, and whose last known address is
+/// not the current one.
+pub fn judge_unread(events: &[RecordEvent], state: &SavedState) -> Vec<Finding> {
+    let mut outdated = Vec::new();
+    for event in events.iter().filter(|event| event.is_address() && event.existing.is_none()) {
+        if event.outcome.fault().is_some()
+            && let Some(desired) = &event.desired
+            && let Some(last) = state.last_known_values(&event.account_rrset_key())
+            && !last.is_empty()
+            && ValueVerdict::compare(desired, last, true) == ValueVerdict::Outdated
+        {
+            outdated.push(((&desired.values, last), &event.key));
+        }
+    }
+
+    let error = |((desired, last), keys): ((&Vec<String>, &[String]), Vec<_>)| {
+        let [records, desired, last] = [join_some(&keys), join_some(desired), join_some(last)];
+        let message = format!("{records} should have {desired}, but last had {last}");
+        let hint = format!("until updates work again, you can enter {desired} at your provider");
+        Finding::error(FindingSubject::LastRun, message).hint(hint)
+    };
+    group(outdated).into_iter().map(error).collect()
+}
+
+/// The warnings about zones whose unlisted hostnames could not follow the address.
+pub fn judge_unlisted(state: &SavedState, cleaner: &Cleaner) -> Vec<Finding> {
+    let all =
+        state.problems.all().filter_map(|(key, problem)| DaemonProblem::of_saved(key, problem));
+    let warning = |problem: DaemonProblem| {
+        let hint = problem.hint.as_ref().map(|hint| cleaner.clean(hint));
+        Finding::warning(FindingSubject::LastRun, cleaner.clean(&problem.sentence()))
+            .optional_hint(hint)
+    };
+    all.filter(DaemonProblem::is_about_unlisted).map(warning).collect()
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use crate::coverage::AppCoverage;
 use crate::reach::provider::ProviderAnswer;
+use crate::reach::saved::SavedFacts;
 use dynflare_config::RecordSettings;
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;
@@ -32,6 +33,7 @@ pub(super) struct VisitorFacts {
     pub(super) resolved: Option<Result<ResolverAnswer, String>>,
     pub(super) expected: ExpectedAddresses,
     pub(super) provider: ProviderAnswer,
+    pub(super) saved: SavedFacts,
     /// The zone of the name that the visitor enters. It is only looked up for a proxied name.
     pub(super) proxied_zone: Option<DomainName>,
     /// `None` if there is no address to test.

@@ -6,6 +6,7 @@ use crate::coverage::{AppCoverage, NameCoverage};
 use crate::reach::ReachTarget;
 use crate::reach::facts::{PortFacts, VisitorFacts};
 use crate::reach::provider::{ProviderAnswer, ProviderQuery};
+use crate::reach::saved::SavedFacts;
 use dynflare_command::detection::detect_nat;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::{Family, check_publishable};
@@ -177,6 +178,7 @@ impl Survey<'_> {
         let other_family = self.coverage.record(&other_key);
         let similar_name = self.coverage.similar_name(&key.name);
         let app = self.find_app(&key);
+        let saved = SavedFacts::find(&key, record, self.coverage.state);
         VisitorFacts {
             family,
             key,
@@ -188,6 +190,7 @@ impl Survey<'_> {
             resolved,
             expected,
             provider: ProviderAnswer::Nothing,
+            saved,
             proxied_zone: None,
             port: None,
         }

@@ -4,7 +4,7 @@
 use crate::coverage::{AppCoverage, add_hint};
 use crate::reach::ReachTarget;
 use crate::reach::facts::{VisitorFacts, is_proxy};
-use crate::reach::link::{LinkOutcome, LinkRelevance};
+use crate::reach::link::{LinkOutcome, LinkRelevance, LinkState};
 use crate::reach::provider::ProviderAnswer;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_messages::hint::{Hint, HintAction};
@@ -26,7 +26,20 @@ pub(super) fn judge(target: &ReachTarget, facts: &VisitorFacts) -> [LinkOutcome;
     [judge_record(facts), judge_resolver(facts), judge_proxy(target, facts)]
 }
 
+/// If the record cannot be compared now, what the update checks have last seen counts.
 fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
+    let outcome = compare_record(facts);
+    match describe_outdated(facts) {
+        Some(outdated) if outcome.state == LinkState::NotTested => LinkOutcome {
+            state: LinkState::Broken,
+            message: format!("{outdated}; {}", outcome.message),
+            ..outcome
+        },
+        Some(_) | None => outcome,
+    }
+}
+
+fn compare_record(facts: &VisitorFacts) -> LinkOutcome {
     let RrSetKey { name, rtype } = &facts.key;
     let family = facts.family;
 
@@ -34,7 +47,14 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
         return LinkOutcome::not_tested(format!("no name server of {name} has answered"))
             .with_hint(network_hint());
     };
-    if facts.is_proxied() && facts.record.is_none() && facts.other_family.is_none() {
+    let is_hidden = facts.is_proxied() && facts.record.is_none() && facts.other_family.is_none();
+    if is_hidden && facts.saved.is_left_behind {
+        let message = format!("{name} had your old IP address when Dynflare last read its zone");
+        let fix =
+            "correct it at Cloudflare, and check with `dynflare status` why it has not followed";
+        return LinkOutcome::broken(message, fix).concerning(LinkRelevance::AllVisitors);
+    }
+    if is_hidden {
         let message =
             format!("Dynflare does not update {name}, and Cloudflare's proxy hides its IP address");
         let fix = "add the hostname, unless a tunnel or another client keeps it up to date";
@@ -136,6 +156,21 @@ fn judge_unread_record(facts: &VisitorFacts) -> LinkOutcome {
     LinkOutcome::not_tested(message)
         .with_hint(reason.hint.clone().unwrap_or_default())
         .concerning(LinkRelevance::AllVisitors)
+}
+
+/// Says that the last known addresses of a record are not this machine's. They only count if updates
+/// fail, because a service with another state directory may have updated the record since.
+fn describe_outdated(facts: &VisitorFacts) -> Option<String> {
+    let last = &facts.saved.addresses;
+    let expected = facts.expected.addresses.as_ref().unwrap_or(&facts.saved.unpublished);
+
+    let is_failing =
+        facts.saved.failure.is_some() || matches!(facts.provider, ProviderAnswer::Denied(_));
+    let is_known = !last.is_empty() && !expected.is_empty();
+    let is_outdated = is_known && !expected.iter().any(|address| last.contains(address));
+    (is_failing && is_outdated).then(|| {
+        format!("{} should have {}, but last had {}", facts.key.name, list(expected), list(last))
+    })
 }
 
 fn deletion_fix(rtype: RecordType) -> String {

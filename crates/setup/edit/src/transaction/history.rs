@@ -8,7 +8,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_notify::losses::MessageLosses;
 use dynflare_report::history::{CheckResults, History, note_public_addresses};
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
 use dynflare_report::problem_ends;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use itertools::Itertools as _;
@@ -32,6 +32,7 @@ impl Transaction<'_> {
             let mut state = self.state.lock().clone();
             events.extend(changes_among(self.evaluate_like_a_check(&mut state, now, &cleaner)));
             self.save_status_details(state, now);
+            events.extend(problem_ends::take_events(&mut self.state.lock(), now));
         }
 
         for change in &self.dns_changes {
@@ -140,9 +141,15 @@ impl Transaction<'_> {
             dns.restore_news(&current.dns_state(&key));
             evaluated.note_dns_state(&key, dns);
 
+            let mut state = self.state.lock();
             if evaluated.troubles.of(&key).is_none() {
-                self.state.lock().troubles.note_repaired(&key, now);
+                state.troubles.note_repaired(&key, now);
+                state.problems.note_outdated(&key, false, result.outcome.is_changed());
             }
+
+            let is_over =
+                |problem: &_| evaluated.problems.of_record(&key).all(|one| one != problem);
+            state.problems.leave(&key, is_over, ProblemEnd::Resolved, now);
         }
 
         self.state.lock().merge_details(&current, &evaluated);

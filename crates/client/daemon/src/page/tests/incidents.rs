@@ -1,4 +1,4 @@
-//! Tests of the incidents in the history.
+//! Tests of the history with the alarms of earlier versions, which have saved no problems.
 
 use super::*;
 
@@ -48,15 +48,15 @@ fn an_outage_with_a_new_address_is_one_problem_and_one_address() {
     assert_eq!(
         entries(up_to_date("a"), &events),
         [
-            "Updates failed for 10 minutes. First error: it is locked. a.example.org",
+            "Updates failed for 10 minutes. It is locked. a.example.org",
             "203.0.113.7 0 seconds so far 2 hostnames",
-            "Updates failed for 2 minutes. First error: it is down. 2 hostnames"
+            "Updates failed for 2 minutes. It is down. 2 hostnames"
         ]
     );
 }
 
 #[test]
-fn a_token_that_is_rejected_after_an_outage_is_not_blamed_on_the_line() {
+fn a_further_alarm_adds_its_cause_and_no_entry() {
     let events = [
         alarm("a", 0, "the line is down"),
         alarm("b", 0, "the line is down"),
@@ -68,8 +68,7 @@ fn a_token_that_is_rejected_after_an_outage_is_not_blamed_on_the_line() {
 
     assert_eq!(
         entries(up_to_date("a"), &events),
-        ["Updates failed for 8 hours. For 20 minutes: the line is down. For 8 hours: the token \
-          was rejected. 2 hostnames"]
+        ["Updates failed for 8 hours. The line is down; the token was rejected. 2 hostnames"]
     );
 }
 
@@ -79,36 +78,15 @@ fn a_refusal_is_an_incident_that_starts_when_its_recovery_says() {
 
     assert_eq!(
         entries(up_to_date("a"), &events),
-        ["Updates failed for 10 minutes. First error: it is an alias. a.example.org"]
+        ["Updates failed for 10 minutes. It is an alias. a.example.org"]
     );
 }
 
 #[test]
-fn an_incident_only_lasts_if_the_status_agrees() {
-    let events = [alarm("a", 10, "the API token was rejected")];
-    let entry = |headline: &str, name: &str| {
-        format!("{headline}. First error: the API token was rejected. {name}.example.org")
-    };
-    let lasting =
-        |seconds, name| entry(&format!("Updates have been failing for {seconds} seconds"), name);
-    let earlier = || entry("Updates failed", "a");
-
-    for (record, expected) in [
-        (failing("a"), vec![lasting(90, "a")]),
-        (RecordStatus { since: 80, ..failing("a") }, vec![lasting(20, "a"), earlier()]),
-        (RecordStatus { since: 80, ..failing("b") }, vec![lasting(20, "b"), earlier()]),
-        (up_to_date("a"), vec![earlier()]),
-    ] {
-        assert_eq!(entries(record, &events), expected);
-    }
-}
-
-#[test]
-fn a_lasting_incident_also_has_the_cause_from_the_status() {
+fn an_alarm_without_an_end_has_no_duration() {
     assert_eq!(
-        entries(failing("a"), &[alarm("a", 10, "it is down")]),
-        ["Updates have been failing for 90 seconds. For 90 seconds: it is down. Last error: the \
-          API token was rejected. a.example.org"]
+        entries(up_to_date("a"), &[alarm("a", 10, "it is down")]),
+        ["Updates failed. It is down. a.example.org"]
     );
 }
 
@@ -124,8 +102,8 @@ fn a_recovery_without_an_alarm_ends_a_warning() {
     assert_eq!(
         entries(up_to_date("a"), &events),
         [
-            "DNS was not up to date for 10 minutes. First error: DNS differs. a.example.org",
-            "Updates failed. First error: it is down. a.example.org"
+            "DNS was not up to date for 10 minutes. DNS differs. a.example.org",
+            "Updates failed. It is down. a.example.org"
         ]
     );
 }
@@ -147,39 +125,14 @@ fn the_first_change_of_existing_records_is_one_entry() {
 #[test]
 fn only_the_reply_of_a_server_is_folded_away() {
     for (cause, visible) in [
-        ("it is locked (HTTP 403 \"go \"away\"\")", "it is locked (HTTP 403).<details>"),
-        ("it is locked (\"go away\")", "it is locked.<details>"),
-        ("it is locked (HTTP 403)", "it is locked (HTTP 403).</div>"),
+        ("it is locked (HTTP 403 \"go \"away\"\")", "It is locked (HTTP 403).<details>"),
+        ("it is locked (\"go away\")", "It is locked.<details>"),
+        ("it is locked (HTTP 403)", "It is locked (HTTP 403).</div>"),
     ] {
         let events = [alarm("a", 0, cause)];
         let page = shown_to(PageViewer::Reader, &checked(Vec::new()), &events, history_page);
-        assert!(page.contains(&format!("First error: {visible}")), "{page}");
+        assert!(page.contains(visible), "{page}");
     }
-}
-
-fn of_ipv6(mut event: HistoryEvent) -> HistoryEvent {
-    "AAAA".clone_into(&mut event.record.as_mut().expect("a record").rtype);
-    event
-}
-
-#[test]
-fn a_failure_is_listed_once_if_ipv4_was_down_first() {
-    let token = "the token was rejected";
-    let events = [
-        alarm("a", 0, "IPv4 is down"),
-        refusal("a", 1200, token),
-        of_ipv6(refusal("a", 1200, token)),
-        of_ipv6(refusal("only-ipv6", 1500, token)),
-        recovery("a", 0, 30_000),
-        of_ipv6(recovery("a", 1200, 30_000)),
-        of_ipv6(recovery("only-ipv6", 1500, 30_000)),
-    ];
-
-    assert_eq!(
-        entries(up_to_date("a"), &events),
-        ["Updates failed for 8 hours. For 20 minutes: IPv4 is down. For 8 hours: the token was \
-          rejected. 2 hostnames"]
-    );
 }
 
 #[test]
@@ -191,22 +144,6 @@ fn unrelated_failures_stay_apart_although_they_overlap() {
         recovery("a", 0, 30_000),
     ];
     assert_eq!(entries(up_to_date("a"), &events).len(), 2);
-}
-
-#[test]
-fn causes_are_compared_by_their_saved_short_form() {
-    let short_cause = Some("it is down".to_owned());
-    let events =
-        [HistoryEvent { short_cause: short_cause.clone(), ..alarm("a", 10, "it is down [502]") }];
-    let cause = "it is down [503]";
-    let explanations = vec![Explanation { short_cause, ..Explanation::of_texts(cause, None) }];
-    let record = RecordStatus { cause: Some(cause.into()), explanations, ..failing("a") };
-
-    assert_eq!(
-        entries(record, &events),
-        ["Updates have been failing for 90 seconds. First error: it is down. Details It is down \
-          [502] a.example.org"]
-    );
 }
 
 #[test]
@@ -259,13 +196,13 @@ fn a_history_of_an_earlier_version_keeps_its_past() {
     let entries: Vec<_> = history.split(" UTC ").skip(1).collect();
     let expected = [
         "203.0.113.7 30 minutes so far 3 hostnames",
-        "Updates failed for 5 seconds. First error: your Cloudflare token has expired or is \
+        "Updates failed for 5 seconds. Your Cloudflare token has expired or is \
          invalid (HTTP 403, 9109).",
         "203.0.113.6 used for 7 seconds 3 hostnames",
         "Added lan.example.org Created the record with 192.168.1.2",
         "Added a.example.org and b.example.org Created the record with 203.0.113.5 2 hostnames",
-        "203.0.113.5 used for 10 seconds 3 hostnames",
         "Created the record with 203.0.113.5 home.example.org",
+        "203.0.113.5 used for 10 seconds 3 hostnames",
     ];
     assert_eq!(entries.len(), expected.len(), "{history}");
     for (entry, start) in entries.into_iter().zip(expected) {

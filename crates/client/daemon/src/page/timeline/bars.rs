@@ -1,9 +1,8 @@
 //! Divides the time of the timeline into bars of equal length, and finds what each of them shows.
 //! However many events there are, the page therefore has a limited size.
 
-use crate::page::{PageContent, capitalize, text};
-use dynflare_report::history_entries::{AddressPeriod, HistoryProblem, ProblemCause};
-use dynflare_report::words::name_or_count;
+use crate::page::PageContent;
+use dynflare_report::history_entries::{AddressPeriod, HistoryProblem};
 use itertools::Itertools as _;
 use std::net::IpAddr;
 use std::ops::{Range, RangeInclusive};
@@ -53,6 +52,12 @@ impl TimelineScale {
         usize::try_from(bar).unwrap_or(BARS).min(BARS - 1)
     }
 
+    /// The bars that a time touches. There is at least one.
+    fn bars_of(self, time: &Range<u64>) -> RangeInclusive<usize> {
+        let first = self.bar_of(time.start);
+        first..=self.bar_of(time.end.saturating_sub(1)).max(first)
+    }
+
     fn time_of(self, bars: &Range<usize>) -> Range<u64> {
         let start_of = |bar: usize| self.start + bar as u64 * self.bar_length;
         start_of(bars.start)..start_of(bars.end)
@@ -69,21 +74,12 @@ pub(super) struct TimelineAddress {
     pub(super) end: Option<u64>,
 }
 
-/// An incident during one of its causes.
-pub(super) struct TimelineProblem<'a> {
-    pub(super) headline: String,
-    pub(super) names: String,
-    pub(super) cause: Option<ProblemCause<'a>>,
-    pub(super) time: Range<u64>,
-    /// Whether the incident's cause has changed, so that this is only a part of its time.
-    pub(super) is_partial: bool,
-}
-
-/// The indexes of the addresses and the problems of one bar.
+/// The indexes of the addresses, the problems and the gaps of one bar.
 #[derive(Clone, Default, PartialEq, Eq)]
 struct Bar {
     addresses: Vec<usize>,
     problems: Vec<usize>,
+    gaps: Vec<usize>,
 }
 
 /// Neighbouring bars that show the same. Its addresses and problems start with the oldest.
@@ -91,7 +87,9 @@ pub(super) struct TimelinePart<'a> {
     pub(super) bars: Range<usize>,
     pub(super) time: Range<u64>,
     pub(super) addresses: Vec<TimelineAddress>,
-    pub(super) problems: Vec<&'a TimelineProblem<'a>>,
+    pub(super) problems: Vec<&'a HistoryProblem<'a>>,
+    /// The times in which Dynflare was not running.
+    pub(super) gaps: Vec<&'a Range<u64>>,
     /// Whether it has the second colour. The colour alternates with each new address.
     pub(super) is_alternate: bool,
 }
@@ -124,30 +122,6 @@ pub(super) fn list_addresses(
     addresses
 }
 
-/// One problem for each cause of these incidents.
-pub(super) fn list_problems<'a>(incidents: &[HistoryProblem<'a>]) -> Vec<TimelineProblem<'a>> {
-    let mut problems = Vec::new();
-    for incident in incidents {
-        let headline = capitalize(&incident.headline());
-        let names = text(&name_or_count(&incident.names()));
-        let causes = incident.causes();
-        let is_partial = incident.has_later_cause(&causes);
-        let problem = |time, cause| TimelineProblem {
-            headline: headline.clone(),
-            names: names.clone(),
-            cause,
-            time,
-            is_partial,
-        };
-
-        if causes.is_empty() {
-            problems.push(problem(incident.time.clone(), None));
-        }
-        problems.extend(causes.into_iter().map(|cause| problem(cause.time.clone(), Some(cause))));
-    }
-    problems
-}
-
 /// Since when Dynflare is known to have been in use.
 pub(super) fn first_use(page: PageContent<'_>) -> u64 {
     page.events.first().map_or(page.status.started, |event| event.at.min(page.status.started))
@@ -158,7 +132,8 @@ pub(super) fn divide<'a>(
     scale: TimelineScale,
     first_use: u64,
     addresses: &[TimelineAddress],
-    problems: &'a [TimelineProblem<'a>],
+    problems: &'a [HistoryProblem<'a>],
+    gaps: &'a [Range<u64>],
 ) -> Vec<TimelinePart<'a>> {
     let mut bars = vec![Bar::default(); BARS];
     for (index, address) in addresses.iter().enumerate() {
@@ -166,10 +141,14 @@ pub(super) fn divide<'a>(
             bars[bar].addresses.push(index);
         }
     }
-    for (index, TimelineProblem { time, .. }) in problems.iter().enumerate() {
-        let first = scale.bar_of(time.start);
-        for bar in &mut bars[first..=scale.bar_of(time.end.saturating_sub(1)).max(first)] {
+    for (index, problem) in problems.iter().enumerate() {
+        for bar in &mut bars[scale.bars_of(&problem.time)] {
             bar.problems.push(index);
+        }
+    }
+    for (index, gap) in gaps.iter().enumerate() {
+        for bar in &mut bars[scale.bars_of(gap)] {
+            bar.gaps.push(index);
         }
     }
 
@@ -190,6 +169,7 @@ pub(super) fn divide<'a>(
             bars: range,
             addresses: bar.addresses.iter().map(|index| addresses[*index]).collect(),
             problems: bar.problems.iter().map(|index| &problems[*index]).collect(),
+            gaps: bar.gaps.iter().map(|index| &gaps[*index]).collect(),
             is_alternate,
         });
     }

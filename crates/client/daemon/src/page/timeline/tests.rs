@@ -1,8 +1,10 @@
 //! Tests which parts the timeline has, and what they say.
 
 use super::*;
-use crate::page::tests::visible_text;
+use crate::page::tests::{save_problem, visible_text};
 use crate::page::{PageFrame, TimeFormatter};
+use dynflare_core::problem::{ProblemEnd, ProblemKey};
+use dynflare_messages::explanation::Explanation;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::{
@@ -223,15 +225,23 @@ fn a_source_that_all_records_have_stands_for_the_connection() {
     assert!(timeline.contains("The IP address has changed once"), "{timeline}");
 }
 
+fn problem(time: Range<u64>, cause: &str) -> HistoryEvent {
+    let details = HistoryEventDetails::Problem {
+        since: time.start,
+        cause: cause.into(),
+        hostnames: vec![record().record.name],
+        reason: ProblemEnd::Resolved,
+        outdated_at_most: false,
+    };
+    HistoryEvent { key: Some(ProblemKey::Other), ..HistoryEvent::new(time.end, None, details) }
+}
+
 #[test]
-fn each_cause_of_a_failure_has_a_part_and_the_longest_one_is_listed() {
+fn each_problem_has_a_part_with_its_cause() {
     let since = NOW - 10 * HOUR;
-    let refusal =
-        HistoryEventDetails::Refused { cause: "the token was rejected".into(), hint: None };
     let events = [
-        alarm(since, "the line is down"),
-        event(since + HOUR, refusal),
-        recovery(since, since + 9 * HOUR),
+        problem(since..since + HOUR, "the line is down"),
+        problem(since + HOUR..since + 9 * HOUR, "the token was rejected"),
     ];
 
     let timeline = timeline_of(&started_at(NOW - 12 * HOUR), &events);
@@ -240,14 +250,22 @@ fn each_cause_of_a_failure_has_a_part_and_the_longest_one_is_listed() {
     assert_eq!(
         tooltips(&timeline)[1..3],
         [
-            "For 60 minutes: the line is down 1970-04-10 14:00 UTC to 1970-04-10 15:00 UTC",
-            "For 8 hours: the token was rejected 1970-04-10 15:00 UTC to 1970-04-10 23:00 UTC"
+            "60 minutes The line is down 1970-04-10 14:00 UTC to 1970-04-10 15:00 UTC",
+            "8 hours The token was rejected 1970-04-10 15:00 UTC to 1970-04-10 23:00 UTC"
         ]
-        .map(|cause| format!("Updates failed for 9 hours {cause} {address}"))
+        .map(|text| format!("Updates failed for {text} {address}"))
     );
-    assert!(timeline.contains(">1 problem reported<"), "{timeline}");
-    let summary = "for 9 hours.</strong> Main cause: the token was rejected.";
-    assert!(timeline.contains(summary), "{timeline}");
+    assert!(timeline.contains(">2 problems reported<"), "{timeline}");
+}
+
+#[test]
+fn three_days_without_power_are_grey() {
+    let gap = HistoryEventDetails::Gap { since: NOW - 13 * DAY };
+    let events = [changes([NOW - MONTH]), vec![HistoryEvent::new(NOW - 10 * DAY, None, gap)]];
+
+    let timeline = timeline(&events.concat());
+    assert_eq!(shapes(&timeline), ["published 34", "off 6", "published 20"]);
+    assert!(tooltips(&timeline)[1].starts_with("Dynflare was not running for about 3 days"));
 }
 
 #[test]
@@ -260,6 +278,12 @@ fn a_short_failure_has_a_whole_bar_and_a_current_one_needs_no_event() {
         cause: Some("it is locked".into()),
         ..record()
     };
+    save_problem(
+        &mut status,
+        ProblemKey::Other,
+        0..1,
+        &Explanation::of_texts("it is locked", None),
+    );
 
     let timeline = timeline_of(&status, &[alarm(since, "it is down"), recovery(since, since + 90)]);
     assert_eq!(shapes(&timeline), ["published 40", "failed 1", "published 18", "failed 1"]);

@@ -66,7 +66,7 @@ impl RoundRecord<'_> {
     }
 
     /// Asks them once.
-    async fn look_once(
+    pub(super) async fn look_once(
         self,
         zone: Option<&DomainName>,
         facts: DnsFacts<'_>,

@@ -90,15 +90,28 @@ fn a_new_address_is_the_title_and_ipv6_adds_a_line() {
 }
 
 #[test]
-fn records_with_different_addresses_keep_their_sentences() {
-    let first = changed("AAAA", "2001:db8::1", "2001:db8:7::1").remove(0);
-    let second = changed("AAAA", "2001:db8::2", "2001:db8:7::2").remove(1);
+fn a_device_with_its_own_ipv6_address_gets_a_sentence() {
+    let mut events = changed("AAAA", "2001:db8::1", "2001:db8:7::1");
+    events[0] = changed("AAAA", "2001:db8::2", "2001:db8:7::2").remove(0);
+
+    assert_eq!(
+        message(&events, &[]),
+        "New IPv6 address: 2001:db8:7::1\n\
+         Updated home.example.org and nas.example.org. The previous address was 2001:db8::1.\n\
+         example.org now has 2001:db8:7::2."
+    );
+}
+
+#[test]
+fn records_with_different_ipv4_addresses_keep_their_sentences() {
+    let first = changed("A", "203.0.113.1", "203.0.113.2").remove(0);
+    let second = changed("A", "198.51.100.1", "198.51.100.2").remove(1);
 
     assert_eq!(
         message(&[first, second], &[]),
         "2 hostnames changed\n\
-         example.org AAAA at cloudflare is now 2001:db8:7::1; it was 2001:db8::1\n\
-         home.example.org AAAA at cloudflare is now 2001:db8:7::2; it was 2001:db8::2"
+         example.org A at cloudflare is now 203.0.113.2; it was 203.0.113.1\n\
+         home.example.org A at cloudflare is now 198.51.100.2; it was 198.51.100.1"
     );
 }
 
@@ -218,7 +231,7 @@ fn an_alarm_says_whether_the_address_may_be_outdated() {
         (
             FailureImpact::Unknown,
             "Cannot update 3 hostnames",
-            "Dynflare cannot tell whether 3 hostnames still have the right IP address",
+            "Dynflare cannot tell whether 3 hostnames have the right IP address",
         ),
     ] {
         let mut alarms = failing("A", "log in");

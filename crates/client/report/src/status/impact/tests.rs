@@ -43,7 +43,7 @@ fn each_hostname_counts_with_its_worst_record_and_the_worst_come_first() {
         sentences(records),
         [
             "c.example.org should have new AAAA, but last had old AAAA (outdated for 10 minutes)",
-            "Dynflare cannot tell whether b.example.org still has the right IPv4 address",
+            "Dynflare cannot tell whether b.example.org has the right IPv4 address",
             "for a.example.org, your IPv4 address is the same as at the last update",
         ]
     );

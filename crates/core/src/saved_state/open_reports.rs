@@ -1,5 +1,6 @@
-//! The problems whose start is in the history, and whose end is not. A record can have three: its
-//! updates fail, it keeps an address that is gone, and DNS returns something else.
+//! The alarms and warnings about records whose start is in the history, and whose end is not. A
+//! record can have three: its updates fail, it keeps an address that is gone, and DNS returns
+//! something else.
 
 use crate::incident::SentNotification;
 use crate::record::AccountRrSetKey;
@@ -7,9 +8,9 @@ use crate::saved_state::SavedState;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
-/// One such problem.
+/// One such alarm or warning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct OpenProblem {
+pub struct OpenReport {
     /// Its start, in seconds since 1970-01-01 UTC.
     pub since: u64,
     /// For how many seconds of it the record was outdated.
@@ -23,34 +24,35 @@ impl SavedState {
         self.outdated_warning_time(key).into_iter().chain(in_dns).collect()
     }
 
-    /// The records with an open problem, or with a failure that is too brief for that so far.
+    /// The records with a problem, even if it is too brief for an alarm so far.
     pub fn records_with_problems(&self) -> BTreeSet<AccountRrSetKey> {
         let in_dns = self.local.dns.states.iter().filter(|(_, dns)| dns.notified_error.is_some());
 
         let mut keys: BTreeSet<_> = in_dns.map(|(key, _)| key.clone()).collect();
         keys.extend(self.outcomes.outdated_warnings.keys().cloned());
         keys.extend(self.troubles.all().map(|(key, _)| key.clone()));
+        keys.extend(self.problems.records().cloned());
         keys
     }
 
-    /// Ends the problems of a record that is no longer updated, and returns the reported ones. If
-    /// the record has one again later, that is a new problem.
-    pub fn take_open_problems(&mut self, key: &AccountRrSetKey, now: u64) -> Vec<OpenProblem> {
-        let mut problems = Vec::new();
+    /// Ends the alarms and warnings of a record that is no longer updated, and returns them. If the
+    /// record fails again later, that is news.
+    pub fn take_open_reports(&mut self, key: &AccountRrSetKey, now: u64) -> Vec<OpenReport> {
+        let mut reports = Vec::new();
         if let Some(incident) = self.troubles.0.remove(key)
             && incident.known != SentNotification::Nothing
         {
             let outdated_seconds = incident.outdated_seconds(now);
-            problems.push(OpenProblem { since: incident.since, outdated_seconds });
+            reports.push(OpenReport { since: incident.since, outdated_seconds });
         }
         for since in self.open_warnings(key) {
-            problems.push(OpenProblem { since, outdated_seconds: 0 });
+            reports.push(OpenReport { since, outdated_seconds: 0 });
         }
 
         self.forget_outdated_warning(key);
         let mut dns = self.dns_state(key);
         dns.notified_error = None;
         self.note_dns_state(key, dns);
-        problems
+        reports
     }
 }

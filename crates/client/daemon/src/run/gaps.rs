@@ -1,0 +1,42 @@
+//! Gives the daemon's sign of life, and tells the history if the daemon has not run for hours.
+
+use crate::run::Daemon;
+use crate::sign_of_life::INTERVAL;
+use dynflare_engine::state_file;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use tokio::time::Instant;
+
+impl Daemon {
+    /// The system time decides, because timers stand still while the machine sleeps.
+    pub(super) fn give_sign_of_life_if_due(&mut self) {
+        let now = self.clock.now().wall;
+        if self.sign_of_life.as_ref().is_some_and(|sign| sign.is_due(now)) {
+            self.give_sign_of_life();
+        }
+    }
+
+    pub(super) fn give_sign_of_life(&mut self) {
+        let now = self.clock.now().wall;
+        self.next_sign_of_life = Instant::now() + INTERVAL;
+
+        let Some(sign) = &mut self.sign_of_life else { return };
+        let folder = self.settings.state_dir.value.as_deref();
+        let last_run =
+            folder.and_then(|folder| state_file::last_run(folder, &self.state.lock(), now));
+        if let Some(start) = sign.give(last_run, now) {
+            self.report_gap(start, now);
+        }
+    }
+
+    /// The problems that were open get an entry until the gap. Their incidents continue, so that
+    /// no alarm is repeated.
+    fn report_gap(&mut self, start: u64, now: u64) {
+        let parts = self.state.lock().problems.split_at_gap(start, now);
+        self.recorder.silences.retain(|_, _| false);
+
+        let mut events: Vec<_> = parts.into_iter().map(HistoryEvent::of_problem).collect();
+        events.push(HistoryEvent::new(now, None, HistoryEventDetails::Gap { since: start }));
+        self.publish_events(&events);
+        self.save_state_if_changed();
+    }
+}

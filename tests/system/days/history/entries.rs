@@ -1,0 +1,166 @@
+//! Turns what the status has shown into the entries that the history must have.
+
+use super::reports::{Cause, Line, StatusReport};
+use crate::days::clock::{HOUR, MINUTE, SECOND, Time};
+use crate::days::program::Operation;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::{Range, RangeInclusive};
+
+/// The program rounds its times down to seconds, and so does the text of a duration.
+pub(super) const ROUNDING: Time = 2 * SECOND;
+
+/// The defaults for an alarm about a temporary failure, and for the warning about a lost address.
+const ALARM_CHECKS: usize = 3;
+const ALARM_TIME: Time = MINUTE;
+const GRACE: Time = 10 * MINUTE;
+
+/// The time in which the status has shown one problem.
+#[derive(Debug)]
+pub(super) struct ShownProblem {
+    pub(super) cause: Cause,
+    /// The first check that has shown it, and the first one that has not.
+    pub(super) time: Range<Time>,
+    /// The first lookup without an answer, if that has preceded the first check.
+    silence: Option<Time>,
+    /// The last check that has shown it.
+    last_check: Time,
+    checks: usize,
+    /// Whether an alarm has arrived for it, or it continues such a problem after a power cut.
+    has_alarm: bool,
+    /// Whether a power cut has ended it. The daemon only knows that time to the hour.
+    is_cut: bool,
+    outdated: Time,
+}
+
+impl ShownProblem {
+    /// `None` if it is too close to the limit to tell.
+    pub(super) fn needs_entry(&self, operation: Operation) -> Option<bool> {
+        let lasted = self.last_check - self.time.start;
+        let (checks, time) = match (self.cause, operation) {
+            _ if self.has_alarm => return Some(true),
+            (Cause::Token | Cause::UnlistedDomain, _) => (1, 0),
+            (Cause::LostIpv6, _) => (1, GRACE),
+            (_, Operation::Daemon) => (ALARM_CHECKS, ALARM_TIME),
+            (_, Operation::Cron) => (ALARM_CHECKS, 0),
+        };
+
+        if self.checks < checks || lasted + ROUNDING < time {
+            Some(false)
+        } else {
+            (time == 0 || lasted >= time + ROUNDING).then_some(true)
+        }
+    }
+
+    pub(super) fn has_start_of(&self, line: &Line) -> bool {
+        let start = match self.silence {
+            // A check can take that long itself.
+            Some(silence) if silence + MINUTE > self.time.start => silence..=self.time.start,
+            Some(silence) => silence..=silence,
+            None => self.time.start..=self.time.start,
+        };
+        widen(start).contains(&line.at)
+    }
+
+    /// What is wrong with the rest of its entry.
+    pub(super) fn check(&self, line: &Line) -> Result<(), &'static str> {
+        if line.problem() != Some(self.cause) {
+            return Err("a wrong cause");
+        }
+
+        let uncertainty = if self.is_cut { HOUR } else { 0 };
+        let matches = |stated: &Range<Time>, seen: Time| {
+            let seen = widen(seen.saturating_sub(uncertainty)..=seen);
+            stated.start <= *seen.end() && *seen.start() < stated.end
+        };
+
+        let duration = line.duration_after(" failed for ").ok_or("no end")?;
+        if !matches(&duration, self.time.end.saturating_sub(line.at)) {
+            return Err("a wrong end");
+        }
+
+        let outdated = line.duration_after("old address for ").unwrap_or(0..1);
+        if self.cause != Cause::UnlistedDomain && !matches(&outdated, self.outdated) {
+            return Err("a wrong time with an old address");
+        }
+        Ok(())
+    }
+}
+
+fn widen(times: RangeInclusive<Time>) -> RangeInclusive<Time> {
+    times.start().saturating_sub(ROUNDING)..=times.end() + ROUNDING
+}
+
+/// All problems that the status has shown.
+#[derive(Default)]
+pub(super) struct ShownProblems {
+    pub(super) ended: Vec<ShownProblem>,
+    open: BTreeMap<Cause, ShownProblem>,
+    /// After a power cut, the time of the start, and the problems that have had an entry before.
+    interrupted: Option<(Time, BTreeSet<Cause>)>,
+    is_outdated: bool,
+    last_report: Time,
+}
+
+impl ShownProblems {
+    /// `silence` is the first lookup since the last answer.
+    pub(super) fn note_status(&mut self, report: &StatusReport, silence: Option<Time>, now: Time) {
+        self.advance(now);
+        self.is_outdated = report.is_outdated.unwrap_or(self.is_outdated);
+
+        let mut causes = BTreeSet::from_iter(report.causes.iter().copied());
+        if report.has_lost_address && !causes.contains(&Cause::Line) {
+            causes.insert(Cause::LostIpv6);
+        }
+        let over: Vec<_> = self.open.keys().copied().filter(|one| !causes.contains(one)).collect();
+        self.ended.extend(over.iter().filter_map(|cause| self.open.remove(cause)));
+
+        let (boot, continued) = self.interrupted.take().unwrap_or_default();
+        for cause in causes {
+            let is_continued = continued.contains(&cause);
+            let problem = self.open.entry(cause).or_insert(ShownProblem {
+                cause,
+                time: if is_continued { boot..now } else { now..now },
+                silence: silence.filter(|_| cause == Cause::Line),
+                last_check: now,
+                checks: 0,
+                has_alarm: is_continued,
+                is_cut: false,
+                outdated: 0,
+            });
+            problem.last_check = now;
+            problem.checks += 1;
+        }
+    }
+
+    /// Notes an alarm or a warning with this cause.
+    pub(super) fn note_alarm(&mut self, cause: Cause) {
+        if let Some(problem) = self.open.get_mut(&cause) {
+            problem.has_alarm = true;
+        }
+    }
+
+    /// Notes that the daemon was off during this time.
+    pub(super) fn note_power_cut(&mut self, time: &Range<Time>) {
+        self.advance(time.start);
+        self.last_report = time.end;
+
+        let open = std::mem::take(&mut self.open).into_values();
+        let cut: Vec<_> = open.map(|problem| ShownProblem { is_cut: true, ..problem }).collect();
+        self.interrupted = Some((time.end, cut.iter().map(|problem| problem.cause).collect()));
+        self.ended.extend(cut);
+    }
+
+    pub(super) fn has_open_problem(&self) -> bool {
+        !self.open.is_empty()
+    }
+
+    fn advance(&mut self, now: Time) {
+        for problem in self.open.values_mut() {
+            problem.time.end = now;
+            if self.is_outdated {
+                problem.outdated += now - self.last_report;
+            }
+        }
+        self.last_report = now;
+    }
+}
