@@ -23,6 +23,7 @@ use crate::hostname_search::is_from_configuration_tab;
 use crate::words;
 use dynflare_config::following::SavedFollowers;
 use dynflare_config::{Origin, RecordSettings, Settings};
+use dynflare_core::address::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey, contains_content};
 use dynflare_core::saved_state::dns_finding::DnsFinding;
@@ -109,7 +110,9 @@ pub fn find(
 
     if let Some(configured) = &configured {
         for (key, record) in configured.missing_families() {
-            if let Some(found) = looked_up.get(&key) {
+            if let Some(found) = looked_up.get(&key)
+                && !is_lan_address_of_device(record, &found.values)
+            {
                 let note = configured.missing_family_note(&key, record, found);
                 notes.insert(key, note);
             }
@@ -122,6 +125,12 @@ pub fn find(
     notes.retain(|note| !note.values.is_empty());
     notes.sort_by(|one, other| one.record.name.cmp(&other.record.name));
     notes
+}
+
+/// Whether a hostname's A record has these values on purpose. With `host_id`, the `updated` AAAA
+/// record is that of another device, which the LAN reaches at its private IPv4 address.
+pub fn is_lan_address_of_device(updated: &RecordSettings, values: &[String]) -> bool {
+    updated.template.has_host_id() && has_only_local_addresses(values)
 }
 
 /// The records that may have other addresses, and that no check reads.

@@ -81,7 +81,8 @@ pub fn plan_blocks(
     detail: DetailLevel,
     cleaner: &Cleaner,
 ) -> Vec<Block> {
-    let mut blocks = preview_blocks(report, detail, cleaner);
+    let writer = RoundWriter::new(report, detail, cleaner);
+    let mut blocks = planned_blocks(&RoundWriter { is_plan: true, ..writer });
     if detail > DetailLevel::Quiet && report.count(OutcomeKind::Pending) > 0 {
         blocks.push(Block::Text(format!("to apply them, {next_step}")));
     }
@@ -94,13 +95,15 @@ impl RoundResults<'_> {
     }
 }
 
+/// The plan of a task. A question follows it, so records with the same change share a line.
+pub fn preview_blocks(report: &RoundResults<'_>, cleaner: &Cleaner) -> Vec<Block> {
+    let writer = RoundWriter::new(report, DetailLevel::Changes, cleaner);
+    planned_blocks(&RoundWriter { is_plan: true, groups_changes: true, ..writer })
+}
+
 /// How many hostnames will change, the changes, errors and notes.
-pub fn preview_blocks(
-    report: &RoundResults<'_>,
-    detail: DetailLevel,
-    cleaner: &Cleaner,
-) -> Vec<Block> {
-    let writer = RoundWriter { is_plan: true, ..RoundWriter::new(report, detail, cleaner) };
+fn planned_blocks(writer: &RoundWriter<'_>) -> Vec<Block> {
+    let &RoundWriter { report, detail, cleaner, .. } = writer;
     if detail == DetailLevel::Quiet {
         return writer.errors();
     }
@@ -167,13 +170,22 @@ struct RoundWriter<'a> {
     cleaner: &'a Cleaner,
     /// Whether no record is updated.
     is_plan: bool,
+    /// Whether records with the same change share a line.
+    groups_changes: bool,
     has_several_accounts: bool,
 }
 
 impl<'a> RoundWriter<'a> {
     fn new(report: &'a RoundResults<'a>, detail: DetailLevel, cleaner: &'a Cleaner) -> Self {
         let has_several_accounts = !report.records.iter().map(|record| &record.account).all_equal();
-        Self { report, detail, cleaner, is_plan: false, has_several_accounts }
+        Self {
+            report,
+            detail,
+            cleaner,
+            is_plan: false,
+            groups_changes: false,
+            has_several_accounts,
+        }
     }
 
     fn is_verbose(&self) -> bool {
@@ -209,9 +221,16 @@ impl<'a> RoundWriter<'a> {
             // The hostnames that become public must not get lost among those for Pi-hole.
             changes.sort_by(|(_, one), (_, other)| one.account.cmp(&other.account));
         }
-        let changes = changes
-            .into_iter()
-            .map(|(text, record)| self.line(&[record], &Style::Good.paint(text)));
+        let changes = if self.groups_changes {
+            group(changes)
+        } else {
+            changes.into_iter().map(|(text, record)| (text, vec![record])).collect()
+        };
+        // The user agrees to these changes, so no list is shortened.
+        let changes = changes.into_iter().map(|(text, records)| {
+            let names = records.chunks(1).map(|record| self.names(record)).join(", ");
+            Block::Text(format!("{names}: {}", Style::Good.paint(text)))
+        });
 
         let recovered = self.report.recovered.iter();
         let recovered =

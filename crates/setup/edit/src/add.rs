@@ -51,6 +51,7 @@ use gather::FactSources;
 use itertools::Itertools as _;
 pub use missing_account::{AccountRefusal, MissingAccount, similar_name, suggest_provider};
 use new_entry::{NewEntry, SortedRequests, sort_requests};
+use questions::OfferedName;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Who adds hostnames.
@@ -102,6 +103,9 @@ pub struct AddOptions {
     pub audience: AddAudience,
     /// Whether the names leave the account that they have.
     pub moves_names: bool,
+    /// The offered hostnames that the user has accepted in an attempt that has failed. They are
+    /// offered again, because that attempt may have changed the record by which they were found.
+    pub accepted: Vec<OfferedName>,
 }
 
 impl AddOptions {

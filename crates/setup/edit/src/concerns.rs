@@ -22,6 +22,7 @@ use dynflare_net::interfaces::interface_with;
 use dynflare_provider::alias_hint;
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::update_url;
+use dynflare_report::address_notes::is_lan_address_of_device;
 use dynflare_report::address_notes::text::{describe_other_family, explain_remaining_proxy};
 use dynflare_report::words::join_some;
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,7 +49,7 @@ pub enum ConcernKind {
         /// Whether the preview has the previous address, too. It lacks local addresses from DNS.
         is_in_preview: bool,
     },
-    /// Aliases of a deleted hostname stop working.
+    /// Aliases of a deleted hostname stop working, or the services that it has provided.
     BreaksAliases,
     /// The user turns the proxy off, but another record of the name keeps it on.
     ProxyStays,
@@ -412,6 +413,9 @@ impl Facts<'_> {
         // The task says itself what happens to a record that it removes.
         let set = after.sets.get(&other.key.key.rtype)?;
         if set.is_empty() || self.edit.removed.contains(&other.key) {
+            return None;
+        }
+        if is_lan_address_of_device(self.configured.get(&updated.key)?, &contents(set)) {
             return None;
         }
 

@@ -169,6 +169,13 @@ impl DeletionRequest {
         EditError::of_fault(&format!("cannot delete {}", key.key), fault, &self.settings)
     }
 
+    /// The values that stay, without secrets.
+    pub(super) fn kept_values(&self, deletions: &[RecordDeletion]) -> Vec<String> {
+        let cleaner = self.settings.cleaner();
+        let kept = deletions.iter().flat_map(|deletion| &deletion.kept);
+        kept.map(|record| cleaner.excerpt(&record.content)).unique().collect()
+    }
+
     /// One line for each value. `verb` says what happens to those that are deleted.
     pub(super) fn describe(&self, deletions: &[RecordDeletion], verb: &str) -> Vec<Block> {
         let cleaner = self.settings.cleaner();

@@ -71,6 +71,18 @@ pub fn can_save(settings: &Settings, environment: &Environment) -> bool {
     is_writable && !is_overridden && settings.records_override.is_none()
 }
 
+/// Whether the setting is off, and turning it on in the file would make hostnames follow.
+pub(crate) fn can_turn_on(settings: &Settings) -> bool {
+    let setting = &settings.general.update_unlisted;
+    if setting.value || matches!(setting.origin, Origin::Variable(_)) {
+        return false;
+    }
+
+    let mut with_setting = settings.clone();
+    with_setting.general.update_unlisted.value = true;
+    FollowEffect::of(&with_setting, &UnlistedState::default()) == FollowEffect::Active
+}
+
 /// The task that gives the setting this value.
 pub fn switch(draft: ConfigDraft, is_on: bool) -> Result<PreparedEdit, EditError> {
     let setting = draft.settings_without_secrets()?.general.update_unlisted.clone();

@@ -40,13 +40,15 @@ impl AnswerChange {
     }
 
     /// The line of the preview, if visitors get something else afterwards that the lines about the
-    /// records do not show: a proxy, a wildcard, or the previous address at a write-only provider.
+    /// records do not show: a proxy that comes or goes, a wildcard, or the previous address at a
+    /// write-only provider.
     pub(super) fn line(&self) -> Option<String> {
         let before = self.before.as_ref()?;
         let after = self.after.as_ref()?;
-        let is_indirect = |answer: &NameAnswer| answer.is_proxied() || answer.wildcard.is_some();
+        let has_wildcard = before.wildcard.is_some() || after.wildcard.is_some();
+        let changes_proxy = before.is_proxied() != after.is_proxied();
         let hides_previous = self.place.is_write_only() && !before.is_empty();
-        if !is_indirect(before) && !is_indirect(after) && !hides_previous {
+        if !has_wildcard && !changes_proxy && !hides_previous {
             return None;
         }
 

@@ -105,6 +105,8 @@ pub(super) struct NamedRecord {
     pub(super) turns_proxy_off: bool,
     /// Whether this task adds its entry to the configuration.
     pub(super) is_new_entry: bool,
+    /// Whether the user has accepted it from an offer, instead of typing it.
+    pub(super) was_offered: bool,
     /// Whether the user has named no types for that entry, and `add` has not chosen any yet.
     pub(super) has_automatic_types: bool,
     /// The alias that the user has typed instead of its hostname.

@@ -54,6 +54,8 @@ pub const TIME_AFTER_SIGNAL: Duration = Duration::from_secs(3);
 pub struct TaskResult {
     /// The changes in DNS, without secrets.
     pub lines: Vec<Block>,
+    /// The values that a deletion has left in place, because Dynflare does not manage them.
+    pub kept_values: Vec<String>,
     /// What the user should know.
     pub notes: Vec<Hint>,
     /// Whether it has changed a file, or has removed a name that only the saved state had.
@@ -412,6 +414,7 @@ impl<'t> Transaction<'t> {
             self.state.lock().reset_record(&deletion.place.key, &SavedState::default());
         }
         self.result.lines.extend(request.describe(deletions, "deleted"));
+        self.result.kept_values = request.kept_values(deletions);
         Ok(())
     }
 

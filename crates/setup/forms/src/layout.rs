@@ -10,6 +10,7 @@ use dynflare_daemon::page::{
 };
 use dynflare_daemon::status_server::status_pages::StatusPageData;
 use dynflare_edit::EditError;
+use dynflare_edit::add::questions::OfferedName;
 use dynflare_edit::concerns::{ConcernKind, NameConcern};
 use dynflare_edit::plan::DnsEffect;
 use dynflare_messages::hint::Hint;
@@ -54,17 +55,25 @@ pub struct FormPage {
 
 /// Which checkboxes the user has ticked in the earlier questions of a task.
 #[derive(Clone, Default)]
-pub(super) struct EarlierTicks(BTreeMap<(&'static str, String), bool>);
+pub(super) struct EarlierTicks {
+    ticks: BTreeMap<(&'static str, String), bool>,
+    /// The offered hostnames among them.
+    pub(super) accepted: Vec<OfferedName>,
+}
 
 impl EarlierTicks {
     /// `subject` tells several checkboxes of one `kind` apart.
     pub(super) fn note(&mut self, kind: &'static str, subject: &str, is_ticked: bool) {
-        self.0.insert((kind, subject.to_owned()), is_ticked);
+        self.ticks.insert((kind, subject.to_owned()), is_ticked);
     }
 
     /// `None` if the user has not seen this checkbox.
     pub(super) fn get(&self, kind: &'static str, subject: &str) -> Option<bool> {
-        self.0.get(&(kind, subject.to_owned())).copied()
+        self.ticks.get(&(kind, subject.to_owned())).copied()
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.ticks.is_empty()
     }
 }
 

@@ -28,7 +28,7 @@ const PROXY_CHOICES: [(&str, &str); 4] = [
     ("", "As set at Cloudflare"),
     ("new", "As set at Cloudflare, and on for a new hostname"),
     ("true", "On (hides your IP address)"),
-    ("false", "Off"),
+    ("false", "Off (makes your IP address public)"),
 ];
 
 const CONFIRM_CHOICES: [(&str, &str); 2] = [("true", "On"), ("false", "Off")];

@@ -11,12 +11,14 @@ pub(super) struct PageTask {
 }
 
 /// The same while its review has questions.
+#[derive(Clone)]
 pub(super) struct ReviewedTask {
     pub(super) review: Review,
     pub(super) texts: TaskTexts,
 }
 
 /// What the web UI shows before and after a change.
+#[derive(Clone)]
 pub(super) struct TaskTexts {
     /// What the user reads once it is made, if that is not its summary.
     pub(super) confirmation: Option<String>,

@@ -2,7 +2,8 @@
 //! contain secrets.
 //!
 //! If a change fails after the answer, the user gets the form from which the question came, to try
-//! again or to correct it. The next question then has the same ticks.
+//! again or to correct it. The next question then has the same ticks, also if the user starts anew
+//! with the same hostnames.
 
 use crate::form::FormData;
 use crate::layout::{EarlierTicks, FormPage};
@@ -27,8 +28,8 @@ struct Entry {
     route: PageRoute,
     form: FormData,
     ticks: EarlierTicks,
-    /// `None` once the question is answered.
-    pending: Option<ReviewedTask>,
+    task: ReviewedTask,
+    is_answered: bool,
 }
 
 impl OpenQuestions {
@@ -40,7 +41,7 @@ impl OpenQuestions {
         page: &FormPage,
     ) -> ServerResponse {
         let origin = self.origin(page).unwrap_or_else(|| page.clone());
-        let ticks = self.find(page).map(|entry| entry.ticks.clone()).unwrap_or_default();
+        let ticks = self.ticks(page);
         self.close(page);
 
         let id = sessions::random_text().expose().to_owned();
@@ -52,19 +53,25 @@ impl OpenQuestions {
         };
 
         let (route, form) = (origin.frame.route, origin.form);
-        self.0.push_front(Entry { id, route, form, ticks, pending: Some(task) });
+        self.0.push_front(Entry { id, route, form, ticks, task, is_answered: false });
         self.0.truncate(MAX_QUESTIONS);
         page.respond(&question.title, &[], &page.frame.form(PageRoute::Confirm, &fields))
     }
 
-    /// The task that this page answers. Only returns it once.
+    /// The task that this page answers. Only returns it once, but notes the ticks of each answer,
+    /// because the user may have gone back to change them.
     pub(super) fn take(&mut self, page: &FormPage) -> Option<ReviewedTask> {
-        let id = question_id(page)?;
+        let id = question_id(page).filter(|_| page.frame.route == PageRoute::Confirm)?;
         let entry = self.0.iter_mut().find(|entry| entry.id == id)?;
-        let task = entry.pending.take()?;
+        review_fields::note_ticks(&entry.task.review, &page.form, &mut entry.ticks);
 
-        review_fields::note_ticks(&task.review, &page.form, &mut entry.ticks);
-        Some(task)
+        let was_answered = std::mem::replace(&mut entry.is_answered, true);
+        (!was_answered).then(|| entry.task.clone())
+    }
+
+    /// What the user has chosen in the earlier questions of this page's task.
+    pub(super) fn ticks(&self, page: &FormPage) -> EarlierTicks {
+        self.find(page).map(|entry| entry.ticks.clone()).unwrap_or_default()
     }
 
     /// The form from which the question came that this page answers.
@@ -76,11 +83,21 @@ impl OpenQuestions {
 
     /// Forgets the question that this page has answered or tries again.
     pub(super) fn close(&mut self, page: &FormPage) {
-        self.0.retain(|entry| Some(entry.id.as_str()) != question_id(page));
+        self.0.retain(|entry| !entry.belongs_to(page));
     }
 
     fn find(&self, page: &FormPage) -> Option<&Entry> {
-        self.0.iter().find(|entry| Some(entry.id.as_str()) == question_id(page))
+        self.0.iter().find(|entry| entry.belongs_to(page))
+    }
+}
+
+impl Entry {
+    /// Whether a page answers this question, or tries its task again.
+    fn belongs_to(&self, page: &FormPage) -> bool {
+        let adds_same_names = page.frame.route == PageRoute::Add
+            && self.route == PageRoute::Add
+            && page.form.text("names").trim() == self.form.text("names").trim();
+        question_id(page) == Some(&self.id) || (adds_same_names && !self.ticks.is_empty())
     }
 }
 
@@ -98,7 +115,7 @@ fn render_fields(question: &PageQuestion, reviewed: &ReviewedTask, page: &FormPa
         (review_fields::plan(review, page))
         (review_fields::choices(review, page))
         div.buttons {
-            (zone_fields::submit_buttons(review.zone_questions(), question.button))
+            (zone_fields::submit_buttons(review.zone_questions(), question.button, page))
             a.secondary href=(page.return_address(&reviewed.texts.return_address)) { "Cancel" }
         }
     }

@@ -24,6 +24,7 @@ use dynflare_engine::round::Interrupt;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
+use dynflare_report::words::join_some;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use maud::html;
 use std::time::Instant;
@@ -240,7 +241,8 @@ impl TaskPages {
         }
 
         let needs_new_account = page.form.has(NEW_ACCOUNT_FIELD);
-        let options = AddOptions { needs_new_account, ..AddOptions::default() };
+        let accepted = self.questions.ticks(page).accepted;
+        let options = AddOptions { needs_new_account, accepted, ..AddOptions::default() };
         let addition = match add::answer(draft.clone(), options, page).await {
             Ok(addition) => addition,
             Err(question) => return Ok(question),
@@ -386,7 +388,12 @@ impl TaskPages {
         let headline = match planned.remaining_proxy() {
             _ if !has_changes => NOT_CHANGED.to_owned(),
             Some(reason) => format!("Saved, but {reason}"),
-            None => texts.confirmation(edit),
+            None if result.kept_values.is_empty() => texts.confirmation(edit),
+            None => format!(
+                "{}, but DNS still has {}, which Dynflare does not manage",
+                texts.confirmation(edit),
+                join_some(&result.kept_values)
+            ),
         };
         Ok(self.confirmations.redirect(&texts.return_address, &headline, &details))
     }

@@ -5,7 +5,7 @@ use crate::layout::{self, EarlierTicks, FormPage, choice};
 use dynflare_core::name::DomainName;
 use dynflare_daemon::page::{GUIDED_FIELD, PageRoute, hidden, prose};
 use dynflare_edit::add::questions::{
-    AddAnswers, AddQuestions, OfferedName, PROXY_EXPLANATION, ProxyQuestion,
+    AddAnswers, AddQuestions, FOLLOW_WARNING, OfferedName, PROXY_EXPLANATION, ProxyQuestion,
 };
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_net::text::idn::to_unicode;
@@ -17,6 +17,7 @@ const OFFERED_FIELD: &str = "also";
 /// The submit buttons of an offer without a default. Without this field, the checkboxes count.
 const SELECTION_FIELD: &str = "update";
 const ALL_OFFERED: &str = "all";
+const FUTURE_SITES: &str = "future";
 const ONLY_TICKED: &str = "ticked";
 const NONE_OFFERED: &str = "none";
 
@@ -47,8 +48,13 @@ pub(super) fn explanations(edit: &PreparedEdit) -> Markup {
 /// The button with this label, unless the user must decide about an offer. The Enter key presses
 /// the first button, so that one only takes the hostnames that the user sees ticked, and
 /// [needs at least one](lacks_answer).
-pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str) -> Markup {
-    let is_open = |one: &AddQuestions| !one.offered.is_empty() && one.offer_default.is_none();
+///
+/// After an error, the ticks show what the user has decided, even if that is none of them.
+pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str, page: &FormPage) -> Markup {
+    let is_open = |questions: &AddQuestions| {
+        let has_offer = !questions.offered.is_empty() && questions.offer_default.is_none();
+        has_offer && !has_declined_all(questions, page)
+    };
     html! {
         @if questions.is_some_and(is_open) {
             button.primary name=(SELECTION_FIELD) value=(ONLY_TICKED) { "Update the ticked ones" }
@@ -57,6 +63,22 @@ pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str) -> Markup {
         } @else {
             button.primary { (label) }
         }
+        @if questions.is_some_and(|one| !one.offered.is_empty() && one.offers_following) {
+            button.secondary name=(SELECTION_FIELD) value=(FUTURE_SITES) {
+                "Update all, and future sites too"
+            }
+        }
+    }
+}
+
+fn has_declined_all(questions: &AddQuestions, page: &FormPage) -> bool {
+    let is_declined = |offered: &OfferedName| {
+        page.earlier_ticks.get(OFFERED_FIELD, offered.name().as_str()) == Some(false)
+    };
+    if is_shown_again(page) {
+        page.form.text(SELECTION_FIELD) == NONE_OFFERED
+    } else {
+        questions.offered.iter().all(is_declined)
     }
 }
 
@@ -105,12 +127,13 @@ pub(super) fn is_shown_again(page: &FormPage) -> bool {
 /// The answers in a submitted form.
 pub(super) fn read_answers(questions: &AddQuestions, form: &FormData) -> AddAnswers {
     let is_selected = |name: &DomainName| match form.text(SELECTION_FIELD) {
-        ALL_OFFERED => true,
+        ALL_OFFERED | FUTURE_SITES => true,
         NONE_OFFERED => false,
         _ => form.has_value(OFFERED_FIELD, name.as_str()),
     };
 
-    let mut answers = AddAnswers::default();
+    let lets_future_sites_follow = form.text(SELECTION_FIELD) == FUTURE_SITES;
+    let mut answers = AddAnswers { lets_future_sites_follow, ..AddAnswers::default() };
     for name in questions.offered.iter().map(OfferedName::name) {
         if is_selected(name) {
             answers.selected.insert(name.clone());
@@ -130,6 +153,9 @@ pub(super) fn note_ticks(questions: &AddQuestions, form: &FormData, ticks: &mut 
     for name in questions.offered.iter().map(OfferedName::name) {
         ticks.note(OFFERED_FIELD, name.as_str(), answers.selected.contains(name));
     }
+    ticks.accepted.clone_from(&questions.offered);
+    ticks.accepted.retain(|offered| answers.selected.contains(offered.name()));
+
     for question in &questions.proxies {
         if let Some(is_on) = uses_proxy(question, form) {
             ticks.note(PROXY_FIELD, question.name.as_str(), is_on);
@@ -233,6 +259,9 @@ fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormDat
                     @let is_checked = answers.selected.contains(name);
                     (choice("checkbox", OFFERED_FIELD, name.as_str(), is_checked, &offered.label()))
                 }
+            }
+            @if questions.offers_following {
+                p.quiet { "Dynflare can also update the sites that you create later. " (FOLLOW_WARNING) }
             }
         }
     }

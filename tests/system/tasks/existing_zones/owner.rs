@@ -11,6 +11,7 @@ use dynflare_testkit::harness::{TestOutput, TestProcess};
 use dynflare_testkit::home_zones::{self, ZONES, full_name, zone_of};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use itertools::Itertools;
+use std::collections::BTreeMap;
 use std::fs;
 
 /// Starts the program only after the terminal has received its answers.
@@ -41,7 +42,8 @@ pub(super) enum AddingMethod {
 
 pub(super) struct ZoneOwner {
     pub(super) lab: Lab,
-    zones: Vec<&'static str>,
+    /// The names of the zones, with their IDs.
+    zones: BTreeMap<&'static str, String>,
 }
 
 impl ZoneOwner {
@@ -53,10 +55,9 @@ impl ZoneOwner {
     pub(super) async fn with_records(records: Vec<FakeRecord>) -> Self {
         let lab = Lab::new().await;
         let used_zones = records.iter().filter_map(|record| zone_of(&record.name));
-        let zones = used_zones.chain([ZONES[0]]).unique().collect_vec();
-        for zone in &zones {
-            lab.cloudflare.add_zone(FakeZone::new(zone));
-        }
+        let names = used_zones.chain([ZONES[0]]).unique();
+        let zones =
+            names.map(|zone| (zone, lab.cloudflare.add_zone(FakeZone::new(zone)))).collect();
         for record in records {
             lab.cloudflare.add_record(zone_of(&record.name).expect("a zone"), record);
         }
@@ -78,6 +79,10 @@ impl ZoneOwner {
             self.path("addresses")
         );
         self.lab.folder.file("dynflare.toml", &text);
+    }
+
+    pub(super) fn zone_id(&self, zone: &str) -> String {
+        self.zones[zone].clone()
     }
 
     fn path(&self, name: &str) -> String {
@@ -246,7 +251,7 @@ impl ZoneOwner {
     }
 
     pub(super) fn records(&self) -> Vec<FakeRecord> {
-        self.zones.iter().flat_map(|zone| self.lab.cloudflare.records(zone)).collect()
+        self.zones.keys().flat_map(|zone| self.lab.cloudflare.records(zone)).collect()
     }
 
     /// All records in the notation of [`home_zones`], sorted.

@@ -6,10 +6,13 @@ use dynflare_core::name::DomainName;
 use dynflare_edit::EditError;
 use dynflare_edit::add::Addition;
 use dynflare_edit::add::questions::{
-    AddAnswers, AddQuestions, OfferDefault, PROXY_EXPLANATION, ProxyQuestion,
+    AddAnswers, AddQuestions, FOLLOW_WARNING, OfferDefault, PROXY_EXPLANATION, ProxyQuestion,
 };
 use dynflare_edit::prepared::PreparedEdit;
 use std::collections::BTreeSet;
+
+/// The answer that selects all offered hostnames, and turns on `update_unlisted`.
+const FUTURE_SITES: &str = "f";
 
 impl TerminalSession<'_> {
     /// Asks the open questions, and returns the change. A dry run shows the preselected answers.
@@ -40,41 +43,36 @@ impl TerminalSession<'_> {
             }
             questions.preselected_answers()
         } else {
-            AddAnswers {
-                selected: self.offer_other_names(questions).await?,
-                without_proxy: self.ask_about_proxy(&questions.proxies).await?,
-                ..AddAnswers::default()
-            }
+            let about_offer = self.offer_other_names(questions).await?;
+            let without_proxy = self.ask_about_proxy(&questions.proxies).await?;
+            AddAnswers { without_proxy, ..about_offer }
         };
         self.wait("checking the selected hostnames", addition.answer(answers)).await
     }
 
-    /// Returns the hostnames that the user selects.
-    async fn offer_other_names(
-        &self,
-        questions: &AddQuestions,
-    ) -> Result<BTreeSet<DomainName>, EditError> {
+    /// Returns the answers with the hostnames that the user selects.
+    async fn offer_other_names(&self, questions: &AddQuestions) -> Result<AddAnswers, EditError> {
         let offered = &questions.offered;
         if offered.is_empty() {
-            return Ok(BTreeSet::new());
+            return Ok(AddAnswers::default());
         }
 
         self.say(&questions.offer_introduction());
         for (number, hostname) in (1..).zip(offered) {
             self.say(&format!("{number:3} {}", hostname.label()));
         }
+        if questions.offers_following {
+            self.say(&format!(
+                "Enter {FUTURE_SITES} for all, and future sites too. {FOLLOW_WARNING}"
+            ));
+        }
 
-        let numbers = self.ask_for_numbers(questions.offer_default, offered.len()).await?;
-        Ok(numbers.iter().map(|number| offered[number - 1].name().clone()).collect())
+        self.ask_for_selection(questions).await
     }
 
     /// Without a default, an empty answer is invalid, so the question is repeated.
-    async fn ask_for_numbers(
-        &self,
-        default: Option<OfferDefault>,
-        count: usize,
-    ) -> Result<BTreeSet<usize>, EditError> {
-        let (choices, default_answer) = match default {
+    async fn ask_for_selection(&self, questions: &AddQuestions) -> Result<AddAnswers, EditError> {
+        let (choices, default_answer) = match questions.offer_default {
             Some(OfferDefault::All) => ("Y/n", "y"),
             Some(OfferDefault::Nothing) => ("y/N", "n"),
             None => ("y/n", ""),
@@ -83,9 +81,22 @@ impl TerminalSession<'_> {
         loop {
             let typed =
                 prompt::line(&format!("Update them too? [{choices}, or numbers]: ")).await?;
-            let answer = if typed.is_empty() { default_answer } else { &typed };
-            if let Some(numbers) = parse_selection(answer, count) {
-                return Ok(numbers);
+            let lets_future_sites_follow =
+                questions.offers_following && typed.eq_ignore_ascii_case(FUTURE_SITES);
+            let answer = match typed.as_str() {
+                _ if lets_future_sites_follow => "y",
+                "" => default_answer,
+                other => other,
+            };
+
+            if let Some(numbers) = parse_selection(answer, questions.offered.len()) {
+                let chosen = numbers.iter().map(|number| &questions.offered[number - 1]);
+                let selected = chosen.map(|offered| offered.name().clone()).collect();
+                return Ok(AddAnswers {
+                    selected,
+                    lets_future_sites_follow,
+                    ..AddAnswers::default()
+                });
             }
             self.say("Enter y for all, n for none, or the numbers to update, such as `1 3-5`.");
         }

@@ -20,6 +20,11 @@ pub(super) fn apply(
     change_typed_entries(&decision.entries, &mut edit)?;
     withdraw_ttl_offers(&decision.entries, &mut edit);
     add_further_entries(&decision.further, &mut edit)?;
+    if decision.turns_following_on {
+        edit.apply(&FileEdit::SetUpdateUnlisted(true))?;
+        edit.summary.append(", and let future sites follow");
+    }
+
     notes::add(decision, &mut edit)?;
     Ok(edit)
 }
@@ -112,7 +117,8 @@ fn add_further_entries(names: &[&UnlistedName], edit: &mut PreparedEdit) -> Resu
     for unlisted in names {
         for rtype in unlisted.types() {
             let key = RrSetKey { name: unlisted.name.clone(), rtype };
-            let named = NamedRecord { is_new_entry: true, ..NamedRecord::default() };
+            let named =
+                NamedRecord { is_new_entry: true, was_offered: true, ..NamedRecord::default() };
             edit.named.insert(AccountRrSetKey { account: unlisted.account.clone(), key }, named);
         }
         edit.apply(&FileEdit::AddEntry(unlisted.head(), unlisted.options()))?;

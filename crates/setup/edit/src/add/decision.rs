@@ -33,6 +33,8 @@ pub(super) struct AddDecision<'f> {
     pub(super) entries: Vec<DecidedEntry<'f>>,
     /// The offered hostnames that are added as well.
     pub(super) further: Vec<&'f UnlistedName>,
+    /// Whether `update_unlisted` is turned on.
+    pub(super) turns_following_on: bool,
     pub(super) questions: AddQuestions,
     pub(super) notes: Vec<AddNote<'f>>,
 }
@@ -169,8 +171,11 @@ impl<'f> AddDecision<'f> {
         }
 
         for (limit, hostnames) in by_limit {
-            let can_add_other =
-                limit == TypeLimit::HiddenIpv6 || types::could_have_both(hostnames[0], facts);
+            let can_add_other = match limit {
+                TypeLimit::HiddenIpv6 => true,
+                TypeLimit::LanDevice => false,
+                _ => types::could_have_both(hostnames[0], facts),
+            };
             self.notes.push(AddNote::OneType { limit, hostnames, can_add_other });
         }
     }

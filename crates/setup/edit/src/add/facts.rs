@@ -20,6 +20,7 @@ use std::net::IpAddr;
 
 /// The facts. They are empty if the task adds no hostname with an address.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "these facts are independent of each other")]
 pub(super) struct AddFacts {
     pub(super) hostnames: Vec<NewHostname>,
     pub(super) zones: Vec<ZoneFacts>,
@@ -27,8 +28,10 @@ pub(super) struct AddFacts {
     pub(super) unread_zones: BTreeMap<DomainName, String>,
     /// What the search of further zones has left out. Its listings are among the `zones`.
     pub(super) further_zones: FurtherZones,
-    /// The other hostnames with one of our addresses, in the zones that were not in use before.
+    /// The other hostnames with one of our addresses, about which the user has not decided yet.
     pub(super) unlisted: Vec<UnlistedName>,
+    /// Whether `update_unlisted` is off, and would have an effect.
+    pub(super) can_follow: bool,
     /// The `www` hostnames that do not follow a typed domain to this machine.
     pub(super) remaining_www: Vec<RemainingWww>,
     /// They also have an IP version that only the unlisted hostnames use.

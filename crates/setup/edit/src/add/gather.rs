@@ -16,14 +16,16 @@ use crate::nat_warning::{self, NatCheck};
 use crate::own_addresses::{OwnAddresses, has_public_address};
 use crate::planned_zones::{self, ListingError};
 use crate::prepared::{NamedRecord, PreparedEdit};
-use crate::{EditError, lookup, unlisted_names};
+use crate::unlisted_names::{self, UnlistedName};
+use crate::{EditError, follow_setting, lookup};
 use dynflare_command::detection::has_public_ipv6_interface;
-use dynflare_config::{Origin, RecordSelector, Settings};
+use dynflare_config::{Origin, RecordSelector, RecordSettings, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::address::parse_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::PlanRefusal;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
+use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::left_name::LeftReason;
 use dynflare_engine::event::{ExistingValues, RecordEvent, RecordOutcome};
 use dynflare_engine::zone_listing::ZoneListing;
@@ -66,23 +68,21 @@ impl FactSources<'_> {
         visibility.add_listed(self.before, &state);
         visibility.add_planned(self.events);
 
-        // The user has already decided about the other hostnames of a zone that is in use.
-        let (in_use, searched): (Vec<_>, Vec<_>) = listings
+        let mut addresses = OwnAddresses::of_round(self.events);
+        let (in_use, new_zones): (Vec<_>, Vec<_>) = listings
             .into_iter()
             .partition(|listing| used_domains.contains(&listing.account, listing.zone.name()));
-
-        // This also looks up an IP version that only those other hostnames have.
-        let mut addresses = OwnAddresses::of_round(self.events);
-        let unlisted = unlisted_names::find(&searched, &mut addresses, self.settings, &state).await;
+        let unlisted = self.find_unlisted(&new_zones, &in_use, &mut addresses, &state).await;
 
         let cleaner = self.settings.cleaner();
         let unread = errors.into_iter().map(|one| (one.zone, fault_cause(&one.fault, &cleaner)));
         let mut facts = AddFacts {
             hostnames,
-            zones: in_use.into_iter().chain(searched).map(ZoneFacts::from).collect(),
+            zones: in_use.into_iter().chain(new_zones).map(ZoneFacts::from).collect(),
             unread_zones: unread.collect(),
             further_zones: further,
             unlisted,
+            can_follow: follow_setting::can_turn_on(self.settings),
             remaining_www: Vec::new(),
             addresses,
             may_have_ipv6: self.settings.pool.origin != Origin::Default
@@ -102,6 +102,34 @@ impl FactSources<'_> {
             facts.remaining_www = www::find(&facts, self.settings, &self.edit.draft).await;
         }
         Ok(facts)
+    }
+
+    /// The other hostnames with one of our addresses. `addresses` get an IP version that only
+    /// these have.
+    async fn find_unlisted(
+        &self,
+        new_zones: &[ZoneListing],
+        in_use: &[ZoneListing],
+        addresses: &mut OwnAddresses,
+        state: &SavedState,
+    ) -> Vec<UnlistedName> {
+        let mut unlisted = unlisted_names::find(new_zones, addresses, self.settings, state).await;
+
+        // In a zone that is in use, the user has already decided about those with the current one.
+        if !addresses.previous.is_empty() {
+            let others = unlisted_names::find(in_use, addresses, self.settings, state).await;
+            unlisted.extend(others.into_iter().filter(|other| !other.previous.is_empty()));
+        }
+
+        let configured = self.settings.all_records().map(RecordSettings::name);
+        let known: BTreeSet<_> =
+            configured.chain(unlisted.iter().map(|one| &one.name)).cloned().collect();
+        let accepted = self.options.accepted.iter().map(|offered| &offered.unlisted);
+        let missing = accepted.filter(|one| {
+            !known.contains(&one.name) && self.edit.draft.provider_of(&one.account).is_some()
+        });
+        unlisted.extend(missing.cloned());
+        unlisted
     }
 
     async fn new_hostnames(&self, used_domains: &UsedDomains) -> Vec<NewHostname> {
@@ -208,7 +236,11 @@ impl FactSources<'_> {
                 && hostname.is_proxied
                 && hostname.is_new();
 
-            let may_be_asked = is_person && (may_need_proxy || may_lose_ipv4);
+            let replaces_address = records().any(|record| {
+                record.has_public_address && record.content == RecordContent::OtherAddress
+            });
+
+            let may_be_asked = is_person && (may_need_proxy || may_lose_ipv4 || replaces_address);
             if hostname.is_first_in_zone || may_be_asked {
                 keys.extend(hostname.planned_types().into_iter().map(|rtype| hostname.key(rtype)));
             }

@@ -77,6 +77,7 @@ fn one_type(limit: TypeLimit, hostnames: &[&NewHostname], can_add_other: bool) -
         TypeLimit::BrokenIpv6 => "because IPv6 does not work here",
         TypeLimit::BehindCgnat => "because visitors cannot reach you over IPv4 behind CGNAT",
         TypeLimit::LikeProxiedName => "as for another of your proxied hostnames",
+        TypeLimit::LanDevice => "so that the A record keeps the device's LAN address",
         TypeLimit::HiddenIpv6 => "because IPv6 would reveal the address that the proxy hides",
     };
     let note = Hint::from(format!("only {family} is published for {names}, {reason}"));

@@ -13,6 +13,9 @@ pub const PROXY_EXPLANATION: &str = "Cloudflare's proxy hides your IP address. I
                                      websites on the usual ports, but not for VPN, SSH, mail or \
                                      games.";
 
+/// What the user must know to let future sites follow.
+pub const FOLLOW_WARNING: &str = "That only suits a machine that stays at this connection.";
+
 /// The questions.
 #[derive(Clone, Default)]
 pub struct AddQuestions {
@@ -20,6 +23,8 @@ pub struct AddQuestions {
     pub offered: Vec<OfferedName>,
     /// `None` if the user must decide about them.
     pub offer_default: Option<OfferDefault>,
+    /// Whether the offer has the answer "all, and future sites too".
+    pub offers_following: bool,
     /// The new hostnames that may reveal a hidden address.
     pub proxies: Vec<ProxyQuestion>,
 }
@@ -38,6 +43,8 @@ pub enum OfferDefault {
 pub struct AddAnswers {
     /// The offered hostnames to add.
     pub selected: BTreeSet<DomainName>,
+    /// Whether `update_unlisted` is turned on.
+    pub lets_future_sites_follow: bool,
     /// The new hostnames that may make the address public.
     pub without_proxy: BTreeSet<DomainName>,
     /// The selected hostnames whose zone has then refused a test, so that they cannot be added.

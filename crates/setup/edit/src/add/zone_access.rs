@@ -2,7 +2,8 @@
 //! zone would fail the whole task, or only fail at the next change of address.
 //!
 //! This module tests each such zone with one write that changes nothing. The user has not typed its
-//! hostnames, so they are left out if that fails.
+//! hostnames, so they are left out if the provider refuses that. An outage says nothing about the
+//! token, so they then stay selected.
 
 use crate::add::facts::AddFacts;
 use crate::entries::list_names;
@@ -14,6 +15,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_messages::explanation::fault_cause;
 use dynflare_provider::Adapter;
+use dynflare_unlisted::zone_search::is_refusal;
 use futures_util::future::join_all;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -43,6 +45,12 @@ pub(super) async fn find_unwritable(
     for (sample, fault) in samples.iter().zip(join_all(tests).await) {
         let Some(fault) = fault else { continue };
         let zone = &sample.zone;
+        if !is_refusal(&fault) {
+            let cause = fault_cause(&fault, &cleaner);
+            edit.note(format!("write access to {zone} was not tested: {cause}"));
+            continue;
+        }
+
         let names = selected.iter().filter(|one| one.zone == *zone).map(|one| &one.name);
 
         edit.note(format!(

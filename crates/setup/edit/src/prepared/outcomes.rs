@@ -243,7 +243,7 @@ fn lines(
         address_notes,
     };
     let blocks = match mode {
-        RoundMode::Plan => round_text::preview_blocks(&results, DetailLevel::Changes, cleaner),
+        RoundMode::Plan => round_text::preview_blocks(&results, cleaner),
         RoundMode::Apply => round_text::update_blocks(&results, DetailLevel::Changes, cleaner),
     };
     for block in blocks {

@@ -10,6 +10,7 @@ use dynflare_config::RecordSettings;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_engine::event::{ApplyProgress, RecordOutcome};
 use dynflare_messages::explanation::fault_cause;
+use dynflare_messages::shell::quote;
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -38,10 +39,30 @@ impl Transaction<'_> {
         if remains.is_empty() {
             return error;
         }
-        error
-            .with_line("these changes in DNS may remain:")
-            .with_listing(&remains)
-            .with_line("the next update check corrects the hostnames that are in the configuration")
+        let error =
+            error.with_line("these changes in DNS may remain:").with_listing(&remains).with_line(
+                "the next update check corrects the hostnames that are in the configuration",
+            );
+        match self.repeating_command() {
+            Some(command) => error.with_line(&format!("to try again, run `{command}`")),
+            None => error,
+        }
+    }
+
+    /// The command that adds the typed and the accepted hostnames. Repeating the original one may
+    /// not offer the same ones, because they were found by an address that has been replaced now.
+    fn repeating_command(&self) -> Option<String> {
+        let named = &self.edit.named;
+        if self.edit.draft.is_for_browser || !named.values().any(|one| one.was_offered) {
+            return None;
+        }
+
+        let is_new = |record: &&RecordSettings| {
+            named.get(&record.account_rrset_key()).is_some_and(|one| one.is_new_entry)
+        };
+        let entries = self.settings.records.iter().filter(is_new).map(|record| &record.text);
+        let words = entries.unique().map(|entry| quote(entry)).join(" ");
+        Some(self.settings.cleaner().mask_secrets(&format!("dynflare add {words}")))
     }
 
     /// The error says why the files keep their new content.

@@ -149,7 +149,7 @@ impl LastPage<'_> {
                     }
                 }
             }
-            div.buttons { (zone_fields::submit_buttons(review.zone_questions(), "Save")) }
+            div.buttons { (zone_fields::submit_buttons(review.zone_questions(), "Save", page)) }
         };
         page.respond("Check and save", problems, &page.form(&fields))
     }

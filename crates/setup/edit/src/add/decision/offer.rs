@@ -31,8 +31,11 @@ pub(super) fn ask<'f>(
         questions.offered.push(OfferedName { unlisted: unlisted.clone(), is_preselected });
     }
     questions.offer_default = choose_default(&questions.offered, facts);
+    questions.offers_following = facts.can_follow && !facts.is_address_shared;
 
     if let Some(answers) = answers {
+        decision.turns_following_on =
+            questions.offers_following && answers.lets_future_sites_follow;
         for unlisted in offered.into_iter().filter(|one| !answers.unwritable.contains(&one.name)) {
             if answers.selected.contains(&unlisted.name) {
                 decision.further.push(unlisted);

@@ -6,7 +6,7 @@
 
 use crate::add::AddAudience;
 use crate::add::facts::{AddFacts, NewHostname, Objection, RecordContent, TypeRequest};
-use dynflare_core::address::is_unused_placeholder;
+use dynflare_core::address::{is_local_address, is_unused_placeholder};
 use dynflare_core::record::RecordType;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -31,6 +31,8 @@ pub(in crate::add) enum TypeLimit {
     LikeProxiedName,
     /// The hostname is for the LAN, and its public IPv6 address would reveal what the proxy hides.
     HiddenIpv6,
+    /// The hostname is that of another device, and its A record has that device's LAN address.
+    LanDevice,
 }
 
 impl TypeLimit {
@@ -38,7 +40,7 @@ impl TypeLimit {
         match self {
             Self::AsBefore(rtype) | Self::LikeWildcard(rtype) => rtype,
             Self::LikeOtherNames | Self::BrokenIpv6 | Self::HiddenIpv6 => RecordType::A,
-            Self::BehindCgnat | Self::LikeProxiedName => RecordType::Aaaa,
+            Self::BehindCgnat | Self::LikeProxiedName | Self::LanDevice => RecordType::Aaaa,
         }
     }
 }
@@ -66,6 +68,7 @@ pub(super) fn choose(
 
     match hostname.type_request {
         TypeRequest::Given | TypeRequest::Implied => None,
+        TypeRequest::WithIpv6 if is_lan_device(hostname) => Some(TypeLimit::LanDevice),
         TypeRequest::WithIpv6 => {
             // An A record would lead to the router, and not to the device with this host ID.
             let has_only_ipv6 = hostname.content(RecordType::A) == RecordContent::Nothing
@@ -89,7 +92,7 @@ pub(super) fn type_kept_by_rounds(
     facts: &AddFacts,
     audience: AddAudience,
 ) -> Option<RecordType> {
-    let kept = hostname.kept_type()?;
+    let kept = hostname.kept_type().filter(|_| !is_lan_device(hostname))?;
     if hostname.has_objection(&Objection::WildcardLacksVersion) {
         return Some(kept);
     }
@@ -99,6 +102,14 @@ pub(super) fn type_kept_by_rounds(
         && facts.is_behind_cgnat()
         && hostname.records[&kept].existing.iter().all(leads_nowhere);
     (audience == AddAudience::Script && !needs_ipv6).then_some(kept)
+}
+
+fn is_lan_device(hostname: &NewHostname) -> bool {
+    let Some(ipv4) = hostname.records.get(&RecordType::A) else { return false };
+    hostname.type_request == TypeRequest::WithIpv6
+        && ipv4.has_public_address
+        && !ipv4.existing.is_empty()
+        && ipv4.existing.iter().copied().all(is_local_address)
 }
 
 fn for_this_machine(hostname: &NewHostname, facts: &AddFacts) -> Option<TypeLimit> {
