@@ -70,10 +70,41 @@ fn every_provider_marked_as_recorded_has_recorded_exchanges() {
     }
 }
 
+const README: &str = include_str!("../../README.md");
+
+/// The providers as a user would count them: without generic protocols, closed services, and the
+/// further APIs of a provider.
+fn distinct_providers() -> Vec<&'static registry::ProviderInfo> {
+    const GENERIC: &[&str] =
+        &["dyndns2", "dynflare", "exec", "externaldns", "get", "http", "rfc2136", "webhook"];
+    // The IDs of other further APIs begin with that of the first one, as `desec-dyndns` does.
+    const FURTHER_APIS: &[&str] = &["edgeone-dns", "lightsail", "tencentcloud", "tunnelbroker"];
+
+    let mut providers = registry::all();
+    let ids: Vec<&str> = providers.iter().map(|info| info.id).collect();
+    let is_further_api = |id: &str| {
+        let extends_id = id.split_once('-').is_some_and(|(first, _)| ids.contains(&first));
+        // PowerDNS-Admin is a separate project.
+        FURTHER_APIS.contains(&id) || (extends_id && id != "powerdns-admin")
+    };
+    providers.retain(|info| {
+        !GENERIC.contains(&info.id) && !is_further_api(info.id) && info.closed().is_none()
+    });
+    providers
+}
+
+#[test]
+fn the_readme_counts_the_providers() {
+    // The README names Cloudflare and Duck DNS.
+    let others = distinct_providers().len() - 2;
+    let rounded = (others + 5) / 10 * 10;
+    assert!(README.contains(&format!("[about {rounded} other providers]")), "there are {others}");
+}
+
 #[test]
 fn the_readme_counts_the_trials_with_real_servers() {
-    let count = registry::all().iter().filter(|info| info.server_trial.is_some()).count();
-    assert!(include_str!("../../README.md").contains(&format!(" {count} providers also had one")));
+    let count = distinct_providers().iter().filter(|info| info.server_trial.is_some()).count();
+    assert!(README.contains(&format!(" {count} providers also had one")), "there are {count}");
 }
 
 #[test]

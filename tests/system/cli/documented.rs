@@ -30,7 +30,7 @@ fn filled(line: &str) -> String {
 
 /// The arguments of the program, if the line calls it.
 fn words(line: &str) -> Option<Vec<&str>> {
-    let line = line.strip_prefix("cargo run --profile quick -- ").map_or(line, |words| words);
+    let line = line.strip_prefix("cargo run -- ").map_or(line, |words| words);
     let is_called =
         line.starts_with("demo ") || line.split_whitespace().any(|word| word == "dynflare");
     let before: Vec<&str> =

@@ -169,7 +169,7 @@ impl ReaderHome {
     /// Prepares a shell in this home directory that runs a documented command line.
     fn shell(&self, line: &str) -> TestCommand {
         let line = line
-            .replace("cargo run --profile quick --", "dynflare")
+            .replace("cargo run --", "dynflare")
             .replace("/etc/dynflare", &format!("{}/etc/dynflare", self.folder.path().display()))
             .replace("/var/lib/dynflare", &format!("{}/state", self.folder.path().display()))
             .replace("127.0.0.1:9153", &format!("127.0.0.1:{}", self.port));
