@@ -403,6 +403,9 @@ async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
     let requests = || home.lab.sources.iter().map(FakeEcho::request_count).sum::<usize>();
     let requests_of_plan = requests();
     home.lab.sources.iter().for_each(|source| source.set_answer(EchoAnswer::Nothing));
+
+    // The task only asks again once the address of its plan is ten seconds old.
+    tokio::time::sleep(std::time::Duration::from_secs(10)).await;
     drop(lock);
     wait_until("the task asks the sources again", async || requests() > requests_of_plan).await;
     child.signal(Signal::TERM);

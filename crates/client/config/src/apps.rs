@@ -16,6 +16,7 @@ use crate::settings::Settings;
 use crate::values::diagnostic::Diagnostic;
 use dynflare_core::desired::app_rules::AppRules;
 use dynflare_core::name::DomainName;
+use dynflare_core::problem::ProblemEnd;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
@@ -44,7 +45,7 @@ impl Settings {
 
     /// Forgets the excluded records that Dynflare has never written. If the user excludes a
     /// hostname because of a conflict, the status would otherwise keep showing that failure.
-    pub fn forget_excluded_records(&self, state: &mut SavedState) {
+    pub fn forget_excluded_records(&self, state: &mut SavedState, now: u64) {
         let Some(discovery) = &self.discovery else { return };
         let configured = self.configured_names();
         let is_obsolete = |key: &&AccountRrSetKey| {
@@ -61,6 +62,7 @@ impl Settings {
             state.reset_record(&key, &SavedState::default());
             state.note_left_name(&key, None);
             state.troubles.end(&key);
+            state.problems.leave(&key, |_| true, ProblemEnd::Removed, now);
         }
     }
 

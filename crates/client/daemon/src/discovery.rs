@@ -196,12 +196,13 @@ pub(crate) fn note_listings(
         note_labelled_names(discovery, state, platform, listing);
     }
     settings.retain_app_names(&mut state.services);
-    settings.forget_excluded_records(state);
+    let latest = listings.iter().map(|(.., time)| *time).max();
+    settings.forget_excluded_records(state, latest.unwrap_or_else(dynflare_engine::now));
     state.forget_ended_services(discovery.grace);
     let requested = state.services.requests(discovery.grace);
     let configured: BTreeSet<&DomainName> =
         settings.known_records().map(RecordSettings::name).collect();
-    if let Some(now) = listings.iter().map(|(.., time)| *time).max() {
+    if let Some(now) = latest {
         state.forget_deleted_records(now, |name| {
             configured.contains(name) || requested.contains_key(name)
         });

@@ -10,7 +10,7 @@ use dynflare_core::address::{is_local_address, parse_addresses};
 use dynflare_core::record::Record;
 use dynflare_core::record::zone::ZoneView;
 use dynflare_core::saved_state::SavedState;
-use dynflare_engine::event::RecordEvent;
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
@@ -50,11 +50,17 @@ impl AddressVisibility {
             let details = state.details(&key);
             let published = parse_addresses(state.published(&key).unwrap_or_default());
 
-            if record.template.asks_for_proxy() || details.is_some_and(|known| known.proxied) {
-                self.has_proxy = true;
-            } else if !published.is_empty() && state.was_direct(&key) {
+            // With `proxied=new`, a hostname that has been direct stays so.
+            let is_direct = !published.is_empty()
+                && state.was_direct(&key)
+                && record.attributes.proxied != Some(true);
+
+            if is_direct {
                 self.has_direct_hostname |= details.is_some_and(|known| known.source.is_none());
                 self.shown.extend(published);
+            } else if record.template.asks_for_proxy() || details.is_some_and(|known| known.proxied)
+            {
+                self.has_proxy = true;
             }
         }
     }
@@ -68,7 +74,7 @@ impl AddressVisibility {
 
             if is_proxied {
                 self.has_proxy = true;
-            } else if planned.proxy == Some(false) || event.outcome.is_unchanged() {
+            } else if planned.proxy == Some(false) || keeps_addresses(event) {
                 self.shown.extend(planned.addresses);
             }
         }
@@ -80,6 +86,14 @@ impl AddressVisibility {
         self.has_proxy
             && !self.has_direct_hostname
             && !public.any(|address| self.shown.contains(address))
+    }
+}
+
+/// Whether a record has its addresses already, even if its options change.
+fn keeps_addresses(event: &RecordEvent) -> bool {
+    match &event.outcome {
+        RecordOutcome::Pending(_, effect) => effect.added.is_empty(),
+        outcome => outcome.is_unchanged(),
     }
 }
 

@@ -71,7 +71,7 @@ impl Home {
             zones,
             unlisted,
             addresses,
-            allowed: ["203.0.113.0/24", "2001:db8::/32"]
+            allowed: ["198.51.100.0/24", "203.0.113.0/24", "2001:db8::/32"]
                 .map(|block| block.parse().expect(block))
                 .into(),
             visibility,

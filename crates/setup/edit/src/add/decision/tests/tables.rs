@@ -28,7 +28,7 @@ home=6                         | home   |           | home=66
 app=TUNNEL+ nas=LAN shop=VPS   | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS
 shop=VPS+                      | home   | proxy?    | home=44+,66+ shop=VPS+
 @=OLD4+                        | new    | proxy?    | @=OLD4+ new=44+,66+
-@=OLD4+                        | lan    |           | @=OLD4+ lan=66,LAN
+@=OLD4+                        | lan    |           | @=OLD4+ lan=LAN
 @=OLD4+                        | a lan  | proxy?    | @=OLD4+ a=44+,66+ lan=LAN
 @=OLD4+ mail=4                 | new    | y/n       | @=OLD4+ mail=44 new=44,66
 @=OLD4+ vpn=OLD4               | vpn    | y/n       | @=44+ vpn=44

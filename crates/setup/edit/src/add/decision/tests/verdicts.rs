@@ -25,9 +25,11 @@ pub(super) fn note_verdicts(facts: &mut AddFacts) {
 
 /// Whether the review asks a person about a decided record, and refuses a script.
 pub(super) fn needs_consent(decision: &AddDecision<'_>) -> bool {
-    decision.entries.iter().flat_map(DecidedEntry::records).any(|record| {
-        matches!(record.objection, Some(Objection::RevealsAddress | Objection::LeavesWildcard))
-    })
+    decision
+        .entries
+        .iter()
+        .flat_map(DecidedEntry::records)
+        .any(|record| record.objection == Some(Objection::RevealsAddress))
 }
 
 fn objection(facts: &AddFacts, hostname: &NewHostname, rtype: RecordType) -> Option<Objection> {
