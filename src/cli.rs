@@ -1,6 +1,6 @@
 //! The dispatch from arguments to an exit code, and most commands of the client, one file each.
 //!
-//! Only commands print, through `dynflare_command::output`. Only `main` ends the process.
+//! Only commands print, through `dynflare_cli_common::output`. Only `main` ends the process.
 
 pub mod args;
 mod client;
@@ -39,27 +39,27 @@ mod windows;
 
 use args::{CliCommand, EarlyExit, NotifyCommand, ParsedArguments};
 use context::{CommandContext, ProcessOwner};
-pub use dynflare_command::exit;
-use dynflare_command::failure::report_errors;
-use dynflare_command::options::{OutputFormat, StepMode};
-use dynflare_command::output::{Output, take_write_error};
-use dynflare_command::privileges::sandbox::{self, SandboxUse};
-use dynflare_command::privileges::service_identity::{IdentityScope, with_rights_for};
-use dynflare_command::runtime::block_on;
-use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::table::wrap_help_to_terminal;
-use dynflare_command::terminal::{self, colour};
-use dynflare_command::{check, debug_output};
+pub use dynflare_cli_common::exit;
+use dynflare_cli_common::failure::report_errors;
+use dynflare_cli_common::options::{OutputFormat, StepMode};
+use dynflare_cli_common::output::{Output, take_write_error};
+use dynflare_cli_common::privileges::sandbox::{self, SandboxUse};
+use dynflare_cli_common::privileges::service_identity::{IdentityScope, with_rights_for};
+use dynflare_cli_common::runtime::block_on;
+use dynflare_cli_common::state_dirs::StateDirs;
+use dynflare_cli_common::table::wrap_help_to_terminal;
+use dynflare_cli_common::terminal::{self, colour};
+use dynflare_cli_common::{check, debug_output};
 use dynflare_config::{
     self as config, Diagnostic, Environment, Installation, SecretsToRead, Settings,
 };
-#[cfg(feature = "setup")]
-pub use dynflare_dialogues::import;
 use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::ProgramNames;
 use dynflare_net::debug_log;
 use dynflare_report::human::DetailLevel;
+#[cfg(feature = "setup")]
+pub use dynflare_terminal_ui::import;
 use exit::Exit;
 use setup::MachineReport;
 use std::ffi::OsString;

@@ -13,7 +13,7 @@ use std::path::Path;
 /// Requests to the STUN responder.
 #[cfg(feature = "serve")]
 pub fn stun_server(octets: &[u8]) {
-    dynflare_endpoints::stun::fuzz(octets);
+    dynflare_ddns_server::stun::fuzz(octets);
 }
 
 /// Rtnetlink messages, as responses to the request with the same sequence number.
@@ -30,8 +30,8 @@ pub fn netlink(octets: &[u8]) {
 /// Update requests: a query, a line break and a form; and an `Authorization` header.
 #[cfg(feature = "serve")]
 pub fn update(octets: &[u8]) {
-    dynflare_endpoints::update::request::fuzz(octets);
-    dynflare_endpoints::update::credential::fuzz(octets);
+    dynflare_ddns_server::update::request::fuzz(octets);
+    dynflare_ddns_server::update::credential::fuzz(octets);
 }
 
 /// The information of proxies about their clients: a PROXY header, and header lines.

@@ -13,8 +13,8 @@ mod guesses;
 use crate::cli::{help, ignored_words};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
-use dynflare_command::options::{Invocation, OutputFormat, StepMode};
-use dynflare_command::output::Output;
+use dynflare_cli_common::options::{Invocation, OutputFormat, StepMode};
+use dynflare_cli_common::output::Output;
 use dynflare_config::ConfigArguments;
 #[cfg(feature = "setup")]
 use dynflare_config::record::full_name;
@@ -68,7 +68,7 @@ pub enum CliCommand {
     #[command(after_help = "Examples:\n  sudo dynflare add nas.example.org\n  sudo dynflare add \
                             'lan.example.org?source=interface:eth0'\n  sudo dynflare add \
                             nas.example.org --provider desec --move")]
-    Add(dynflare_dialogues::manage::AddArgs),
+    Add(dynflare_terminal_ui::manage::AddArgs),
     /// Change the options of a hostname, or pause its updates
     #[cfg(feature = "setup")]
     #[command(
@@ -76,16 +76,16 @@ pub enum CliCommand {
                       set nas.example.org paused=true\n  sudo dynflare set nas.example.org \
                       type=A+AAAA"
     )]
-    Set(dynflare_dialogues::manage::SetArgs),
+    Set(dynflare_terminal_ui::manage::SetArgs),
     /// Stop updating hostnames, or remove an unused provider account
     #[cfg(feature = "setup")]
-    Remove(dynflare_dialogues::manage::RemoveArgs),
+    Remove(dynflare_terminal_ui::manage::RemoveArgs),
     /// Replace the API token or password for a DNS provider
     #[cfg(feature = "setup")]
-    Login(dynflare_dialogues::manage::LoginArgs),
+    Login(dynflare_terminal_ui::manage::LoginArgs),
     /// Turn on the web UI and set its password
     #[cfg(feature = "setup")]
-    Page(dynflare_dialogues::manage::page::Args),
+    Page(dynflare_terminal_ui::manage::page::Args),
     /// Update the DNS records once (default)
     Update(crate::cli::update::Args),
     /// Run in the foreground, and keep the DNS records up to date
@@ -124,7 +124,7 @@ pub enum CliCommand {
         id: Option<String>,
     },
     /// Show your IP address, and whether your hostnames are up to date
-    Status(dynflare_command::status::Args),
+    Status(dynflare_cli_common::status::Args),
     /// Tell the running daemon to check your IP address and records now
     Kick,
     /// Show past changes and problems, oldest first
@@ -136,12 +136,12 @@ pub enum CliCommand {
     /// Convert the configuration of another dynamic DNS client
     #[cfg(feature = "setup")]
     #[command(after_help = "Example:\n  dynflare import /etc/ddclient.conf --output dynflare.toml")]
-    Import(dynflare_dialogues::import::ImportArgs),
+    Import(dynflare_terminal_ui::import::ImportArgs),
     /// Set up your first hostname and the system service, step by step
     #[cfg(feature = "setup")]
     #[command(after_help = "Example without questions:\n  dynflare init home.example.org \
                             --provider cloudflare --token-file token")]
-    Init(dynflare_dialogues::init::Args),
+    Init(dynflare_terminal_ui::init::Args),
     /// Try a simulated update, without an account or Internet access
     #[cfg(feature = "serve")]
     Demo(dynflare_server_commands::demo::Args),

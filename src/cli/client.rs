@@ -3,15 +3,15 @@
 use crate::cli::context::{CommandContext, run_until_stopped};
 use crate::cli::update::{self, RoundCommand};
 use crate::cli::{container_start, notify, run, setup};
-use dynflare_command::daemon_config::DaemonConfig;
-use dynflare_command::exit::Exit;
-use dynflare_command::output::Output;
+use dynflare_cli_common::daemon_config::DaemonConfig;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::output::Output;
 #[cfg(unix)]
-use dynflare_command::privileges::daemon_user::switch_user;
-use dynflare_command::privileges::sandbox::SandboxUse;
-use dynflare_command::runtime::block_on;
-use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::{check, status};
+use dynflare_cli_common::privileges::daemon_user::switch_user;
+use dynflare_cli_common::privileges::sandbox::SandboxUse;
+use dynflare_cli_common::runtime::block_on;
+use dynflare_cli_common::state_dirs::StateDirs;
+use dynflare_cli_common::{check, status};
 use dynflare_config::{self as config, SecretsToRead};
 use dynflare_daemon::trigger::install_early_handlers;
 use dynflare_messages::problem::Problem;

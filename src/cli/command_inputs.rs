@@ -1,10 +1,10 @@
 //! What a command reads: its configuration, and the secrets that its arguments refer to.
 
 use crate::cli::args::CliCommand;
-use dynflare_command::options::Invocation;
+use dynflare_cli_common::options::Invocation;
 use dynflare_config::{self as config, Environment};
 #[cfg(feature = "setup")]
-use dynflare_dialogues::manage::{AddArgs, LoginArgs};
+use dynflare_terminal_ui::manage::{AddArgs, LoginArgs};
 use std::path::PathBuf;
 
 /// The configuration file of a command. `None` if the command loads none, or chooses its user
@@ -39,7 +39,7 @@ pub(super) fn secret_references(command: &CliCommand, invocation: &Invocation) -
         #[cfg(feature = "setup")]
         CliCommand::Add(AddArgs { credentials, .. })
         | CliCommand::Login(LoginArgs { credentials, .. })
-        | CliCommand::Init(dynflare_dialogues::init::Args { credentials, .. }) => {
+        | CliCommand::Init(dynflare_terminal_ui::init::Args { credentials, .. }) => {
             credentials.references()
         }
         #[cfg(feature = "setup")]

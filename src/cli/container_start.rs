@@ -2,8 +2,8 @@
 //!
 //! The daemon still starts, because it can update records without saving anything.
 
-use dynflare_command::output::Output;
-use dynflare_command::output_file::paths_in;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::output_file::paths_in;
 use dynflare_config::{self as config, ConfigArguments, Environment, Installation};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;

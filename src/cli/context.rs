@@ -1,13 +1,13 @@
 //! What the commands with a configuration share: loading it, the sandbox, and its notices.
 
 use crate::cli::ignored_words;
-use dynflare_command::debug_output;
-use dynflare_command::exit::Exit;
-use dynflare_command::failure::{print_notices, report_errors};
-use dynflare_command::options::Invocation;
-use dynflare_command::output::Output;
-use dynflare_command::privileges::sandbox::{self, SandboxPolicy, SandboxUse};
-use dynflare_command::runtime::block_on;
+use dynflare_cli_common::debug_output;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::failure::{print_notices, report_errors};
+use dynflare_cli_common::options::Invocation;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::privileges::sandbox::{self, SandboxPolicy, SandboxUse};
+use dynflare_cli_common::runtime::block_on;
 use dynflare_config::{self as config, ConfigNotice, Environment, SecretsToRead, Settings};
 use dynflare_messages::container;
 use dynflare_report::human::DetailLevel;

@@ -2,8 +2,7 @@
 
 use dynflare_config::Settings;
 use dynflare_core::pacing::Backoff;
-use dynflare_daemon::status_server::control::{ControlSocket, ControlSocketError};
-use dynflare_daemon::status_server::status_pages::{self as pages, StatusPageData};
+use dynflare_daemon::control::{ControlSocket, ControlSocketError};
 use dynflare_daemon::trigger;
 use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
@@ -11,6 +10,7 @@ use dynflare_net::error::os_error_text;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::interfaces::own_machine::link_address;
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
+use dynflare_web_pages::status_server::status_pages::{self as pages, StatusPageData};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;

@@ -5,10 +5,9 @@
 
 use crate::cli::daemon_listeners::StatusPageListeners;
 use crate::cli::notifications::Notifications;
-use dynflare_command::event_logger::EventLogger;
+use dynflare_cli_common::event_logger::EventLogger;
 use dynflare_config::Settings;
 use dynflare_core::saved_state::SavedState;
-use dynflare_daemon::page::RecentEvents;
 use dynflare_daemon::trigger::{Trigger, TriggerSender, TriggerWatchers, WatchTargets};
 use dynflare_daemon::{DaemonHost, RoundEvent};
 use dynflare_messages::clean::Cleaner;
@@ -17,6 +16,7 @@ use dynflare_report::history::{self, History};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::DaemonStatus;
 use dynflare_round_setup as round_setup;
+use dynflare_web_pages::page::RecentEvents;
 use std::cell::RefCell;
 use std::future::poll_fn;
 use std::sync::Arc;

@@ -1,14 +1,14 @@
 //! `dynflare detect`: asks all services for the public address.
 
-use dynflare_command::detection::{ask_router, detect_all, detect_nat};
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::progress;
+use dynflare_cli_common::detection::{ask_router, detect_all, detect_nat};
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::progress;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::Family;
+use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_core::fault::Fault;
-use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::DetectionPath;
 use dynflare_messages::explanation::fault_cause;

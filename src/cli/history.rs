@@ -2,13 +2,13 @@
 //! It shows the same entries as the web UI, or with `-v` or a hostname, the event of each record.
 //! Current failures follow at the end, because the history only contains them once they last.
 
-use dynflare_command::daemon_config::DaemonConfig;
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::status;
-use dynflare_command::table::table;
+use dynflare_cli_common::daemon_config::DaemonConfig;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::state_dirs::StateDirs;
+use dynflare_cli_common::status;
+use dynflare_cli_common::table::table;
 use dynflare_config::{RecordSelector, Settings};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;

@@ -1,12 +1,12 @@
 //! `dynflare kick`: asks the daemon for a round now, and does not wait for its result.
 
-use dynflare_command::daemon_config::DaemonConfig;
-use dynflare_command::exit::Exit;
-use dynflare_command::kick::send_kick;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::status::STOPPED_SERVICE_HINT;
+use dynflare_cli_common::daemon_config::DaemonConfig;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::kick::send_kick;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::state_dirs::StateDirs;
+use dynflare_cli_common::status::STOPPED_SERVICE_HINT;
 use dynflare_messages::problem::Problem;
 use serde_json::json;
 use std::path::Path;

@@ -3,7 +3,7 @@
 use crate::cli::args;
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, roman};
-use dynflare_command::exit;
+use dynflare_cli_common::exit;
 
 const DESCRIPTION: &str = "Dynflare updates DNS records when the public IP address of this \
                            machine changes. Without a command, it checks the address and the \

@@ -447,7 +447,7 @@ mod tests {
         let mut report = |outcome| {
             notifications.log_line(&TargetDeliveryReport {
                 target: "phone".into(),
-                kind: dynflare_targets::kinds::find("ntfy").expect("a kind"),
+                kind: dynflare_notification_services::kinds::find("ntfy").expect("a kind"),
                 outcome,
             })
         };

@@ -1,20 +1,20 @@
 //! `dynflare notify list` and `dynflare notify test`.
 
-use dynflare_command::exit::Exit;
-use dynflare_command::failure::report_errors;
-use dynflare_command::notification_targets;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::progress;
-use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::table::table;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::failure::report_errors;
+use dynflare_cli_common::notification_targets;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::progress;
+use dynflare_cli_common::state_dirs::StateDirs;
+use dynflare_cli_common::table::table;
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_core::fault::Fault;
 use dynflare_messages::explanation::fault_cause;
 use dynflare_net::resource::Resource;
+use dynflare_notification_services::kinds::ChannelPurpose;
 use dynflare_notify as notify;
 use dynflare_round_setup as round_setup;
-use dynflare_targets::kinds::ChannelPurpose;
 use itertools::Itertools;
 use serde_json::{Value, json};
 

@@ -1,10 +1,10 @@
 //! `dynflare providers [ID]`: the supported providers and what they need.
 
-use dynflare_command::exit::Exit;
-use dynflare_command::failure::report_errors;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::table::table;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::failure::report_errors;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::table::table;
 use dynflare_config::Diagnostic;
 use dynflare_core::address::Family;
 use dynflare_provider::registry::{AdapterKind, ProviderInfo, all, find};

@@ -1,7 +1,7 @@
 //! Describes the reader of a command's messages, so that the commands in them can be pasted.
 
 use crate::cli::general_options::COMMAND_OPTIONS;
-use dynflare_command::reader_files;
+use dynflare_cli_common::reader_files;
 use dynflare_config::{ConfigArguments, Environment, client_variables};
 use dynflare_messages::shell::{CommandPrivileges, CommandReader, FileOption, ProgramNames};
 use std::ffi::OsString;

@@ -1,11 +1,11 @@
 //! `dynflare records`, `-p`: the records in the zones, including disabled ones. For a provider that
 //! cannot list records, the values last sent.
 
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::progress;
-use dynflare_command::table::table;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::progress;
+use dynflare_cli_common::table::table;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;

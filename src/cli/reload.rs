@@ -1,7 +1,7 @@
 //! Loads the configuration of a running daemon again, within the limits that it has had since its
 //! start.
 
-use dynflare_command::privileges::sandbox::SandboxPolicy;
+use dynflare_cli_common::privileges::sandbox::SandboxPolicy;
 use dynflare_config::{
     self as config, ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings,
 };
@@ -23,7 +23,7 @@ impl DaemonLimits {
     pub(super) fn new(arguments: &crate::cli::run::Args, sandbox: Option<SandboxPolicy>) -> Self {
         #[cfg(unix)]
         let has_kept_root = arguments.user.as_ref().is_some_and(|user| user != "root")
-            && dynflare_command::privileges::sandbox::is_root();
+            && dynflare_cli_common::privileges::sandbox::is_root();
         #[cfg(not(unix))]
         let has_kept_root = false;
         Self { sandbox, has_kept_root }
@@ -51,7 +51,7 @@ pub(super) struct ConfigReloader {
     pub(super) arguments: ConfigArguments,
     pub(super) limits: DaemonLimits,
     #[cfg(feature = "setup")]
-    pub(super) tasks: std::sync::Arc<dynflare_forms::BrowserTasks>,
+    pub(super) tasks: std::sync::Arc<dynflare_web_forms::BrowserTasks>,
 }
 
 impl ConfigReloader {

@@ -4,25 +4,25 @@
 use crate::cli::daemon_listeners::{NoticeSink, StatusPageListeners, open_control_socket};
 use crate::cli::daemon_parts::{self, DaemonParts};
 use crate::cli::reload::{ConfigReloader, DaemonLimits};
-use dynflare_command::event_logger::EventLogger;
-use dynflare_command::exit::Exit;
-use dynflare_command::options::Invocation;
-use dynflare_command::output::Output;
-use dynflare_command::privileges::sandbox::SandboxPolicy;
+use dynflare_cli_common::event_logger::EventLogger;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::Invocation;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::privileges::sandbox::SandboxPolicy;
 use dynflare_config::{self as config, Environment, InheritedSocket, Settings};
 use dynflare_daemon::service::ServiceManager;
-use dynflare_daemon::status_server::status_pages::{self, AllowedHostHeaders, StatusPageData};
 use dynflare_daemon::{self as daemon, DaemonDependencies, Replica};
 use dynflare_engine::confirm;
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
-#[cfg(feature = "setup")]
-use dynflare_forms::BrowserTasks;
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server;
 use dynflare_report::event::LogEvent;
 use dynflare_report::status::DaemonProblem;
 use dynflare_round_setup as round_setup;
+#[cfg(feature = "setup")]
+use dynflare_web_forms::BrowserTasks;
+use dynflare_web_pages::status_server::status_pages::{self, AllowedHostHeaders, StatusPageData};
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;

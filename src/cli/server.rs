@@ -2,9 +2,9 @@
 
 use crate::cli::args::CliCommand;
 use crate::cli::context::{CommandContext, run_until_stopped};
-use dynflare_command::exit::Exit;
-use dynflare_command::output::Output;
-use dynflare_command::runtime::block_on;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::runtime::block_on;
 use dynflare_config::{SecretsToRead, Settings};
 use dynflare_daemon::trigger::install_early_handlers;
 use dynflare_server_commands::{command as serve, demo};

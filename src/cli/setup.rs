@@ -4,21 +4,21 @@ use crate::cli::args::{CliCommand, NotifyCommand};
 pub(super) use crate::cli::completions::candidates as completion_candidates;
 use crate::cli::context::CommandContext;
 use crate::cli::{completions, man};
-use dynflare_command::exit::Exit;
-use dynflare_command::options::{Invocation, OutputFormat};
-use dynflare_command::output::Output;
-use dynflare_command::privileges::sandbox::SandboxUse;
-use dynflare_command::runtime::block_on;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::{Invocation, OutputFormat};
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::privileges::sandbox::SandboxUse;
+use dynflare_cli_common::runtime::block_on;
 use dynflare_config::{Environment, Settings};
 pub(super) use dynflare_diagnose::doctor::MachineReport;
 use dynflare_diagnose::{doctor, reach};
-pub(super) use dynflare_dialogues::init::prepare_first_start;
-pub(super) use dynflare_dialogues::manage::reminder;
-use dynflare_dialogues::manage::{self, EditCommand};
-use dynflare_dialogues::terminal::{TerminalSession, consent_prompt};
-use dynflare_dialogues::{import, init, service_setup};
 use dynflare_install::{generate, service};
 use dynflare_report::human::DetailLevel;
+pub(super) use dynflare_terminal_ui::init::prepare_first_start;
+pub(super) use dynflare_terminal_ui::manage::reminder;
+use dynflare_terminal_ui::manage::{self, EditCommand};
+use dynflare_terminal_ui::terminal::{TerminalSession, consent_prompt};
+use dynflare_terminal_ui::{import, init, service_setup};
 
 /// Lets the configuration use the formats of other programs.
 pub(super) fn with_converters(environment: &Environment) -> Environment {

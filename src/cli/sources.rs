@@ -1,14 +1,14 @@
 //! `dynflare sources`: the sources in the pool with their past results, and the other built-in
 //! sources.
 
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::table::{table, wrap_text_to_terminal};
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::table::{table, wrap_text_to_terminal};
 use dynflare_config::Settings;
 use dynflare_core::address::Family;
-use dynflare_core::breaker::SourceBreakers;
 use dynflare_core::quorum::VotingRight;
+use dynflare_core::quorum::breaker::SourceBreakers;
 use dynflare_engine::state_file::LoadedState;
 use dynflare_report::breakers;
 use dynflare_report::event::LogEvent;
@@ -27,8 +27,8 @@ pub(super) fn run(settings: &Settings, output: &Output) -> Exit {
 
     let now = dynflare_engine::now();
     match output.format {
-        OutputFormat::Json => print_json(settings, &saved_state.tracks, now, output),
-        OutputFormat::Text => print_text(settings, &saved_state.tracks, now, output),
+        OutputFormat::Json => print_json(settings, &saved_state.breakers, now, output),
+        OutputFormat::Text => print_text(settings, &saved_state.breakers, now, output),
     }
     Exit::Success
 }

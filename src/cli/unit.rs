@@ -3,9 +3,9 @@
 use crate::cli::args::CliCommand;
 use crate::cli::command_inputs;
 use crate::cli::setup::{MachineReport, machine_report};
-use dynflare_command::exit::Exit;
-use dynflare_command::options::Invocation;
-use dynflare_command::output::Output;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::Invocation;
+use dynflare_cli_common::output::Output;
 use dynflare_config::Environment;
 use dynflare_install::service::unit_command::{CommandUnit, UnitInput};
 use dynflare_messages::shell::CommandReader;

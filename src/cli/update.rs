@@ -8,10 +8,10 @@ mod replicas;
 mod saving;
 
 use crate::cli::notifications::Notifications;
-use dynflare_command::exit::Exit;
-use dynflare_command::kick::send_kick;
-use dynflare_command::output::Output;
-use dynflare_command::progress;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::kick::send_kick;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::progress;
 use dynflare_config::{ConfigNotice, Settings};
 use dynflare_core::saved_state::SavedState;
 use dynflare_daemon::discovery::{self, AppProblems};

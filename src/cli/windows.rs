@@ -5,10 +5,10 @@
 
 use crate::cli::context::ProcessOwner;
 use crate::cli::run_for;
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::service_log;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::service_log;
 use dynflare_config::{Environment, SERVICE_CONFIG};
 use dynflare_daemon::trigger::request_stop;
 use dynflare_messages::problem::Problem;

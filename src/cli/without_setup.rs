@@ -2,9 +2,9 @@
 
 use crate::cli::args::CliCommand;
 use crate::cli::context::CommandContext;
-use dynflare_command::exit::Exit;
-use dynflare_command::options::Invocation;
-use dynflare_command::output::Output;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::Invocation;
+use dynflare_cli_common::output::Output;
 use dynflare_config::{ConfigNotice, Environment, Settings};
 use std::ffi::OsString;
 

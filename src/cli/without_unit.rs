@@ -2,8 +2,8 @@
 
 use crate::cli::args::CliCommand;
 use crate::cli::setup::MachineReport;
-use dynflare_command::exit::Exit;
-use dynflare_command::options::Invocation;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::Invocation;
 use dynflare_config::Environment;
 use std::ffi::OsString;
 

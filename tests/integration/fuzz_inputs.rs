@@ -2,7 +2,7 @@
 //! that have caused a crash. `cargo xtask fuzz` searches for new crashes.
 
 use dynflare::fuzzing;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_import::{Tool, fuzzing as import};
 use dynflare_testkit::length::length;
 use std::fs;

@@ -8,14 +8,14 @@ use crate::fake::{Fake, Reply};
 use crate::overload::is_typical;
 use crate::running_fake::{NAME, ZONE, key, name};
 use dynflare_core::address::DetectedAddress;
+use dynflare_core::decision::safety::SafetyLimits;
+use dynflare_core::desired::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::desired::{AgreedAddresses, OwnerMark, RecordTemplate};
 use dynflare_core::plan::KnownValues;
+use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::quorum::{QuorumRules, VotingRule};
 use dynflare_core::record::{AccountRrSetKey, RecordType};
-use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
-use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::event::{OutcomeSeverity, RecordOutcome};
 use dynflare_engine::round::{
     AddressInput, AdmissionInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round,

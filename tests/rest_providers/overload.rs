@@ -8,10 +8,10 @@ use crate::intercepted::intercepted;
 use crate::interrupted::{find_fake, is_success};
 use crate::running_fake::{Trouble, With};
 use crate::zone_round::{NEW, OLD, ZoneRounds};
+use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::scheduler::{
     AttemptOutcome, CurrentTime, DaemonEvent, RegularSchedule, RoundReport, ScheduledRecord,
     Scheduler, SchedulerSettings, SchedulerTiming, WaitOutcome,

@@ -1,6 +1,6 @@
 //! The echo service of `dynflare serve` inside the test, and requests to it.
 
-use dynflare_endpoints::echo::EchoHandler;
+use dynflare_ddns_server::echo::EchoHandler;
 use dynflare_net::echo::echo_signature::EchoSigner;
 use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};

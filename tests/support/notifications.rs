@@ -5,10 +5,10 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
+use dynflare_notification_services::kinds;
+use dynflare_notification_services::settings::{ChannelFieldValue, NotificationSettings};
 use dynflare_notify::{DeliveryOutcome, Notifier};
 use dynflare_report::history_event::{self, HistoryEvent};
-use dynflare_targets::kinds;
-use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
 use std::collections::BTreeMap;
 use std::slice;
 

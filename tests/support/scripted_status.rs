@@ -1,7 +1,7 @@
 //! A control socket that answers with a prepared status, in place of a daemon.
 
 use crate::support::program::dynflare;
-use dynflare_daemon::status_server::control::ControlSocket;
+use dynflare_daemon::control::ControlSocket;
 use dynflare_daemon::trigger::Trigger;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::status::{DaemonStatus, NextRound, RecordState, RecordStatus, RoundStatus};

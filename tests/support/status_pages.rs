@@ -1,13 +1,13 @@
 //! The status pages of a daemon, with a prepared status.
 
 use crate::support::echo_server::{exchange, get};
-use dynflare_daemon::status_server::status_pages;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_report::status::{
     AddressStatus, AddressVerdict, Confirmation, DaemonCounters, DaemonStatus, NextRound,
     RecordState, RecordStatus, TriggerStatus,
 };
+use dynflare_web_pages::status_server::status_pages;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::watch;

@@ -7,14 +7,14 @@
 use crate::support::program::dynflare;
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
-use dynflare_endpoints::update::account::UpdateAccount;
-use dynflare_endpoints::update::audit::{AuditLog, NAME};
-use dynflare_endpoints::update::counters::UpdateCounters;
-use dynflare_endpoints::update::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
-use dynflare_endpoints::update::handler::{
+use dynflare_ddns_server::update::account::UpdateAccount;
+use dynflare_ddns_server::update::audit::{AuditLog, NAME};
+use dynflare_ddns_server::update::counters::UpdateCounters;
+use dynflare_ddns_server::update::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
+use dynflare_ddns_server::update::handler::{
     DesiredAddress, HostnameUpdate, UpdateHandler, UpdateOutcome,
 };
-use dynflare_endpoints::update::rate::ClientRateLimit;
+use dynflare_ddns_server::update::rate::ClientRateLimit;
 use dynflare_login::password::{HashedPassword, HashedToken};
 use dynflare_net::BoxFuture;
 use dynflare_net::http_server::client_address::TrustedProxies;

@@ -19,14 +19,14 @@
 //!   another one or none, but at most once an hour. After each update without effect, it waits
 //!   twice as long, up to a day.
 
+use crate::decision::safety::{SafetyLimits, SafetyRefusal};
 use crate::desired::DesiredRrSet;
+use crate::desired::record_policy::{CleanupPolicy, RecordPolicy};
 use crate::plan::{
     KnownValues, ObservedRecords, PlanEffect, PlanNote, PlanRefusal, PlannedChange, RefreshState,
     RepeatCause, Steps, plan_forced_push, plan_push, plan_record_changes, plan_replacement,
 };
 use crate::record::{AccountRrSetKey, Record, RrSet};
-use crate::record_policy::{CleanupPolicy, RecordPolicy};
-use crate::safety::{self, SafetyLimits, SafetyRefusal};
 use crate::saved_state::{PushCertainty, SavedState};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -40,6 +40,7 @@ mod options;
 mod other_owner;
 mod restoration;
 mod rules;
+pub mod safety;
 mod takeover;
 #[cfg(test)]
 mod tests;

@@ -21,8 +21,10 @@ use core::fmt;
 use core::net::IpAddr;
 
 pub mod app_rules;
+pub mod apps;
 mod hosts;
 mod owner;
+pub mod record_policy;
 mod template;
 pub use hosts::{HostIdSet, HostIdSetError};
 pub use owner::{OwnerMark, OwnerNameError, Ownership};

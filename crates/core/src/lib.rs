@@ -4,57 +4,19 @@
 //! A *round* detects this machine's IP address, compares it with the DNS records, and updates those
 //! that differ. The modules belong to its steps.
 //!
-//! **The basic types.** Input is parsed once, into types that cannot contain invalid values.
-//!
-//! * [`name`], [`address`], [`record`]: domain names, IP addresses and DNS records.
-//! * [`account_field`]: which settings of an account are required, and which are secret.
-//! * [`quantity`]: counts, sizes and durations as text.
-//!
-//! **1. When does a round start?**
-//!
-//! * [`scheduler`]: what the daemon does next after each event.
-//! * [`pacing`]: delays, jitter and request budgets. [`random`] provides their random numbers.
-//! * [`lease`]: which of several replicas may write.
-//!
-//! **2. What is the address?**
-//!
-//! * [`quorum`]: which sources are asked, and which address is accepted.
-//! * [`breaker`]: which sources are asked last because of earlier failures.
-//! * [`uplink`]: which Internet connection counts if there are several, and whether the address of
-//!   a VPN is published.
-//!
-//! **3. What should the records contain?**
-//!
-//! * [`service_names`]: the hostnames that apps, such as containers, request.
-//! * [`desired`]: the values of a record, derived from the accepted addresses.
-//! * [`record_policy`]: optional behaviour, such as deleting a record without an address.
-//!
-//! **4. What do they contain now?**
-//!
-//! * [`known_zones`]: the zone of each record, as its provider identifies it.
-//! * [`record::zone`] **decides what a zone answers** for a hostname, through wildcards, aliases and
-//!   the proxy, and whether a change reveals a hidden address.
-//!
-//! **5. What changes?**
-//!
-//! * [`decision`]: what happens to the records of one name and type. All commands use it.
-//! * [`plan`]: the steps from the current to the desired records, for each kind of provider API.
-//! * [`safety`]: limits that are checked before a change is made.
-//!
-//! **6. What if that fails?**
-//!
-//! * [`fault`]: external failures in nine classes, and the reaction to each.
-//! * [`suspension`]: requests that a provider has forbidden. [`suspension::waits`] **decides each
-//!   wait:** whether an update may be sent after a failure, and if not, until when.
-//! * [`incident`]: a failing record, from the first failure to the recovery. The [`scheduler`]
-//!   **starts and ends each incident,** and [`incident::impact`] decides whether the record is
-//!   outdated meanwhile.
-//! * [`problem`]: the failures with the same cause, which the status and the history both show.
-//!
-//! **7. What is kept for the next round?**
-//!
-//! * [`saved_state`]: everything that is stored between rounds and processes.
-//! * [`notice`]: the hints about the configuration that have already been shown.
+//! | step | module | what it decides or holds |
+//! |---|---|---|
+//! | | [`name`], [`address`], [`record`] | Input is parsed once, into types that cannot contain invalid values. |
+//! | 1. When does a round start? | [`scheduler`] | what the daemon does next after each event, and which replica may write |
+//! | | [`pacing`] | delays, jitter and request budgets |
+//! | 2. What is the address? | [`quorum`] | which sources are asked, which address is accepted, and which connection or VPN counts |
+//! | 3. What should the records contain? | [`desired`] | the hostnames that apps request, and the values of each record |
+//! | 4. What do they contain now? | [`record::zone`] | what a zone answers for a hostname, through wildcards, aliases and the proxy |
+//! | 5. What changes? | [`decision`] | whether a hostname gets a record, what happens to it, and which limits apply |
+//! | | [`plan`] | the steps from the current to the desired records, for each kind of provider API |
+//! | 6. What if that fails? | [`fault`] | external failures in nine classes, and the reaction to each |
+//! | | [`failure`] | waits, alarms, and the problems that the status and the history show |
+//! | 7. What is kept? | [`saved_state`] | everything that is stored between rounds and processes |
 //!
 //! The crate only needs `alloc`: it has no I/O, no clock, no source of randomness and no required
 //! dependencies. The caller passes the time and a random seed, so every decision can be reproduced.
@@ -82,31 +44,16 @@
 
 extern crate alloc;
 
-pub mod account_field;
 pub mod address;
-pub mod breaker;
 pub mod decision;
 pub mod desired;
+pub mod failure;
 pub mod fault;
-pub mod incident;
-pub mod known_zones;
-pub mod lease;
-mod map_changes;
 pub mod name;
-pub mod notice;
 pub mod pacing;
 pub mod plan;
-pub mod problem;
-pub mod quantity;
 pub mod quorum;
-pub mod random;
 pub mod record;
-pub mod record_policy;
-pub mod safety;
 pub mod saved_state;
 pub mod scheduler;
-#[cfg(feature = "serde")]
 mod serialization;
-pub mod service_names;
-pub mod suspension;
-pub mod uplink;

@@ -14,6 +14,7 @@ mod budget;
 mod debounce;
 mod jitter;
 mod moment;
+pub mod random;
 mod token_bucket;
 
 pub use backoff::Backoff;

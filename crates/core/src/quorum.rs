@@ -18,11 +18,13 @@ use core::fmt;
 use core::net::IpAddr;
 
 mod accept;
+pub mod breaker;
 mod count;
 mod draw;
 mod majority;
 mod part;
 mod rules;
+pub mod uplink;
 mod vote;
 mod wide_vote;
 

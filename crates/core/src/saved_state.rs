@@ -6,21 +6,22 @@
 //! more. The caller decides where it is saved. `stored_form.rs` has the fields of the file, and
 //! `all_fields.rs` says how processes and replicas combine their states.
 
-use crate::breaker::SourceBreakers;
-use crate::incident::Incidents;
-use crate::known_zones::{KnownZones, ZoneQuery};
-use crate::notice::ShownNotices;
+use crate::desired::apps::{AppNames, AppNeed};
+use crate::desired::record_policy::{Absence, GraceState};
+use crate::failure::incident::Incidents;
+use crate::failure::problem::OpenProblems;
+use crate::failure::suspension::Suspensions;
 use crate::plan::{KnownValues, ObservedRecords, PlanEffect, PlannedChange, Steps};
-use crate::problem::OpenProblems;
+use crate::quorum::breaker::SourceBreakers;
+use crate::quorum::uplink::UplinkHistory;
+use crate::quorum::uplink::detour::RouteHistory;
+use crate::record::zone::ZoneQuery;
 use crate::record::{AccountRrSetKey, contains_content, without};
-use crate::record_policy::{Absence, GraceState};
+use crate::saved_state::known_zones::KnownZones;
 use crate::saved_state::left_name::LeftName;
+use crate::saved_state::notice::ShownNotices;
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
-use crate::service_names::{ServiceNames, ServiceNeed};
-use crate::suspension::Suspensions;
-use crate::uplink::UplinkHistory;
-use crate::uplink::detour::RouteHistory;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -35,9 +36,11 @@ mod exposure;
 mod following;
 mod groups;
 mod hidden_addresses;
+pub mod known_zones;
 mod large_zones;
 pub mod left_name;
 mod listed_addresses;
+pub mod notice;
 mod open_reports;
 mod other_addresses;
 mod outdated;
@@ -156,19 +159,19 @@ pub struct SettingsFingerprint {
 /// The state that later rounds and processes use. With the feature `serde`, it can be serialized.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SavedState {
-    places: RecordMap<SavedRrSetState>,
+    rrsets: RecordMap<SavedRrSetState>,
     outcomes: PastOutcomes,
     shared: SharedDetails,
     local: LocalDetails,
     left_alone: RecordMap<LeftName>,
     /// Requests that are suspended.
-    pub stops: Suspensions,
+    pub suspensions: Suspensions,
     /// Records that fail.
-    pub troubles: Incidents,
+    pub incidents: Incidents,
     /// Why they fail, and what else does not work.
     pub problems: OpenProblems,
     /// The names that apps request.
-    pub services: ServiceNames,
+    pub apps: AppNames,
     unlisted: UnlistedState,
 
     /// The results of earlier rounds for each uplink.
@@ -176,7 +179,7 @@ pub struct SavedState {
     routes: RouteHistory,
     wide_votes: WideVoteResults,
     /// The history of each source.
-    pub tracks: SourceBreakers,
+    pub breakers: SourceBreakers,
 
     /// The zones that the providers have reported.
     pub zones: KnownZones,
@@ -189,7 +192,7 @@ impl SavedState {
     /// The values of the last confirmed write; `None` if there was none. Plans for write-only
     /// providers compare the desired values with this.
     pub fn published(&self, key: &AccountRrSetKey) -> Option<&[String]> {
-        self.places
+        self.rrsets
             .get(key)
             .filter(|entry| entry.written.is_some())
             .map(|entry| entry.published.as_slice())
@@ -198,7 +201,7 @@ impl SavedState {
     /// The values that Dynflare manages if they exist, in order. This distinguishes them from
     /// others that have no ownership mark.
     pub fn managed_values(&self, key: &AccountRrSetKey) -> Vec<String> {
-        let Some(entry) = self.places.get(key) else { return Vec::new() };
+        let Some(entry) = self.rrsets.get(key) else { return Vec::new() };
         let mut managed = [entry.published.as_slice(), entry.intended.as_slice()].concat();
         managed.sort();
         managed.dedup();
@@ -209,7 +212,7 @@ impl SavedState {
     /// confirmed write proves that. At providers that replace whole sets, see
     /// [`Self::known_rrset_values`].
     pub fn known_values(&self, key: &AccountRrSetKey) -> KnownValues {
-        let created = self.places.get(key).map(|entry| entry.created.clone()).unwrap_or_default();
+        let created = self.rrsets.get(key).map(|entry| entry.created.clone()).unwrap_or_default();
         KnownValues::new(self.managed_values(key), created)
     }
 
@@ -217,7 +220,7 @@ impl SavedState {
     /// contains only values that Dynflare created, even if it does not list them.
     pub fn known_rrset_values(&self, key: &AccountRrSetKey) -> KnownValues {
         let known = self.known_values(key);
-        match self.places.get(key) {
+        match self.rrsets.get(key) {
             Some(entry) if !entry.taken_over => {
                 KnownValues::new(known.managed, entry.published.clone())
             }
@@ -227,7 +230,7 @@ impl SavedState {
 
     /// When the values were last written, in seconds since 1970-01-01 UTC.
     pub fn last_written(&self, key: &AccountRrSetKey) -> Option<u64> {
-        self.places.get(key)?.written
+        self.rrsets.get(key)?.written
     }
 
     /// Whether Dynflare has ever managed a value of this record set, even if it is deleted now.
@@ -237,7 +240,7 @@ impl SavedState {
 
     /// The recent changes, oldest first.
     pub fn changes(&self, key: &AccountRrSetKey) -> &[PastChange] {
-        self.places.get(key).map_or(&[], |entry| entry.changes.as_slice())
+        self.rrsets.get(key).map_or(&[], |entry| entry.changes.as_slice())
     }
 
     /// Notes, before a write, which values it will create. If the outcome stays unknown, both the
@@ -270,7 +273,7 @@ impl SavedState {
     /// Notes that a write certainly had no effect. `fresh` is the result of
     /// [`SavedState::note_intended`] for it. Values that an earlier write intended may still exist.
     pub fn forget_intended(&mut self, key: &AccountRrSetKey, fresh: &[String]) {
-        if let Some(entry) = self.places.get_mut(key) {
+        if let Some(entry) = self.rrsets.get_mut(key) {
             entry.intended.retain(|value| !fresh.contains(value));
             if entry.written.is_none() && entry.intended.is_empty() && entry.created.is_empty() {
                 // The existing value was not taken over.
@@ -350,7 +353,7 @@ impl SavedState {
     /// could note the change, or another client has made it. Must be called before the new values
     /// are noted.
     pub fn note_found_change(&mut self, key: &AccountRrSetKey, managed: &[String], now: u64) {
-        let Some(entry) = self.places.get(key) else { return };
+        let Some(entry) = self.rrsets.get(key) else { return };
         let added = without(managed, &entry.published);
         let removed = without(&entry.published, managed);
         let is_only_adopted =
@@ -364,7 +367,7 @@ impl SavedState {
     /// Returns the changes that are not in the history yet, oldest first. From now on, they count
     /// as reported.
     pub fn take_unreported_changes(&mut self, key: &AccountRrSetKey) -> Vec<PastChange> {
-        let Some(entry) = self.places.get_mut(key) else { return Vec::new() };
+        let Some(entry) = self.rrsets.get_mut(key) else { return Vec::new() };
         let count = core::mem::take(&mut entry.unreported).min(entry.changes.len());
         entry.changes[entry.changes.len() - count..].to_vec()
     }
@@ -379,13 +382,13 @@ impl SavedState {
     /// How many seconds are missing until there has certainly been no address for `grace` seconds,
     /// if there is none now.
     pub fn absence_left(&self, key: &AccountRrSetKey, now: u64, grace: u64) -> u64 {
-        let absence = self.places.get(key).and_then(|entry| entry.absence);
+        let absence = self.rrsets.get(key).and_then(|entry| entry.absence);
         Absence::observed(absence, now, grace).left(grace)
     }
 
     /// Notes that there is an address, or that it is unknown.
     pub fn end_absence(&mut self, key: &AccountRrSetKey) {
-        if let Some(entry) = self.places.get_mut(key) {
+        if let Some(entry) = self.rrsets.get_mut(key) {
             entry.absence = None;
         }
     }
@@ -416,7 +419,7 @@ impl SavedState {
     /// Notes that there is an address or that it is unknown, so the values do not count as
     /// outdated.
     pub fn note_values_current(&mut self, key: &AccountRrSetKey) {
-        if let Some(entry) = self.places.get_mut(key) {
+        if let Some(entry) = self.rrsets.get_mut(key) {
             entry.left_over = None;
             entry.left_over_since = None;
         }
@@ -424,7 +427,7 @@ impl SavedState {
 
     /// Since when the managed values have been outdated, in seconds since 1970-01-01 UTC.
     pub fn left_over_since(&self, key: &AccountRrSetKey) -> Option<u64> {
-        self.places.get(key)?.left_over_since
+        self.rrsets.get(key)?.left_over_since
     }
 
     /// The ways on which addresses are usually detected.
@@ -437,48 +440,48 @@ impl SavedState {
         &mut self.routes
     }
 
-    /// Forgets the services that have ended, if their names have no managed records. This is the
+    /// Forgets the apps that have ended, if their names have no managed records. This is the
     /// case after they were deleted, and if they were never created. A deletion must be reported
     /// first, because the round that has made it may still be running.
-    pub fn forget_ended_services(&mut self, grace: u64) {
-        let mut ended = self.services.requests(grace);
-        ended.retain(|_, request| request.need == ServiceNeed::Ended);
+    pub fn forget_ended_apps(&mut self, grace: u64) {
+        let mut ended = self.apps.requests(grace);
+        ended.retain(|_, request| request.need == AppNeed::Ended);
         if ended.is_empty() {
             return;
         }
-        for (key, entry) in &self.places {
+        for (key, entry) in &self.rrsets {
             if !entry.published.is_empty() || !entry.intended.is_empty() || entry.unreported > 0 {
                 ended.remove(&key.key.name);
             }
         }
         for name in ended.keys() {
-            self.services.forget_ended(name, grace);
+            self.apps.forget_ended(name, grace);
         }
     }
 
     /// Removes what is too old to matter.
     pub fn prune(&mut self, now: u64) {
-        for entry in self.places.values_mut() {
+        for entry in self.rrsets.values_mut() {
             prune(&mut entry.changes, now);
             entry.unreported = entry.unreported.min(entry.changes.len());
         }
-        self.places.retain(|_, entry| *entry != SavedRrSetState::default());
-        self.stops.retain(|_, suspension| suspension.remaining(now).is_some());
+        self.rrsets.retain(|_, entry| *entry != SavedRrSetState::default());
+        self.suspensions.retain(|_, suspension| suspension.remaining(now).is_some());
     }
 
     /// All entries in order, for saving.
     pub fn entries(&self) -> impl Iterator<Item = (&AccountRrSetKey, &SavedRrSetState)> {
-        self.places.iter()
+        self.rrsets.iter()
     }
 
     /// Restores a saved entry.
     pub fn restore(&mut self, key: AccountRrSetKey, entry: SavedRrSetState) {
-        self.places.insert(key, entry);
+        self.rrsets.insert(key, entry);
     }
 
     /// The entry of a record set, which is created if it is missing.
     fn entry_mut(&mut self, key: &AccountRrSetKey) -> &mut SavedRrSetState {
-        self.places.entry(key.clone()).or_default()
+        self.rrsets.entry(key.clone()).or_default()
     }
 }
 

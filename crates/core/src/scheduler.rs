@@ -21,7 +21,7 @@
 //! the daemon stops, the scheduler also waits 1.5 s for it.
 //!
 //! The scheduler does not choose how long a failed record waits. Its [`AttemptOutcome`] carries the
-//! wait that [`crate::suspension::waits`] has decided.
+//! wait that [`crate::failure::suspension::waits`] has decided.
 //!
 //! The scheduler writes no records itself. A [`SchedulerAction::Round`] first determines the
 //! addresses, and only writes those that a quorum has accepted.
@@ -30,6 +30,7 @@ mod apps;
 mod detection_state;
 mod events;
 mod incidents;
+pub mod lease;
 mod lifecycle;
 mod round_requests;
 mod rounds;
@@ -43,8 +44,8 @@ pub use events::{
 };
 pub use timing::{CalendarSchedule, JITTER, LATE, RegularSchedule, SchedulerTiming};
 
+use crate::pacing::random::Random;
 use crate::pacing::{Debounce, MonotonicTime};
-use crate::random::Random;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec;
@@ -247,7 +248,7 @@ impl Scheduler {
     /// since 1970-01-01 UTC.
     pub fn healthy_until(&self) -> u64 {
         if self.jobs.is_empty() {
-            // No service requests a name, so nothing can fail.
+            // No app requests a name, so nothing can fail.
             return u64::MAX;
         }
         let since = self.last_healthy.unwrap_or(self.started);

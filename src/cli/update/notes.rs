@@ -1,9 +1,9 @@
 //! Selects the notes of a single run. Cron mails all output, so an unattended run prints fewer.
 
 use crate::cli::update::{RoundCommand, SingleRun, app_notes, note};
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::terminal::colour;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::terminal::colour;
 use dynflare_config::following::FollowEffect;
 use dynflare_config::{ConfigNotice, Settings};
 use dynflare_core::saved_state::SavedState;

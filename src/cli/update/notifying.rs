@@ -2,9 +2,9 @@
 
 use crate::cli::notifications::Notifications;
 use crate::cli::update::{RoundCommand, SingleRun, note};
-use dynflare_command::output::Output;
-use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::{progress, status};
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::state_dirs::StateDirs;
+use dynflare_cli_common::{progress, status};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_daemon::SingleRunOutcome;
 use dynflare_engine::state::StateHandle;

@@ -1,8 +1,8 @@
 //! Prints the outcome of a single run, as text or as JSON.
 
 use crate::cli::update::{CommandOutcome, RoundCommand, note};
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::block::Block;

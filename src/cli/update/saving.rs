@@ -1,7 +1,7 @@
 //! Saves the outcome of an update, and finds out whether a running daemon must learn of it.
 
 use crate::cli::update::{CommandOutcome, SingleRun, app_notes, note, replicas};
-use dynflare_command::output::Output;
+use dynflare_cli_common::output::Output;
 use dynflare_config::Settings;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::dns_finding::DnsFinding;
@@ -108,7 +108,7 @@ fn changes_verdict(record: &RecordEvent, saved: &SavedState) -> bool {
 
     let key = record.account_rrset_key();
     let was_wrong = saved.dns_finding(&key).and_then(DnsFinding::difference).is_some();
-    let was_failing = saved.troubles.of(&key).is_some();
+    let was_failing = saved.incidents.of(&key).is_some();
     is_up_to_date(record) && (was_failing || was_wrong != record.dns.error().is_some())
 }
 

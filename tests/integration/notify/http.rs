@@ -6,9 +6,9 @@ use crate::support::notifications::{
 use dynflare_core::fault::FaultClass;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::NetError;
+use dynflare_notification_services::settings::{ChannelFieldValue as Field, NotificationSettings};
 use dynflare_notify::{DeliveryOutcome, Notifier};
 use dynflare_report::history_event::HistoryEventDetails;
-use dynflare_targets::settings::{ChannelFieldValue as Field, NotificationSettings};
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
 use dynflare_testkit::port;
 use hyper::header::{HeaderName, HeaderValue};

@@ -5,10 +5,10 @@ use crate::support::notifications::{
     THEN, WithValue, changed, event, failing, network, of, secret, target, text,
 };
 use dynflare_messages::clean::Cleaner;
+use dynflare_notification_services::settings::{NewsKind, NotificationSettings};
 use dynflare_notify::Notifier;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::{DaemonStatus, RecordStatus};
-use dynflare_targets::settings::{NewsKind, NotificationSettings};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::Value;

@@ -5,8 +5,8 @@ use crate::support::notifications::{
 };
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_messages::clean::Cleaner;
+use dynflare_notification_services::settings::ChannelFieldValue;
 use dynflare_notify::{Notifier, PATIENCE};
-use dynflare_targets::settings::ChannelFieldValue;
 use dynflare_testkit::http_server::{TestHttpServer, loopback};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -3,7 +3,7 @@
 use crate::support::notifications::{WithValue, changed, deliver, network, of};
 use crate::support::program_timeout::time_out_when_ready;
 use dynflare_core::fault::FaultClass;
-use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
+use dynflare_notification_services::settings::{ChannelFieldValue, NotificationSettings};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::wait_until_blocking;
 use dynflare_testkit::signal::is_orphan_running;

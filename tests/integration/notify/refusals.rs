@@ -4,7 +4,7 @@ use super::http::answering;
 use crate::support::notifications::{WithValue, network, of, secret, tested, text};
 use dynflare_core::fault::Fault;
 use dynflare_core::fault::FaultClass::{Barred, Denied, Invalid, RateLimited, Unavailable};
-use dynflare_targets::settings::ChannelFieldValue;
+use dynflare_notification_services::settings::ChannelFieldValue;
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;

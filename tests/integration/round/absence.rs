@@ -1,8 +1,8 @@
 //! Rounds in which an address family is missing or its detection fails.
 
 use crate::round::fixture::{Account, Play, Says, key, outcomes};
+use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::RoundMode;
 

@@ -3,10 +3,10 @@
 use super::fixture::FinishedRound;
 use crate::round::fixture::{Account, Play, Says, VOICES, key, outcomes};
 use dynflare_core::address::Family;
+use dynflare_core::desired::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
+use dynflare_core::quorum::uplink::detour::RouteHistory;
 use dynflare_core::record::RecordType;
-use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::uplink::detour::RouteHistory;
 use dynflare_engine::round::{ReviewSetup, RoundMode};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::cause::address_warning;

@@ -2,18 +2,18 @@
 
 use async_trait::async_trait;
 use dynflare_core::address::{Family, Prefix};
+use dynflare_core::decision::safety::SafetyLimits;
+use dynflare_core::desired::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::desired::{DesiredRrSet, OwnerMark, RecordTemplate};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{RecordChange, RrSetReplacement};
+use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::quorum::{Opinion, QuorumRules, VotingRule};
 use dynflare_core::record::{
     AccountRrSetKey, Record, RecordAttributes, RecordType, RrSet, RrSetKey,
 };
-use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
-use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::uplink::UplinkSelection;
 use dynflare_daemon::{LateResultSender, run_with_late_results};
 use dynflare_engine::confirm::Confirmer;
 use dynflare_engine::detection::DetectionReport;

@@ -3,9 +3,9 @@
 
 use super::fixture::FinishedRound;
 use crate::round::fixture::{Account, Play, Says, Write, key, outcomes};
+use dynflare_core::desired::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::plan::{KnownValues, PlanNote};
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
-use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::{AddressInput, RoundMode};
 

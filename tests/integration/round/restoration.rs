@@ -1,8 +1,8 @@
 //! Others delete or change a value at the provider.
 
 use crate::round::fixture::{Account, Play, Says, key, outcomes};
+use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
 use dynflare_report::warning::correction_warning;
 

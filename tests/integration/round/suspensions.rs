@@ -4,12 +4,12 @@ use super::fixture::{Account, FinishedRound, Play, Says, key, outcomes};
 use super::push::name_servers;
 use crate::support::scripted_dns::NEW;
 use async_trait::async_trait;
+use dynflare_core::desired::record_policy::RecordPolicy;
+use dynflare_core::failure::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_core::record_policy::RecordPolicy;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::dns_finding::DnsFinding;
-use dynflare_core::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
 use dynflare_engine::state::StateStore;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::BoxFuture;
@@ -197,7 +197,7 @@ impl SpacedRounds {
             salt: 1,
             mark: [0; 3],
         };
-        self.state.stops.put(SuspensionScope { account: key.account, name }, suspension);
+        self.state.suspensions.put(SuspensionScope { account: key.account, name }, suspension);
     }
 }
 

@@ -1,7 +1,7 @@
 //! The control socket: its answers, its permissions, and leftover sockets.
 
 use crate::support::status_pages::snapshot;
-use dynflare_daemon::status_server::control::{
+use dynflare_daemon::control::{
     ControlRequest, ControlRequestError, ControlSocket, ControlSocketError, NAME, ask,
 };
 use dynflare_daemon::trigger::Trigger;

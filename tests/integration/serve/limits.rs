@@ -1,7 +1,7 @@
 //! The echo service: its responses, trusted proxies, and limits for clients.
 
 use crate::support::echo_server::{body, exchange, get, serve, start};
-use dynflare_endpoints::echo::EchoHandler;
+use dynflare_ddns_server::echo::EchoHandler;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::http_server::listen::HttpServerLimits;
 use dynflare_testkit::requirements::ipv6_loopback;

@@ -2,9 +2,9 @@
 
 use crate::support::echo_server::{body, exchange, get};
 use crate::support::status_pages::{Stage, now, page_data, snapshot};
-use dynflare_daemon::status_server::{metrics, status_pages};
 use dynflare_report::status::{Confirmation, ConfirmationState, DaemonStatus};
 use dynflare_testkit::requirements::ipv6_loopback;
+use dynflare_web_pages::status_server::{metrics, status_pages};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;

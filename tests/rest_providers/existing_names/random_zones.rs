@@ -2,7 +2,7 @@
 
 use super::homelab::{FIRST, Homelab};
 use super::zone::{HostedZone, PROXIED};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 
 const APPS_PER_ZONE: usize = 40;
 

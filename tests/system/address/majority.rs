@@ -3,7 +3,7 @@
 mod network;
 
 use dynflare_core::address::Family;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_source::{BuiltInSource, SOURCES, SharedRiskGroup};
 use dynflare_testkit::harness::{wait_for_blocking, wait_until_blocking};
 use dynflare_testkit::lab::LabHost;

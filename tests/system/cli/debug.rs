@@ -3,7 +3,7 @@
 use crate::support::daemon::{Daemon, Start};
 use crate::support::debug_output::{HOME, WORDLIKE, assert_matches, lab, run, split};
 use crate::support::lab::{Lab, TOKEN};
-use dynflare_targets::kinds::{ChannelTransport, KINDS};
+use dynflare_notification_services::kinds::{ChannelTransport, KINDS};
 use dynflare_testkit::broker;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::mailbox::{self, Mailbox, MailboxSecurity};

@@ -11,7 +11,7 @@
 
 use crate::support::lab::{Lab, TOKEN};
 use crate::support::program::dynflare;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeResponse, FakeZone};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::harness::TestProcess;

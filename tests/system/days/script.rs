@@ -3,7 +3,7 @@
 
 use super::accounts::{Account, Name};
 use super::clock::{MINUTE, SECOND, Time};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Range;
 

@@ -7,7 +7,7 @@ use crate::support::notifications::{
 };
 use dynflare_core::fault::FaultClass;
 use dynflare_net::ProxyRules;
-use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
+use dynflare_notification_services::settings::{ChannelFieldValue, NotificationSettings};
 use dynflare_testkit::mailbox::{LOGIN, Mailbox, MailboxSecurity};
 use dynflare_testkit::proxy::forward::ForwardProxy;
 use dynflare_testkit::tls::CertificateAuthority;

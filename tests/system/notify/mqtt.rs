@@ -8,9 +8,9 @@ use crate::support::notifications::{
 use dynflare_core::fault::FaultClass;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_notification_services::settings::NotificationSettings;
 use dynflare_notify::{Notifier, RecordHealth};
 use dynflare_report::history_event::HistoryEventDetails;
-use dynflare_targets::settings::NotificationSettings;
 use dynflare_testkit::broker::{Broker, BrokerAccess, BrokerMessage, LOGIN, MqttSubscriber};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::tls::CertificateAuthority;

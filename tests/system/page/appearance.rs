@@ -2,9 +2,9 @@
 //! accessibility check of axe.
 
 use crate::page::fixture::{Stage, all_months, all_states, now, past};
-use dynflare_daemon::page::PageRoute;
-use dynflare_daemon::page::{PageContent, PageFrame, PageViewer, TimeFormatter, status_page};
 use dynflare_testkit::browser::Browser;
+use dynflare_web_pages::page::PageRoute;
+use dynflare_web_pages::page::{PageContent, PageFrame, PageViewer, TimeFormatter, status_page};
 use serde_json::json;
 use std::path::Path;
 

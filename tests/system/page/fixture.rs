@@ -1,7 +1,5 @@
 //! Example data for the status page, and a server that shows it.
 
-use dynflare_daemon::page::RecentEvents;
-use dynflare_daemon::status_server::status_pages::{self, StatusPageData};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
@@ -10,6 +8,8 @@ use dynflare_report::status::{
     DetectionSummary, FailureImpact, NextRound, RecordState, RecordStatus, RoundStatus,
     TriggerStatus,
 };
+use dynflare_web_pages::page::RecentEvents;
+use dynflare_web_pages::status_server::status_pages::{self, StatusPageData};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};

@@ -275,7 +275,7 @@ async fn the_response_headers_forbid_foreign_scripts() {
     let stage = Stage::showing(ordinary(now()), &[]);
     let answer = browser.open(&stage.url(), json!({})).await;
     let headers = &answer["headers"];
-    assert_eq!(headers["content-security-policy"], dynflare_daemon::page::POLICY.as_str());
+    assert_eq!(headers["content-security-policy"], dynflare_web_pages::page::POLICY.as_str());
     assert_eq!(
         (&headers["cache-control"], &headers["x-content-type-options"]),
         (&json!("no-store"), &json!("nosniff"))

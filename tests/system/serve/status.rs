@@ -2,11 +2,11 @@
 
 use crate::support::echo_server::get;
 use crate::support::status_pages::{Stage, snapshot};
-use dynflare_daemon::status_server::metrics;
 use dynflare_report::status::DaemonStatus;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::proxy::ReverseProxy;
 use dynflare_testkit::requirements::installed;
+use dynflare_web_pages::status_server::metrics;
 use std::io::Write;
 use std::process::{Command, Stdio};
 

@@ -1,6 +1,6 @@
 //! The STUN responder and the classic STUN client (RFC 3489).
 
-use dynflare_endpoints::stun::StunResponder;
+use dynflare_ddns_server::stun::StunResponder;
 use dynflare_testkit::port;
 use dynflare_testkit::requirements::installed;
 use tokio::process::Command;

@@ -2,7 +2,7 @@
 
 use crate::support::dns_source::ask_over;
 use dynflare_core::address::Family;
-use dynflare_endpoints::stun::StunResponder;
+use dynflare_ddns_server::stun::StunResponder;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_testkit::requirements::{installed, ipv6_loopback};
 use std::net::SocketAddr;

@@ -9,7 +9,7 @@ mod machine;
 mod model;
 mod whole_names;
 
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_testkit::length::length;
 use machine::{Machine, ProviderBehaviour};
 use model::{Model, Task, TaskOutcome};

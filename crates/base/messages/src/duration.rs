@@ -1,7 +1,6 @@
-//! Formats durations in one form: a number and a word. The program does not use the abbreviated
-//! forms of `dynflare_core::quantity`, which stay for the users of that library.
+//! Formats durations in one form: a number and a word.
 
-use dynflare_core::quantity::pluralize;
+use dynflare_net::text::quantity::pluralize;
 
 /// Rounds down to a suitable unit: `42 seconds`, `3 minutes`, `2 hours`, `5 days`.
 pub fn format_rounded_duration(seconds: u64) -> String {

@@ -3,8 +3,8 @@
 use crate::clean::Cleaner;
 use crate::hint::Hint;
 use crate::shell::without_commands;
+use dynflare_core::failure::problem::ProblemText;
 use dynflare_core::fault::Fault;
-use dynflare_core::problem::ProblemText;
 use dynflare_core::saved_state::RecordWarning;
 
 /// The reason, with a suggestion.

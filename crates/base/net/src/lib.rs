@@ -9,6 +9,7 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
+pub mod account_field;
 pub mod connection;
 pub mod debug_log;
 pub mod dns;

@@ -3,6 +3,7 @@
 pub mod encoding;
 pub mod html;
 pub mod idn;
+pub mod quantity;
 pub mod suggest;
 pub mod url_parts;
 pub mod xml;

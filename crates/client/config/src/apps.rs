@@ -15,11 +15,11 @@ use crate::records::record::RecordSettings;
 use crate::settings::Settings;
 use crate::values::diagnostic::Diagnostic;
 use dynflare_core::desired::app_rules::AppRules;
+use dynflare_core::desired::apps::{AppNames, AppNeed, AppRequest};
+use dynflare_core::failure::problem::ProblemEnd;
 use dynflare_core::name::DomainName;
-use dynflare_core::problem::ProblemEnd;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
 use itertools::Itertools;
 use options::AppOptions;
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,7 +34,7 @@ impl Settings {
     /// Forgets the names that apps cannot request any more. The name of a stopped app is also
     /// forgotten if it is configured: its record must stay when it is removed from the
     /// configuration.
-    pub fn retain_app_names(&self, names: &mut ServiceNames) {
+    pub fn retain_app_names(&self, names: &mut AppNames) {
         let platforms = self.platforms().iter().map(PlatformSettings::id).collect_vec();
         let configured = self.configured_names();
         names.retain(&platforms, |name, is_running| {
@@ -61,7 +61,7 @@ impl Settings {
         for key in keys.filter(is_obsolete).cloned().collect_vec() {
             state.reset_record(&key, &SavedState::default());
             state.note_left_name(&key, None);
-            state.troubles.end(&key);
+            state.incidents.end(&key);
             state.problems.leave(&key, |_| true, ProblemEnd::Removed, now);
         }
     }
@@ -70,12 +70,12 @@ impl Settings {
     /// paused, because another machine may use their names now. Returns a message for each invalid
     /// option, which is ignored. A name with an invalid `source` gets no record.
     pub fn set_apps(&mut self, state: &SavedState) -> Vec<String> {
-        self.set_requests(&state.services.requests(self.app_grace()), state)
+        self.set_requests(&state.apps.requests(self.app_grace()), state)
     }
 
     pub(super) fn set_requests(
         &mut self,
-        requests: &BTreeMap<DomainName, ServiceRequest>,
+        requests: &BTreeMap<DomainName, AppRequest>,
         state: &SavedState,
     ) -> Vec<String> {
         self.records.retain(|record| record.app.is_none());
@@ -83,7 +83,7 @@ impl Settings {
         self.refused_app_names.clear();
         let Some(discovery) = &self.discovery else { return Vec::new() };
         let configured = self.configured_names();
-        let stopped_containers = state.services.stopped_containers();
+        let stopped_containers = state.apps.stopped_containers();
 
         let mut records = Vec::new();
         let mut problems = Vec::new();
@@ -109,7 +109,7 @@ impl Settings {
 
             let app = origin_of_labels(request, stopped.copied());
             let errors = app_messages(&app, &found.name_errors);
-            if !errors.is_empty() && request.need == ServiceNeed::Running {
+            if !errors.is_empty() && request.need == AppNeed::Running {
                 refused.push(format!("{name} of {}", errors.join("; ")));
             }
             problems.extend(errors);
@@ -139,7 +139,7 @@ impl Settings {
         &self,
         entries: &[&DiscoveryDomain],
         name: &DomainName,
-        request: &ServiceRequest,
+        request: &AppRequest,
         state: &SavedState,
     ) -> NameRecords {
         let mut found = NameRecords::default();
@@ -209,12 +209,12 @@ struct NameRecords {
 
 /// The app to name in an error. The labels of a stopped container are to blame, and not the proxy
 /// that lists the name.
-fn origin_of_labels(request: &ServiceRequest, stopped_container: Option<&str>) -> String {
+fn origin_of_labels(request: &AppRequest, stopped_container: Option<&str>) -> String {
     match stopped_container {
         Some(container) => format!(
             "the stopped {container} (to drop its labels, start it with only `dynflare.name`)"
         ),
-        None => request.service.clone(),
+        None => request.app.clone(),
     }
 }
 

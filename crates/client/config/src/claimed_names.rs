@@ -43,7 +43,7 @@ impl<'a> ClaimedNames<'a> {
 
         let kept = state.kept_records().filter(|(key, _)| key.key.rtype.is_address());
         let mut saved: BTreeSet<_> = kept.map(|(key, _)| key.key.name.clone()).collect();
-        saved.extend(state.services.requests(u64::MAX).into_keys());
+        saved.extend(state.apps.requests(u64::MAX).into_keys());
 
         Self {
             configured: configured.map(|key| &key.name).collect(),

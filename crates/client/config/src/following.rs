@@ -10,7 +10,7 @@ use crate::settings::Settings;
 use crate::values::origin::Origin;
 use dynflare_core::address::Family;
 use dynflare_core::desired::OwnerMark;
-use dynflare_core::known_zones::ZoneQuery;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordAttributes};
 use dynflare_core::saved_state::{AddressDoubt, SavedRrSetState, SavedState, UnlistedState};
 use dynflare_provider::cloudflare;

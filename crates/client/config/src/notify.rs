@@ -11,11 +11,11 @@ use crate::values::table::ConfigTable;
 use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_net::secret::Secret;
 use dynflare_net::text::suggest;
-use dynflare_targets::kinds::{
+use dynflare_notification_services::kinds::{
     self, ChannelField, ChannelFieldCheck, ChannelFieldKind, ChannelFieldRequirement, ChannelKind,
     ChannelPurpose, ChannelTransport, KINDS,
 };
-use dynflare_targets::settings::{ChannelFieldValue, NewsKind, NotificationSettings};
+use dynflare_notification_services::settings::{ChannelFieldValue, NewsKind, NotificationSettings};
 use itertools::Itertools;
 use std::collections::BTreeMap;
 

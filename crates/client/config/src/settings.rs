@@ -20,9 +20,9 @@ use crate::values::diagnostic::Diagnostic;
 use crate::values::origin::{Origin, Setting};
 use crate::values::secret_detection::secret_like_words;
 use crate::values::shown_value::EffectiveSetting;
+use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
-use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::ReleaseScope;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
@@ -87,7 +87,7 @@ pub struct Settings {
     /// The named uplinks.
     pub uplinks: BTreeMap<Arc<str>, UplinkSettings>,
     /// The notification targets, by name.
-    pub notify: BTreeMap<String, dynflare_targets::settings::NotificationSettings>,
+    pub notify: BTreeMap<String, dynflare_notification_services::settings::NotificationSettings>,
     /// The settings of `dynflare serve`.
     pub serve: Option<ServeSettings>,
     /// The sources that panels are drawn from.

@@ -209,7 +209,7 @@ fn an_empty_configuration_is_valid() {
     assert!(settings.records.is_empty() && settings.accounts.is_empty());
     assert_eq!((settings.rules.panel_size(), settings.rules.quorum()), (5, 3));
     assert_eq!(settings.general.deadline.value, Duration::from_secs(12));
-    assert_eq!(settings.limits(), dynflare_core::safety::SafetyLimits::default());
+    assert_eq!(settings.limits(), dynflare_core::decision::safety::SafetyLimits::default());
     assert_eq!(settings.panel.origin, Origin::Default);
     assert_eq!(settings.state_dir, Setting::from_default(None));
 }

@@ -1,7 +1,7 @@
 //! Asks platforms such as Docker which names their apps request.
 //!
 //! A [`AppPlatform`] translates between its API and [`AppListing`]. It decides nothing:
-//! [`dynflare_core::service_names`] decides which records exist, and [`Settings::set_apps`] creates
+//! [`dynflare_core::desired::apps`] decides which records exist, and [`Settings::set_apps`] creates
 //! them like configured records. The daemon watches the platforms in `daemon::trigger::apps`, and a
 //! single run asks them once ([`find_apps`]).
 //!
@@ -25,11 +25,11 @@ use api::PlatformApi;
 use async_trait::async_trait;
 use dynflare_config::{DiscoverySettings, PlatformSettings, RecordSettings, Settings};
 use dynflare_core::desired::TakeoverPolicy;
+use dynflare_core::desired::apps::{
+    PlatformAnswer, PlatformProcess, RequestedName, AppNameList, AppNeed,
+};
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::service_names::{
-    PlatformAnswer, PlatformProcess, RequestedName, ServiceNameList, ServiceNeed,
-};
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 pub(crate) use notes::{empty_platform_note, quote_labels};
@@ -179,7 +179,7 @@ pub(crate) fn note_listings(
     let redirected = redirected.filter(|_| discovery.takeover == TakeoverPolicy::Forbidden);
     let redirected: BTreeSet<DomainName> =
         redirected.filter_map(|text| discovery.parse_name(text).ok()?).collect();
-    let (before, mut problems) = (state.services.requests(discovery.grace), BTreeSet::new());
+    let (before, mut problems) = (state.apps.requests(discovery.grace), BTreeSet::new());
     for (platform, listing, time) in listings {
         let mut answer =
             PlatformAnswer { process: listing.process.clone(), ..PlatformAnswer::default() };
@@ -187,19 +187,19 @@ pub(crate) fn note_listings(
             let mut names = requested_names(discovery, apps, &mut answer.inactive, &mut problems);
             names.retain(|request| !redirected.contains(&request.name));
             if !listing.is_outdated {
-                answer.lists.push(ServiceNameList { part: part.clone(), names });
+                answer.lists.push(AppNameList { part: part.clone(), names });
             }
         }
         answer.has_all_groups = listing.has_all_groups && !listing.is_outdated;
         answer.process.may_have_restarted |= listing.is_outdated && listing.process.start.is_none();
-        state.services.note_answer(platform, &answer, *time, discovery.grace);
+        state.apps.note_answer(platform, &answer, *time, discovery.grace);
         note_labelled_names(discovery, state, platform, listing);
     }
-    settings.retain_app_names(&mut state.services);
+    settings.retain_app_names(&mut state.apps);
     let latest = listings.iter().map(|(.., time)| *time).max();
     settings.forget_excluded_records(state, latest.unwrap_or_else(dynflare_engine::now));
-    state.forget_ended_services(discovery.grace);
-    let requested = state.services.requests(discovery.grace);
+    state.forget_ended_apps(discovery.grace);
+    let requested = state.apps.requests(discovery.grace);
     let configured: BTreeSet<&DomainName> =
         settings.known_records().map(RecordSettings::name).collect();
     if let Some(now) = latest {
@@ -211,9 +211,9 @@ pub(crate) fn note_listings(
     let mut stops = Vec::new();
     for (name, request) in &requested {
         let was_running =
-            before.get(name).is_some_and(|before| before.need == ServiceNeed::Running);
-        if was_running && request.need == ServiceNeed::Stopped {
-            stops.extend(notes::stop_note(discovery, state, name, &request.service));
+            before.get(name).is_some_and(|before| before.need == AppNeed::Running);
+        if was_running && request.need == AppNeed::Stopped {
+            stops.extend(notes::stop_note(discovery, state, name, &request.app));
         }
     }
     ListingNotes { problems, stops }
@@ -230,7 +230,7 @@ fn note_labelled_names(
         let labelled = apps.iter().filter(|app| app.is_explicit);
         for text in labelled.flat_map(|app| &app.names) {
             if let Ok(name) = allowed_name(discovery, text) {
-                state.services.note_labelled(platform, part, name);
+                state.apps.note_labelled(platform, part, name);
             }
         }
     }
@@ -251,7 +251,7 @@ fn requested_names(
             let problem = match (allowed_name(settings, text), &app.obstacle) {
                 (Ok(name), None) => {
                     let options = app.options.clone();
-                    names.push(RequestedName { name, service: title.clone(), options });
+                    names.push(RequestedName { name, app: title.clone(), options });
                     continue;
                 }
                 (Ok(name), Some(AppObstacle::Inactive(reason))) => {

@@ -1,9 +1,9 @@
 //! One of several replicas writes the records: the one that holds a Kubernetes lease.
 //!
-//! `keeper` reads and renews the lease in its own task, as `dynflare_core::lease` decides. The
-//! daemon's loop learns about changes from [`Replica`]. A replica without the lease runs rounds
-//! that change nothing, so that it notices problems and knows the address when it becomes the
-//! writer.
+//! `keeper` reads and renews the lease in its own task, as `dynflare_core::scheduler::lease`
+//! decides. The daemon's loop learns about changes from [`Replica`]. A replica without the lease
+//! runs rounds that change nothing, so that it notices problems and knows the address when it
+//! becomes the writer.
 //!
 //! Each write needs a [`LeasePermit`] of the current term. It is checked with a clock that counts
 //! suspend, so a machine that wakes up cannot write with its old lease. A virtual machine whose
@@ -25,9 +25,9 @@ use crate::kubernetes::ApiServer;
 use crate::trigger::clock::ClockReadings;
 use dynflare_config::ClusterSettings;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::lease::LeaseRole;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_net::Network;
 use dynflare_report::status::LeaseStatus;
 use keeper::{LeaseKeeper, LeaseRequest};

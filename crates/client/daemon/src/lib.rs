@@ -2,7 +2,7 @@
 //!
 //! `dynflare_core::scheduler` decides what happens next. [`run`](run()) is the loop that executes
 //! it, [`trigger`] watches for changes, and [`service`] notifies the service manager. `recorder`
-//! creates the status report for the control socket, the status pages and `dynflare status`. The
+//! creates the status report for the [`control`] socket, the web UI and `dynflare status`. The
 //! caller provides the [`DaemonDependencies`]. A single run is not a daemon, but
 //! [`evaluate_single_run`] evaluates it in the same way.
 //!
@@ -11,19 +11,18 @@
 mod actions;
 mod clock;
 mod confirmation;
+pub mod control;
 mod dependencies;
 pub mod discovery;
 mod kubernetes;
 mod late_results;
 mod lease;
-pub mod page;
 mod record_tracker;
 mod recorder;
 mod run;
 pub mod service;
 mod sign_of_life;
 mod single_run;
-pub mod status_server;
 mod translate;
 pub mod trigger;
 

@@ -16,15 +16,15 @@ use crate::translate;
 use dynflare_config::RecordSettings;
 use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::desired::DesiredRrSet;
+use dynflare_core::desired::record_policy::GraceState;
+use dynflare_core::failure::incident::SentNotification;
+use dynflare_core::failure::incident::impact::{FailureImpact, ImpactTracker};
+use dynflare_core::failure::suspension::waits::{FailureKind, Wait};
 use dynflare_core::fault::FaultClass;
-use dynflare_core::incident::SentNotification;
-use dynflare_core::incident::impact::{FailureImpact, ImpactTracker};
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::dns_state::DnsState;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning, SavedState};
 use dynflare_core::scheduler::{AttemptOutcome, WaitOutcome};
-use dynflare_core::suspension::waits::{FailureKind, Wait};
 use dynflare_engine::round::ManagedRecord;
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::cause::explain;
@@ -349,7 +349,7 @@ impl RecordTracker {
         let known_values =
             if event.is_address() { state.last_known_values(&key) } else { state.published(&key) };
 
-        self.impact.resume(state.troubles.of(&key));
+        self.impact.resume(state.incidents.of(&key));
         self.impact.note(impact::verdict(event, known_values), now);
         self.outdated_seconds = self.impact.outdated_seconds(now);
         if !self.status.condition().is_failure() {
@@ -369,7 +369,7 @@ impl RecordTracker {
             return;
         }
 
-        let incident = state.troubles.of(key).filter(|incident| !incident.is_repaired);
+        let incident = state.incidents.of(key).filter(|incident| !incident.is_repaired);
         let starts = incident.map(|incident| incident.since).into_iter();
         self.status.since =
             starts.chain(state.outdated_warning_time(key)).fold(self.status.since, u64::min);
@@ -464,7 +464,7 @@ impl RecordTracker {
         let was_read = state.details(&key).is_some_and(|details| details.values.is_some());
         let has_write_failed = was_read || event.provider.is_write_only();
 
-        let incident = state.troubles.of(&key).filter(|_| has_ended);
+        let incident = state.incidents.of(&key).filter(|_| has_ended);
         self.status.ended_failure = incident.map(|incident| EndedFailure {
             cause: incident.overall_cause().to_owned(),
             has_same_values: !changes.iter().any(|change| change.details.is_changed()),
@@ -520,5 +520,5 @@ fn has_values_of_earlier_source(event: &RecordEvent, state: &SavedState) -> bool
 
 /// Whether the record has an incident of which the user was notified.
 pub(super) fn has_notified_incident(state: &SavedState, key: &AccountRrSetKey) -> bool {
-    state.troubles.of(key).is_some_and(|entry| entry.known != SentNotification::Nothing)
+    state.incidents.of(key).is_some_and(|entry| entry.known != SentNotification::Nothing)
 }

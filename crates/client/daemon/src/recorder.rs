@@ -14,7 +14,7 @@ use crate::trigger::{SentinelAnswer, TriggerKind, sentinel};
 use dynflare_config::calendar::Schedule;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::decision::PUBLICATION_TIME;
-use dynflare_core::problem::ProblemKey;
+use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
@@ -107,7 +107,7 @@ impl Recorder {
         let version = env!("CARGO_PKG_VERSION").to_owned();
         let pid = std::process::id();
         let mut recorder = Self {
-            scheduler: scheduler.with_incidents(&state.troubles, now),
+            scheduler: scheduler.with_incidents(&state.incidents, now),
             records: Vec::new(),
             positions: BTreeMap::new(),
             paused: Vec::new(),

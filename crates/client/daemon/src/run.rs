@@ -448,7 +448,7 @@ impl Daemon {
     /// Adopts the state and incidents that other processes have saved.
     fn refresh_state(&mut self) {
         self.state.refresh();
-        self.recorder.scheduler.sync_incidents(&self.state.lock().troubles, self.clock.now());
+        self.recorder.scheduler.sync_incidents(&self.state.lock().incidents, self.clock.now());
     }
 
     /// The state for a round with the current settings.

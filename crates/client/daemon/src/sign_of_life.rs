@@ -5,7 +5,7 @@
 //! hours old, the machine was off or asleep, or the daemon was stopped. All times are in seconds
 //! since 1970-01-01 UTC.
 
-use dynflare_core::problem::{EARLIEST_TIME, GAP_TIME};
+use dynflare_core::failure::problem::{EARLIEST_TIME, GAP_TIME};
 use dynflare_net::files::atomic_file::open_lock;
 use std::io;
 use std::path::{Path, PathBuf};

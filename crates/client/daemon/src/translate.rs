@@ -2,8 +2,8 @@
 //! records by their index.
 
 use dynflare_config::Settings;
+use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::quorum::Opinion;
-use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::scheduler::{
     AttemptOutcome, DetectionPath, ScheduledRecord, SchedulerSettings, SchedulerTiming, WaitOutcome,
 };

@@ -4,10 +4,10 @@ use dynflare_core::address::{DetectedAddress, Family, Prefix};
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::fault::Fault;
 use dynflare_core::pacing::millis;
+use dynflare_core::quorum::uplink::DetectionPath;
+use dynflare_core::quorum::uplink::detour::{Detour, DetourDecision, PublishedMatch};
+use dynflare_core::quorum::uplink::new_vpn::VpnVerdict;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, Verdict};
-use dynflare_core::uplink::DetectionPath;
-use dynflare_core::uplink::detour::{Detour, DetourDecision, PublishedMatch};
-use dynflare_core::uplink::new_vpn::VpnVerdict;
 use dynflare_net::SocketBinding;
 use dynflare_source::{AnswerDetails, Detection, Source, SourceAnswer};
 use itertools::Itertools;
@@ -83,8 +83,8 @@ pub struct DetourFinding {
     pub published: PublishedMatch,
     /// Whether the way to the Internet was the same during the whole detection.
     pub is_stable: bool,
-    /// Set if no saved route shows whether the user wants this VPN. In a round, the
-    /// [existing records](dynflare_core::uplink::new_vpn) then replace this and `decision`. It stays
+    /// Set if no saved route shows whether the user wants this VPN. In a round, the [existing
+    /// records](dynflare_core::quorum::uplink::new_vpn) then replace this and `decision`. It stays
     /// set unless they make the VPN the usual route.
     pub new_vpn: Option<VpnVerdict>,
 }

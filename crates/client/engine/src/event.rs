@@ -12,17 +12,17 @@ pub use provider::{
 
 use crate::detection::DetectionReport;
 use dynflare_core::address::Family;
+use dynflare_core::decision::safety;
 use dynflare_core::desired::DesiredRrSet;
+use dynflare_core::desired::record_policy::GraceState;
+use dynflare_core::failure::suspension::waits::Wait;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 pub use dynflare_core::plan::Steps;
 use dynflare_core::plan::{PlanEffect, PlanNote, PlanRefusal, RecordChange};
 use dynflare_core::record::zone::PlannedAddresses;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
-use dynflare_core::record_policy::GraceState;
-use dynflare_core::safety;
 use dynflare_core::saved_state::left_name::LeftName;
-use dynflare_core::suspension::waits::Wait;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_provider::ProviderEntry;
 use dynflare_provider::credential_source::CredentialSource;

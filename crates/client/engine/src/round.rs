@@ -47,7 +47,7 @@ pub use address::vote_scope::VoteScope;
 use address::{breakers, detours};
 use context::RoundContext;
 use desired::evidence::UplinkSelector;
-use dynflare_core::uplink::UplinkHistory;
+use dynflare_core::quorum::uplink::UplinkHistory;
 pub use input::sightings::{DnsSighting, DnsSightings};
 pub use input::unsaved_failures::UnsavedFailures;
 pub use input::{AdmissionInput, DnsAccess, DnsView, RegularCheck, Round, RoundMode};
@@ -194,7 +194,7 @@ fn note_detections(
 
     let mut opened = Vec::new();
     for report in detections {
-        opened.extend(breakers::note(&mut state.tracks, report, now));
+        opened.extend(breakers::note(&mut state.breakers, report, now));
         detours::note_route(state.routes_mut(), report, now);
         note_uplink(&mut state.uplinks, report, now);
         if let Some(seen) = report.wide_vote_result {

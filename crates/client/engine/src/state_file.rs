@@ -6,10 +6,10 @@
 //! cannot be read, or that a newer version has written, is never changed. As soon as it can be
 //! read, new changes are added to it.
 
-use dynflare_core::quantity::format_size;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::error::plain_os_error_text;
 use dynflare_net::files::atomic_file;
+use dynflare_net::text::quantity::format_size;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};
@@ -271,7 +271,7 @@ impl StateFile {
             // Lost results of sources need no warning. A failing record does, because otherwise the
             // user would never be notified.
             Err(_)
-                if base.is_equivalent_to(saved_state) && base.troubles == saved_state.troubles =>
+                if base.is_equivalent_to(saved_state) && base.incidents == saved_state.incidents =>
             {
                 None
             }

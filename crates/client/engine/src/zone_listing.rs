@@ -1,9 +1,9 @@
 //! All hostnames of a zone at one account, with their addresses and aliases.
 
 use dynflare_core::fault::Fault;
-use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::Record;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::record::zone::ZoneView;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;

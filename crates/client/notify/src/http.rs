@@ -11,9 +11,11 @@ use dynflare_core::pacing::{MonotonicTime, RequestBudget};
 use dynflare_net::http::{Client, HttpRequest};
 use dynflare_net::text::encoding::to_base64;
 use dynflare_net::{BaseUrl, ConnectionRoute, NetError, Network, RequestEffect};
-use dynflare_targets::kinds::{HttpChannelRow, HttpChannelUrl, MessageMarkup, UrlSuffix};
-use dynflare_targets::settings::NotificationSettings;
-use dynflare_targets::template::{
+use dynflare_notification_services::kinds::{
+    HttpChannelRow, HttpChannelUrl, MessageMarkup, UrlSuffix,
+};
+use dynflare_notification_services::settings::NotificationSettings;
+use dynflare_notification_services::template::{
     EscapeFormat, Substitution, fill, fill_body, is_json, placeholders,
 };
 use hyper::Method;

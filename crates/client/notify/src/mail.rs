@@ -13,9 +13,9 @@ use dynflare_net::debug_log::DebugEntry;
 use dynflare_net::{
     ConnectionRoute, Endpoint, NetError, Network, RequestEffect, RequestPhase, TransportSecurity,
 };
+use dynflare_notification_services::kinds::parse_mailbox;
+use dynflare_notification_services::settings::NotificationSettings;
 use dynflare_report::words::join_and;
-use dynflare_targets::kinds::parse_mailbox;
-use dynflare_targets::settings::NotificationSettings;
 use lettre::message::Mailbox;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue, MIME_VERSION_1_0};
 use lettre::transport::smtp::Error as SmtpError;
@@ -370,7 +370,7 @@ impl NotificationChannel for MailChannel {
 mod tests {
     use super::*;
     use dynflare_net::NetworkSettings;
-    use dynflare_targets::settings::ChannelFieldValue::Text;
+    use dynflare_notification_services::settings::ChannelFieldValue::Text;
 
     #[test]
     fn port_465_has_tls_from_the_start_unless_security_is_set() {
@@ -379,8 +379,9 @@ mod tests {
             ("example.org:465", Some("starttls"), SmtpSecurity::StartTls),
             ("example.org", None, SmtpSecurity::StartTls),
         ] {
-            let mut settings =
-                NotificationSettings::new(dynflare_targets::kinds::find("mail").expect("a kind"));
+            let mut settings = NotificationSettings::new(
+                dynflare_notification_services::kinds::find("mail").expect("a kind"),
+            );
             settings.values.insert("server", Text(server.to_owned()));
             settings.values.extend(security.map(|word| ("security", Text(word.to_owned()))));
 

@@ -237,8 +237,8 @@ impl NotificationMessage {
         if let [event] = self.events.as_slice() { Some(event) } else { None }
     }
 
-    /// The value of one of the [placeholders](dynflare_targets::kinds::PLACES), except for
-    /// `{json}`. `None` for other names.
+    /// The value of one of the [placeholders](dynflare_notification_services::kinds::PLACES),
+    /// except for `{json}`. `None` for other names.
     pub(super) fn placeholder(&self, name: &str) -> Option<String> {
         let record = self.event().and_then(|event| event.record.clone()).unwrap_or_default();
         let (from, to) = match self.event().map(|event| &event.details) {

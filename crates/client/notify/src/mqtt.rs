@@ -19,8 +19,8 @@ use dynflare_net::debug_log::DebugEntry;
 use dynflare_net::{
     ConnectionRoute, Endpoint, Network, RequestEffect, RequestPhase, TransportSecurity,
 };
+use dynflare_notification_services::settings::NotificationSettings;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare_targets::settings::NotificationSettings;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -5,7 +5,7 @@ use crate::channel::{NotificationChannel, NotificationJob};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::program::ProgramCommand;
-use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
+use dynflare_notification_services::settings::{ChannelFieldValue, NotificationSettings};
 use std::time::Duration;
 
 /// The default timeout of the program.

@@ -2,9 +2,9 @@
 
 use crate::fingerprint::fingerprint;
 use crate::info::ProviderInfo;
-use dynflare_core::account_field::FieldVisibility;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::BaseUrl;
+use dynflare_net::account_field::FieldVisibility;
 use dynflare_net::http::header::HeaderValue;
 use dynflare_net::secret::Secret;
 use std::collections::BTreeMap;

@@ -3,9 +3,9 @@
 
 use crate::budgets::RequestRate;
 use crate::quota::RequestQuota;
-use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
+use dynflare_net::account_field::{FieldRequirement, FieldVisibility};
 use itertools::Itertools;
 
 /// One built-in provider.

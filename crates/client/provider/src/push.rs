@@ -6,12 +6,12 @@
 //! clients that repeat a rejected request.
 
 use async_trait::async_trait;
+use dynflare_core::failure::suspension::SuspensionPeriod;
+pub use dynflare_core::failure::suspension::waits::RefusalKind;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::saved_state::{SavedState, SettingsFingerprint};
-use dynflare_core::suspension::SuspensionPeriod;
-pub use dynflare_core::suspension::waits::RefusalKind;
 use dynflare_net::secret::SecretMasker;
 use dynflare_net::{NetError, RequestEffect};
 use std::time::Duration;

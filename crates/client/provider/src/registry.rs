@@ -5,7 +5,7 @@ pub use crate::info::{
     ADDRESSES, AccountField, AdapterKind, AttributeKind, FieldChoice, FieldLines,
     ProviderCapabilities, ProviderInfo, ProviderTestEvidence, QueryForwarding, without_remark,
 };
-pub use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
+pub use dynflare_net::account_field::{FieldRequirement, FieldVisibility};
 
 use crate::{ProviderAccount, cloudflare, custom_api, exec, rest, rfc2136, update_url};
 use dynflare_core::name::DomainName;

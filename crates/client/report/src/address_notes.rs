@@ -206,7 +206,7 @@ impl<'a> ConfiguredKeys<'a> {
     fn new(settings: &'a Settings, state: &'a SavedState) -> Self {
         let mut app_names = BTreeSet::new();
         if settings.discovery.is_some() {
-            app_names.extend(state.services.requests(u64::MAX).into_keys());
+            app_names.extend(state.apps.requests(u64::MAX).into_keys());
             for record in settings.all_records().filter(|record| record.app.is_none()) {
                 app_names.remove(record.name());
             }

@@ -3,7 +3,7 @@
 use crate::time_format::format_ago;
 use crate::words::{format_wait, pluralize};
 use dynflare_core::address::Family;
-use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreaker};
+use dynflare_core::quorum::breaker::{BreakerState, PATIENCE, SourceBreaker};
 pub use dynflare_engine::round::OpenBreaker;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
@@ -72,7 +72,7 @@ pub fn value(family: Family, breaker: &SourceBreaker, now: u64) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use dynflare_core::breaker::SourceRequestOutcome;
+    use dynflare_core::quorum::breaker::SourceRequestOutcome;
 
     fn after(events: &[SourceRequestOutcome]) -> SourceBreaker {
         let mut breaker = SourceBreaker::default();

@@ -8,12 +8,12 @@ use crate::words::{
     format_wait, join_and, join_some, note, pluralize, refusal_cause, refusal_hint, values,
 };
 use dynflare_core::address::Family;
+use dynflare_core::decision::safety::SafetyRefusal;
+use dynflare_core::desired::record_policy::GraceState;
 use dynflare_core::plan::PlanNote;
+use dynflare_core::quorum::uplink::detour::{Detour, DetourDecision};
 use dynflare_core::quorum::{AddressRefusal, QuorumOutcome, Verdict, VoteTally};
 use dynflare_core::record::RecordType;
-use dynflare_core::record_policy::GraceState;
-use dynflare_core::safety::SafetyRefusal;
-use dynflare_core::uplink::detour::{Detour, DetourDecision};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::explanation::{Explanation, fault_cause};

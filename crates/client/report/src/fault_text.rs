@@ -4,8 +4,8 @@
 use crate::event::RecordEvent;
 use crate::line_state::find_outage;
 use crate::network_state::{NetworkState, is_unanswered};
+use dynflare_core::failure::suspension::waits::Wait;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::suspension::waits::Wait;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::explanation::{Explanation, fault_cause};

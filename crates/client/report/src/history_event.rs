@@ -7,8 +7,8 @@
 
 use crate::impact::{AddressMismatch, ImpactGroup, IpVersions, RecordImpact};
 use crate::words;
-use dynflare_core::incident::impact::FailureImpact;
-use dynflare_core::problem::{EndedProblem, ProblemKey};
+use dynflare_core::failure::incident::impact::FailureImpact;
+use dynflare_core::failure::problem::{EndedProblem, ProblemKey};
 use dynflare_engine::event::{RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::event_kind::HistoryEventKind;
@@ -23,7 +23,7 @@ mod tests;
 
 pub use ballots::StoredBallot;
 pub(crate) use ballots::family_number;
-pub use dynflare_core::problem::ProblemEnd;
+pub use dynflare_core::failure::problem::ProblemEnd;
 
 /// One event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

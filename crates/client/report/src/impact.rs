@@ -8,7 +8,7 @@
 
 use crate::words::{group, join_some, pluralize};
 use dynflare_core::address::Family;
-use dynflare_core::incident::impact::FailureImpact;
+use dynflare_core::failure::incident::impact::FailureImpact;
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::text::idn::to_unicode;

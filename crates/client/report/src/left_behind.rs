@@ -5,7 +5,7 @@ mod note;
 
 use crate::hostname_search;
 use dynflare_config::{ClaimedNames, Settings};
-use dynflare_core::known_zones::ZoneQuery;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::saved_state::SavedState;
 use itertools::Itertools as _;
 pub use note::{LeftBehindNote, LeftBehindRecord, headline};

@@ -9,9 +9,9 @@ use crate::detection::DetectionReport;
 use crate::event::RecordEvent;
 use crate::network_state::{NetworkState, is_unanswered};
 use dynflare_core::address::Family;
+use dynflare_core::quorum::uplink::DetectionPath;
 use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::uplink::DetectionPath;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

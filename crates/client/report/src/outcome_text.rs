@@ -5,9 +5,9 @@ use crate::event::{AppFinding, RecordEvent, RecordOutcome, Steps, changed_attrib
 use crate::existing_names::left_reason;
 use crate::warning::has_difference;
 use crate::words::{attribute_change, change, format_wait, values};
+use dynflare_core::desired::record_policy::GraceState;
 use dynflare_core::plan::{PlanEffect, PushReason, PushStep, RecordChange};
 use dynflare_core::record::{RecordAttributes, without};
-use dynflare_core::record_policy::GraceState;
 use dynflare_messages::clean::Cleaner;
 use itertools::Itertools;
 

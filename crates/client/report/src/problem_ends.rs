@@ -32,7 +32,7 @@ pub fn after_check(state: &mut SavedState, settings: &Settings, now: u64) -> Vec
 
     // Other cron lines may have other arguments, and an app may only be missing for a moment.
     let has_arguments = matches!(settings.records_origin, Origin::Argument(_));
-    let apps = state.services.requests(u64::MAX);
+    let apps = state.apps.requests(u64::MAX);
     let stranded = settings.stranded_records(state);
     let is_removed = |key: &AccountRrSetKey| {
         let name = &key.key.name;

@@ -3,7 +3,7 @@
 use crate::cause::explain_outcome;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use crate::words::{format_wait, join_and, join_some, pluralize};
-use dynflare_core::suspension::waits::Wait;
+use dynflare_core::failure::suspension::waits::Wait;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::problem::Problem;

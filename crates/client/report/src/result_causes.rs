@@ -7,10 +7,10 @@ use crate::event::{RecordEvent, RecordOutcome};
 use crate::line_state::{LineReports, LineState, find_outage, has_no_reply, is_line_up};
 use crate::network_state::{NetworkState, explain_full_outage};
 use dynflare_core::address::Family;
+use dynflare_core::decision::safety::SafetyRefusal;
+use dynflare_core::failure::problem::{ProblemKey, RefusalReason};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::PlanRefusal;
-use dynflare_core::problem::{ProblemKey, RefusalReason};
-use dynflare_core::safety::SafetyRefusal;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 

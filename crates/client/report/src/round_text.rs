@@ -18,8 +18,8 @@ use crate::warning::{
     dns_problem, explain_warnings, has_difference, is_difference, record_warning,
 };
 use crate::words::{group, record_note};
+use dynflare_core::desired::record_policy::GraceState;
 use dynflare_core::plan::{PlanNote, UnmanagedReason};
-use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::dns_state::DnsState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;

@@ -1,7 +1,7 @@
 //! Formats and parses times: in the local time zone, or relative to now.
 
-use dynflare_core::quantity::parse_duration;
 use dynflare_messages::duration::format_rounded_duration;
+use dynflare_net::text::quantity::parse_duration;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, fmt::strtime};

@@ -12,9 +12,9 @@ use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, RecordTemplate};
 use dynflare_core::quorum::QuorumTimeouts;
+use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::config_lock::ConfigGuard;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_engine::detection::DetectionReport;
@@ -86,7 +86,7 @@ pub fn detection_setup(
     saved_state: &SavedState,
 ) -> DetectionSetup {
     let now = now();
-    let sources = Source::assign_priorities(settings.pool.value.clone(), &saved_state.tracks, now);
+    let sources = Source::assign_priorities(settings.pool.value.clone(), &saved_state.breakers, now);
     let uplinks = settings.uplinks.iter().map(|(name, settings)| {
         (Arc::clone(name), Uplink { binding: settings.binding, hold_down: settings.hold_down })
     });

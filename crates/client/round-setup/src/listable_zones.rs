@@ -2,8 +2,8 @@
 
 use dynflare_config::RecordSettings;
 use dynflare_core::fault::Fault;
-use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_engine::zone_listing::{ZoneListing, ZoneListings};
 use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RecordFilter};
 use itertools::Itertools as _;

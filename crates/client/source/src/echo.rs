@@ -179,7 +179,7 @@ fn read(
 mod tests {
     use super::*;
     use crate::random_input::below;
-    use dynflare_core::random::Random;
+    use dynflare_core::pacing::random::Random;
     use dynflare_net::echo::echo_signature::{EchoKeyPair, EchoSigner, generate_key};
 
     const NOW: u64 = 1_700_000_000;

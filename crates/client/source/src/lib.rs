@@ -52,8 +52,8 @@ use text::{excerpt, not_an_address, one_address};
 
 use async_trait::async_trait;
 use dynflare_core::address::{Family, Prefix, SpecialPurposeBlock};
-use dynflare_core::breaker::SourcePriority;
 use dynflare_core::fault::Fault;
+use dynflare_core::quorum::breaker::SourcePriority;
 use dynflare_core::quorum::{Opinion, VotingRight};
 use dynflare_net::resource::Resource;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network};

@@ -2,7 +2,7 @@
 
 use crate::Source;
 use dynflare_core::address::Family;
-use dynflare_core::breaker::{SourceBreakers, SourcePriority};
+use dynflare_core::quorum::breaker::{SourceBreakers, SourcePriority};
 
 impl Source {
     /// Sets the priority of each source from the circuit breakers.

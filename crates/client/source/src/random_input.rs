@@ -1,6 +1,6 @@
 //! Random input for the tests of parsers. It is the same in every run.
 
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 
 /// A number below a bound; 0 if the bound is 0.
 pub(crate) fn below(random: &mut Random, bound: usize) -> usize {

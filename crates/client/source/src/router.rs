@@ -390,8 +390,8 @@ pub enum RouterSpecError {
 mod tests {
     use super::*;
     use crate::random_input::{below, damage, noise};
+    use dynflare_core::pacing::random::Random;
     use dynflare_core::quorum::VotingRight;
-    use dynflare_core::random::Random;
 
     /// Calls a parser with tens of thousands of inputs: truncated, extended and modified samples,
     /// and noise. The inputs are the same in every run.

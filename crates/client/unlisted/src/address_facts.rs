@@ -11,8 +11,8 @@
 use crate::rules::{self, AddressFacts, is_same_family};
 use dynflare_config::Settings;
 use dynflare_core::address::{is_local_address, is_public_address};
+use dynflare_core::quorum::uplink::detour::DetourDecision;
 use dynflare_core::saved_state::{AddressDoubt, PastChange, SavedState, UnlistedState};
-use dynflare_core::uplink::detour::DetourDecision;
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
 use itertools::Itertools as _;

@@ -8,7 +8,7 @@ use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, U
 use dynflare_config::ClaimedNames;
 use dynflare_core::address::Family;
 use dynflare_core::address::is_placeholder;
-use dynflare_core::known_zones::ZoneQuery;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::saved_state::PreviousNetworks;
 use dynflare_engine::event::RecordEvent;
 use dynflare_report::hostname_search::notes::{UnlistedNote, previous_address_note};

@@ -28,8 +28,8 @@ use dynflare_config::following::{FollowRule, is_public};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::{Family, is_placeholder};
 use dynflare_core::desired::{OwnerMark, Ownership, RecordTemplate, TakeoverPolicy};
-use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::record::{Record, RrSetKey};
 use dynflare_core::saved_state::{
     AddressDoubt, RecordListKind, SavedState, UnlistedState, WaitingHostnames,

@@ -5,9 +5,9 @@
 //! has an old address. It does not affect health checks or exit codes.
 
 use dynflare_config::Settings;
+use dynflare_core::failure::problem::{ProblemEnd, ProblemKey};
 use dynflare_core::fault::Fault;
-use dynflare_core::known_zones::ZoneQuery;
-use dynflare_core::problem::{ProblemEnd, ProblemKey};
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::saved_state::{SavedState, UnlistedState};
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::shell::without_commands;

@@ -5,8 +5,8 @@
 use dynflare_config::following::searched_accounts;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_provider::Adapter;
 use dynflare_provider::permissions::ZonePermissions;
 use dynflare_round_setup::listable_zones::{ListableZone, listing_adapter};

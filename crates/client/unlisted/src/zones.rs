@@ -4,8 +4,8 @@
 use crate::zone_search::{self, CheckedRecord, FurtherSearch};
 use dynflare_config::following::{FollowEffect, FollowObstacle};
 use dynflare_config::{RecordSettings, Settings};
-use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::saved_state::{SavedState, UnlistedState};
 use dynflare_engine::state::StateHandle;
 use dynflare_round_setup::listable_zones::{ListableZone, listing_adapter};

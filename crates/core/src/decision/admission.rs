@@ -6,8 +6,8 @@
 //! from such a round.
 //!
 //! Providers limit requests, and a broken IPv6 must not delay an A record. So the caller first asks
-//! with the facts that it has. If these do not suffice, [`Admission::Needs`] names the next one, and
-//! the caller asks again with it.
+//! with the facts that it has. If these do not suffice, [`Admission::Needs`] names the next one,
+//! and the caller asks again with it.
 
 mod apps;
 mod facts;
@@ -86,8 +86,8 @@ pub enum MissingFact {
 ///    record of a LAN hostname, it is left out instead.
 ///
 /// Only the configuration can override a rule: with a written type, or with `proxied`. The address
-/// of a VPN does not get this far, because [one verdict](crate::uplink::new_vpn) holds it back for
-/// the whole round.
+/// of a VPN does not get this far, because [one verdict](crate::quorum::uplink::new_vpn) holds it
+/// back for the whole round.
 pub fn admit(facts: &HostnameFacts, proxy: &ProxyFacts) -> Admission {
     match apply_rules(facts, proxy) {
         Ok(terms) => Admission::Write(terms),

@@ -170,7 +170,7 @@ fn decide_below_wildcard(facts: &AppNameFacts, wildcard: &CoveringWildcard) -> A
     let alias = find_alias(&wildcard.records);
     let has_handmade_proxy = alias.is_some() && has_proxy(&wildcard.records);
     let is_left_to_dynflare = facts.takes_over() || (wildcard.is_updated && !has_handmade_proxy);
-    if is_left_to_dynflare && facts.state.services.is_labelled(facts.name) {
+    if is_left_to_dynflare && facts.state.apps.is_labelled(facts.name) {
         return create(facts, wildcard, WildcardProxy::Lost);
     }
     if facts.takes_over() {

@@ -2,11 +2,11 @@
 
 use crate::decision::app_names::AppTreatment;
 use crate::decision::restoration::{decide_and_restore, proxy_new_records};
+use crate::decision::safety::{self, SafetyLimits};
 use crate::decision::takeover::{ExistingAddress, may_change_for_app, refuse_shared_name};
 use crate::decision::{DecisionInput, UpdateDecision, decide, other_owner};
 use crate::desired::{DesiredRrSet, DriftPolicy, OwnerMark, TakeoverPolicy};
 use crate::plan::{PlannedChange, Steps};
-use crate::safety::{self, SafetyLimits};
 use crate::saved_state::PastChange;
 
 /// Everything that [`decide_record`] depends on.
@@ -73,7 +73,7 @@ pub enum RecordDecision {
     /// creation.
     NeverListed,
     /// The record was deleted or changed elsewhere, and no running app is known to need it.
-    UnconfirmedService,
+    UnconfirmedApp,
 }
 
 /// Decides what happens to the records of one name and type, with all rules:
@@ -114,7 +114,7 @@ pub fn decide_record(facts: &RecordFacts) -> RecordDecision {
     }
     if let UpdateDecision::Change(change) = &mut update {
         if is_unconfirmed(facts, change) {
-            return RecordDecision::UnconfirmedService;
+            return RecordDecision::UnconfirmedApp;
         }
         if facts.role == RecordRole::App(AppTreatment::InheritProxy) {
             proxy_new_records(change);

@@ -59,6 +59,6 @@ pub fn may_change_for_app(
     state: &SavedState,
 ) -> bool {
     let (existing, known) = (&change.before.managed, state.managed_values(key));
-    state.services.is_confirmed(&key.key.name)
+    state.apps.is_confirmed(&key.key.name)
         || (!existing.is_empty() && existing.iter().all(|value| known.contains(value)))
 }

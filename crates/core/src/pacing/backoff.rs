@@ -1,7 +1,7 @@
 //! The delay after a failure.
 
 use crate::pacing::millis;
-use crate::random::within;
+use crate::pacing::random::within;
 use core::time::Duration;
 
 /// Exponential back-off with full jitter. The longest delay doubles with each failure up to a
@@ -48,7 +48,7 @@ impl Backoff {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Random;
+    use crate::pacing::random::Random;
 
     const QUICK: Backoff = Backoff { first: Duration::from_secs(5), cap: Duration::from_secs(300) };
 

@@ -91,7 +91,7 @@ impl RequestBudget {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Random;
+    use crate::pacing::random::Random;
     use alloc::vec::Vec;
 
     fn at(seconds: u64) -> MonotonicTime {

@@ -49,7 +49,7 @@ impl Debounce {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Random;
+    use crate::pacing::random::Random;
 
     fn at(millis: u64) -> MonotonicTime {
         MonotonicTime::from_millis(millis)

@@ -2,7 +2,7 @@
 //! together.
 
 use crate::pacing::millis;
-use crate::random::within;
+use crate::pacing::random::within;
 use core::time::Duration;
 
 /// By how many percent an interval can become longer or shorter.
@@ -37,7 +37,7 @@ impl Jitter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Random;
+    use crate::pacing::random::Random;
 
     #[test]
     fn varies_an_interval_within_its_limits() {

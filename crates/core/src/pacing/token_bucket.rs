@@ -43,7 +43,7 @@ impl TokenBucket {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Random;
+    use crate::pacing::random::Random;
     use alloc::vec::Vec;
 
     #[test]

@@ -1,8 +1,8 @@
 //! The pool of sources, and the order in which they are asked.
 
-use crate::breaker::SourcePriority;
+use crate::pacing::random::Random;
+use crate::quorum::breaker::SourcePriority;
 use crate::quorum::{AddressPart, Ballot, QuorumOutcome, QuorumRules};
-use crate::random::Random;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::fmt;
@@ -271,8 +271,8 @@ fn shuffle(items: &mut [usize], seed: u64) {
 mod tests {
     use super::*;
     use crate::address::Family;
-    use crate::breaker::{INTERVAL, SourceBreakers, SourceRequestOutcome};
     use crate::quorum::VotingRule;
+    use crate::quorum::breaker::{INTERVAL, SourceBreakers, SourceRequestOutcome};
     use alloc::collections::BTreeMap;
     use alloc::string::ToString;
     use alloc::vec;

@@ -25,11 +25,13 @@ use core::net::IpAddr;
 
 mod aliases;
 mod exposure;
+mod query;
 #[cfg(test)]
 mod tests;
 
 pub use aliases::{AliasChain, AliasEnd, MAX_ALIASES, alias_target, find_alias};
 pub use exposure::{Exposure, PlannedAddresses, RevealedAddress, reveals_address};
+pub use query::ZoneQuery;
 
 /// The types that lead visitors to a machine. An alias excludes the others, so it comes first.
 pub const ANSWERING_TYPES: [RecordType; 3] = [RecordType::Cname, RecordType::A, RecordType::Aaaa];

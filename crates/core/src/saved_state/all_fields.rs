@@ -6,11 +6,11 @@
 //! not compile until it is handled, or ignored with a reason. A new fact about single records
 //! belongs in one of the groups in `groups.rs`.
 
-use crate::map_changes::apply_changes;
 use crate::name::DomainName;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::groups::copy_entry;
 use crate::saved_state::{KEPT_FOR, PastChange, SavedState};
+use crate::serialization::map_changes::apply_changes;
 
 /// How long it is stored that a deleted record was proxied, in seconds.
 const PROXY_KEPT_FOR: u64 = 90 * 24 * 60 * 60;
@@ -21,37 +21,37 @@ impl SavedState {
     /// lacks its address.
     pub fn is_equivalent_to(&self, other: &Self) -> bool {
         let Self {
-            places,
+            rrsets,
             outcomes,
             shared,
             local,
             left_alone,
-            stops,
-            troubles,
+            suspensions,
+            incidents,
             problems,
-            services,
+            apps,
             unlisted,
             uplinks,
             routes,
             wide_votes,
             notices,
             // This only changes the order in which sources are asked.
-            tracks: _,
+            breakers: _,
             // These only save requests.
             zones: _,
             large_zones: _,
         } = self;
 
-        *places == other.places
+        *rrsets == other.rrsets
             && *outcomes == other.outcomes
             && *shared == other.shared
             && local.is_equivalent_to(&other.local)
             && *left_alone == other.left_alone
-            && *stops == other.stops
-            && troubles.has_same_notifications(&other.troubles)
-            && troubles.has_same_outdated_records(&other.troubles)
+            && *suspensions == other.suspensions
+            && incidents.has_same_notifications(&other.incidents)
+            && incidents.has_same_outdated_records(&other.incidents)
             && problems.is_equivalent_to(&other.problems)
-            && *services == other.services
+            && *apps == other.apps
             && *unlisted == other.unlisted
             && *uplinks == other.uplinks
             && *routes == other.routes
@@ -60,7 +60,7 @@ impl SavedState {
     }
 
     /// What another machine needs to continue the work: the state of the records, of their
-    /// providers and of the services that request them. The rest describes the network of this
+    /// providers and of the apps that request them. The rest describes the network of this
     /// machine, or what its log contains.
     #[must_use]
     pub fn shared_part(&self) -> Self {
@@ -72,19 +72,19 @@ impl SavedState {
     /// Replaces that part by the state of another machine.
     pub fn adopt_shared_part(&mut self, other: Self) {
         let Self {
-            places,
+            rrsets,
             outcomes,
             shared,
-            stops,
-            troubles,
+            suspensions,
+            incidents,
             problems,
-            services,
+            apps,
             unlisted,
             // These describe the network of the other machine, and its log.
             uplinks: _,
             routes: _,
             wide_votes: _,
-            tracks: _,
+            breakers: _,
             notices: _,
             // Each machine finds these out in its own rounds.
             local: _,
@@ -93,13 +93,13 @@ impl SavedState {
             large_zones: _,
         } = other;
 
-        self.places = places;
+        self.rrsets = rrsets;
         self.outcomes = outcomes;
         self.shared = shared;
-        self.stops = stops;
-        self.troubles = troubles;
+        self.suspensions = suspensions;
+        self.incidents = incidents;
         self.problems = problems;
-        self.services = services;
+        self.apps = apps;
         self.unlisted = unlisted;
     }
 
@@ -109,18 +109,18 @@ impl SavedState {
         self.merge_details(before, after);
 
         let Self {
-            places,
+            rrsets,
             outcomes,
             left_alone,
-            stops,
-            troubles,
+            suspensions,
+            incidents,
             problems,
-            services,
+            apps,
             unlisted,
             uplinks,
             routes,
             wide_votes,
-            tracks,
+            breakers,
             zones,
             notices,
             // `merge_details` has handled these.
@@ -129,13 +129,13 @@ impl SavedState {
             large_zones: _,
         } = self;
 
-        apply_changes(places, &before.places, &after.places);
+        apply_changes(rrsets, &before.rrsets, &after.rrsets);
         outcomes.merge(&before.outcomes, &after.outcomes);
         apply_changes(left_alone, &before.left_alone, &after.left_alone);
-        apply_changes(&mut stops.0, &before.stops.0, &after.stops.0);
-        apply_changes(&mut troubles.0, &before.troubles.0, &after.troubles.0);
+        apply_changes(&mut suspensions.0, &before.suspensions.0, &after.suspensions.0);
+        apply_changes(&mut incidents.0, &before.incidents.0, &after.incidents.0);
         problems.merge(&before.problems, &after.problems);
-        services.merge(&before.services, &after.services);
+        apps.merge(&before.apps, &after.apps);
         unlisted.merge(&before.unlisted, &after.unlisted);
         routes.merge(&before.routes, &after.routes);
         wide_votes.merge(&before.wide_votes, &after.wide_votes);
@@ -152,9 +152,9 @@ impl SavedState {
                 uplinks.note_selected(list, family, uplink);
             }
         }
-        for (source, family, breaker) in after.tracks.all() {
-            if before.tracks.of(source, family) != *breaker {
-                tracks.restore(source.into(), family, *breaker);
+        for (source, family, breaker) in after.breakers.all() {
+            if before.breakers.of(source, family) != *breaker {
+                breakers.restore(source.into(), family, *breaker);
             }
         }
     }
@@ -168,13 +168,13 @@ impl SavedState {
     }
 
     /// Removes the state of deleted records, unless `is_used` accepts their name. The names of
-    /// services may change often. A recent change is kept, because the safety checks limit their
+    /// apps may change often. A recent change is kept, because the safety checks limit their
     /// number. A proxied record is kept for 90 days, so that an app that returns after a holiday
     /// does not reveal the address.
     pub fn forget_deleted_records(&mut self, now: u64, is_used: impl Fn(&DomainName) -> bool) {
-        let Self { places, outcomes, shared, local, left_alone, .. } = self;
+        let Self { rrsets, outcomes, shared, local, left_alone, .. } = self;
 
-        places.retain(|key, entry| {
+        rrsets.retain(|key, entry| {
             let has_values =
                 !entry.published.is_empty() || !entry.intended.is_empty() || entry.sent.is_some();
             let is_recent = |change: &PastChange| change.at.abs_diff(now) < KEPT_FOR;
@@ -188,7 +188,7 @@ impl SavedState {
                 || is_used(&key.key.name)
         });
 
-        let is_needed = |key: &AccountRrSetKey| places.contains_key(key) || is_used(&key.key.name);
+        let is_needed = |key: &AccountRrSetKey| rrsets.contains_key(key) || is_used(&key.key.name);
         outcomes.retain(is_needed);
         shared.retain(is_needed);
         local.retain(is_needed);
@@ -198,7 +198,7 @@ impl SavedState {
     /// Gives a record set the values and details that it has in `other`. If it has none there, it
     /// is forgotten. Its failures and notifications stay, because they have still happened.
     pub fn reset_record(&mut self, key: &AccountRrSetKey, other: &Self) {
-        copy_entry(&mut self.places, &other.places, key);
+        copy_entry(&mut self.rrsets, &other.rrsets, key);
         copy_entry(&mut self.left_alone, &other.left_alone, key);
         self.shared.copy_record(key, &other.shared);
         self.local.copy_record(key, &other.local);
@@ -207,6 +207,6 @@ impl SavedState {
     /// Removes the values of a record set, as the opposite of [`Self::restore`]. That neither ends
     /// a wait nor repeats a notification.
     pub fn forget(&mut self, key: &AccountRrSetKey) {
-        self.places.remove(key);
+        self.rrsets.remove(key);
     }
 }

@@ -1,9 +1,9 @@
 //! What is stored about a record in addition to its values: its options, and what the status shows
 //! about it.
 
-use crate::notice::wording::Wording;
 use crate::record::{AccountRrSetKey, RecordAttributes};
 use crate::saved_state::SavedState;
+use crate::saved_state::notice::wording::Wording;
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
 use alloc::collections::BTreeSet;

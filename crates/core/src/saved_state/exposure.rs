@@ -46,7 +46,7 @@ impl SavedState {
         let mut addresses = self.unlisted.current_addresses();
         addresses.extend(self.unlisted.previous_addresses());
 
-        for (key, entry) in &self.places {
+        for (key, entry) in &self.rrsets {
             let has_own_source = self.details(key).is_some_and(|details| details.source.is_some());
             if key.key.rtype.is_address() && !has_own_source {
                 let written = entry.changes.iter().flat_map(|change| &change.to);

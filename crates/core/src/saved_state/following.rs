@@ -4,10 +4,10 @@
 //! All times are in seconds since 1970-01-01 UTC.
 
 use crate::address::Family;
-use crate::known_zones::ZoneQuery;
-use crate::map_changes::apply_changes;
 use crate::name::DomainName;
+use crate::record::zone::ZoneQuery;
 use crate::saved_state::RecordListKind;
+use crate::serialization::map_changes::apply_changes;
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, rows};
 use alloc::collections::{BTreeMap, BTreeSet};

@@ -5,8 +5,6 @@
 //! do not overwrite each other. Each function takes its group apart without `..`, so that a new
 //! map does not compile until it is handled, or ignored with a reason.
 
-use crate::map_changes::apply_changes;
-use crate::notice::wording::Wording;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedRrSetState;
 use crate::saved_state::apps::Adoption;
@@ -14,11 +12,13 @@ use crate::saved_state::details::{RecordDetails, UnmanagedValues};
 use crate::saved_state::dns::DnsStates;
 use crate::saved_state::hidden_addresses::{HiddenAddress, HiddenAddressKey};
 use crate::saved_state::listed_addresses::ListedAddresses;
+use crate::saved_state::notice::wording::Wording;
 use crate::saved_state::other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use crate::saved_state::outdated::OutdatedWarning;
 use crate::saved_state::public_addresses::SavedPublicAddresses;
 use crate::saved_state::refusals::{FailedUpdate, ReportedWait};
 use crate::saved_state::takeovers::ReplacedAddress;
+use crate::serialization::map_changes::apply_changes;
 use alloc::collections::BTreeMap;
 
 /// One fact about each record that has it.

@@ -3,7 +3,7 @@
 //! A cron job starts 288 times a day. If each run read the first pages of such a zone in vain,
 //! those requests could exceed the provider's quota.
 
-use crate::known_zones::ZoneQuery;
+use crate::record::zone::ZoneQuery;
 use crate::saved_state::SavedState;
 
 /// How long a size is used, in seconds. The zone may have shrunk by then.

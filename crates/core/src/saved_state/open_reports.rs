@@ -2,7 +2,7 @@
 //! record can have three: its updates fail, it keeps an address that is gone, and DNS returns
 //! something else.
 
-use crate::incident::SentNotification;
+use crate::failure::incident::SentNotification;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
 use alloc::collections::BTreeSet;
@@ -30,7 +30,7 @@ impl SavedState {
 
         let mut keys: BTreeSet<_> = in_dns.map(|(key, _)| key.clone()).collect();
         keys.extend(self.outcomes.outdated_warnings.keys().cloned());
-        keys.extend(self.troubles.all().map(|(key, _)| key.clone()));
+        keys.extend(self.incidents.all().map(|(key, _)| key.clone()));
         keys.extend(self.problems.records().cloned());
         keys
     }
@@ -39,7 +39,7 @@ impl SavedState {
     /// record fails again later, that is news.
     pub fn take_open_reports(&mut self, key: &AccountRrSetKey, now: u64) -> Vec<OpenReport> {
         let mut reports = Vec::new();
-        if let Some(incident) = self.troubles.0.remove(key)
+        if let Some(incident) = self.incidents.0.remove(key)
             && incident.known != SentNotification::Nothing
         {
             let outdated_seconds = incident.outdated_seconds(now);

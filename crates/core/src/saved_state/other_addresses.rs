@@ -131,7 +131,7 @@ impl SavedState {
 
     /// Notes such a record with the values that it had in an `earlier` state, if it had any.
     pub fn note_dropped(&mut self, key: &AccountRrSetKey, earlier: &Self, own_job: RecordJob) {
-        let Some(entry) = earlier.places.get(key).filter(|entry| !entry.published.is_empty())
+        let Some(entry) = earlier.rrsets.get(key).filter(|entry| !entry.published.is_empty())
         else {
             return;
         };

@@ -5,9 +5,9 @@
 //! records of its job, whether they have received it or not.
 
 use crate::address::Family;
+use crate::quorum::uplink::DetectionPath;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
-use crate::uplink::DetectionPath;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::net::IpAddr;

@@ -148,7 +148,7 @@ impl PushRepeats {
 impl SavedState {
     /// The account that accepted the last published values; `None` if unknown.
     pub fn accepting_account(&self, key: &AccountRrSetKey) -> Option<SettingsFingerprint> {
-        self.places.get(key)?.taken_by
+        self.rrsets.get(key)?.taken_by
     }
 
     /// Notes the values after a push that `account` accepted. It cannot be checked whether another
@@ -172,7 +172,7 @@ impl SavedState {
 
     /// Notes that the last request was not sent after all. `earlier` is the request before it.
     pub fn note_push_not_sent(&mut self, key: &AccountRrSetKey, earlier: Option<LastPush>) {
-        if let Some(entry) = self.places.get_mut(key) {
+        if let Some(entry) = self.rrsets.get_mut(key) {
             entry.sent = earlier;
         }
     }
@@ -180,7 +180,7 @@ impl SavedState {
     /// Notes that the last request was refused and therefore had no effect. If the effect of the
     /// `earlier` one is unknown, this stays so.
     pub fn note_push_refused(&mut self, key: &AccountRrSetKey, earlier: Option<LastPush>) {
-        if let Some(sent) = self.places.get_mut(key).and_then(|entry| entry.sent.as_mut()) {
+        if let Some(sent) = self.rrsets.get_mut(key).and_then(|entry| entry.sent.as_mut()) {
             sent.outcome = earlier.map_or(PushCertainty::Yes, |earlier| earlier.outcome);
         }
     }
@@ -194,7 +194,7 @@ impl SavedState {
     /// Notes that the values must be sent again, even if they stay the same. For example, another
     /// machine may have updated the name while this one was offline.
     pub fn note_repeat_due(&mut self, key: &AccountRrSetKey) {
-        if let Some(entry) = self.places.get_mut(key).filter(|entry| entry.sent.is_some()) {
+        if let Some(entry) = self.rrsets.get_mut(key).filter(|entry| entry.sent.is_some()) {
             entry.repeats.is_due = true;
         }
     }
@@ -203,7 +203,7 @@ impl SavedState {
     /// sent values, the last update had an effect.
     pub fn note_rrset_in_dns(&mut self, key: &AccountRrSetKey, in_dns: &RrSet) {
         if let Some(entry) =
-            self.places.get_mut(key).filter(|entry| in_dns.contains_all(&entry.published))
+            self.rrsets.get_mut(key).filter(|entry| in_dns.contains_all(&entry.published))
         {
             entry.repeats.without_effect = 0;
         }
@@ -212,7 +212,7 @@ impl SavedState {
     /// Notes that a record no longer has the values that were sent. The time of that write stays,
     /// so the record is known to be empty, and not new.
     pub fn note_record_gone(&mut self, key: &AccountRrSetKey) {
-        if let Some(entry) = self.places.get_mut(key) {
+        if let Some(entry) = self.rrsets.get_mut(key) {
             entry.published.clear();
             entry.left_over = None;
         }
@@ -221,7 +221,7 @@ impl SavedState {
 
     /// The last request for a record set.
     pub fn last_push(&self, key: &AccountRrSetKey) -> Option<LastPush> {
-        self.places.get(key)?.sent
+        self.rrsets.get(key)?.sent
     }
 
     /// Whether the provider may or may not have accepted the last request.
@@ -231,6 +231,6 @@ impl SavedState {
 
     /// The updates with unchanged values at a write-only provider.
     pub fn push_repeats(&self, key: &AccountRrSetKey) -> PushRepeats {
-        self.places.get(key).map(|entry| entry.repeats).unwrap_or_default()
+        self.rrsets.get(key).map(|entry| entry.repeats).unwrap_or_default()
     }
 }

@@ -2,13 +2,13 @@
 //! writes. The waits that a provider names, and final refusals of a whole name or account, are in
 //! [`SavedState::stops`].
 
+use crate::failure::suspension::Suspension;
+use crate::failure::suspension::waits::{FailedAttempt, FailureKind, Wait};
 use crate::fault::Fault;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
-use crate::suspension::Suspension;
-use crate::suspension::waits::{FailedAttempt, FailureKind, Wait};
 use alloc::string::String;
 
 /// The last update of a record, if it has failed.

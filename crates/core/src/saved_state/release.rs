@@ -1,10 +1,10 @@
 //! Ends the waits that only the user can end.
 
+use crate::failure::suspension::SuspensionScope;
 use crate::name::DomainName;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
 use crate::saved_state::refusals::FailureSubject;
-use crate::suspension::SuspensionScope;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -76,7 +76,7 @@ impl SavedState {
     /// `--force` may be in a crontab.
     pub fn force_suspended_updates_in(&mut self, scope: &ReleaseScope, now: u64) {
         let mut by_account: BTreeMap<String, Vec<AccountRrSetKey>> = BTreeMap::new();
-        for (suspended, _) in self.stops.all() {
+        for (suspended, _) in self.suspensions.all() {
             by_account.entry(suspended.account.clone()).or_default();
         }
         for key in self.suspended_records(scope) {
@@ -104,7 +104,7 @@ impl SavedState {
     ) {
         let keys = self.suspended_records(scope);
         for key in keys.iter().filter(|key| includes_account(&key.account)) {
-            if let Some(entry) = self.places.get_mut(key) {
+            if let Some(entry) = self.rrsets.get_mut(key) {
                 entry.repeats.is_never_listed = false;
             }
 
@@ -123,7 +123,7 @@ impl SavedState {
             }
         }
 
-        self.stops.retain(|suspended, suspension| {
+        self.suspensions.retain(|suspended, suspension| {
             let is_included =
                 includes_account(&suspended.account) && scope.has_suspension(suspended);
             !is_included || suspension.until.is_some()
@@ -133,10 +133,10 @@ impl SavedState {
     /// The records whose wait the user can end.
     fn suspended_records(&self, scope: &ReleaseScope) -> BTreeSet<AccountRrSetKey> {
         let mut keys = BTreeSet::new();
-        for (key, entry) in &self.places {
+        for (key, entry) in &self.rrsets {
             let is_never_listed =
                 entry.repeats.is_never_listed && scope.has_failure(key, FailureSubject::Record);
-            let suspension = self.stops.lasting(&key.account, &key.key.name);
+            let suspension = self.suspensions.lasting(&key.account, &key.key.name);
             let is_suspended =
                 suspension.is_some_and(|(suspended, _)| scope.has_suspension(suspended));
             if is_never_listed || is_suspended {

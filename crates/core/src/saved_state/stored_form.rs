@@ -4,13 +4,15 @@
 //! The stored form borrows while it is written, because a copy of a large state would double the
 //! daemon's memory.
 
-use crate::breaker::SourceBreakers;
-use crate::incident::Incidents;
-use crate::known_zones::{KnownZones, ZoneQuery};
-use crate::notice::ShownNotices;
-use crate::notice::wording::Wording;
-use crate::problem::OpenProblems;
+use crate::desired::apps::AppNames;
+use crate::failure::incident::Incidents;
+use crate::failure::problem::OpenProblems;
+use crate::failure::suspension::Suspensions;
+use crate::quorum::breaker::SourceBreakers;
+use crate::quorum::uplink::UplinkHistory;
+use crate::quorum::uplink::detour::RouteHistory;
 use crate::record::AccountRrSetKey;
+use crate::record::zone::ZoneQuery;
 use crate::saved_state::apps::Adoption;
 use crate::saved_state::details::{RecordDetails, UnmanagedValues};
 use crate::saved_state::dns::DnsStates;
@@ -18,9 +20,12 @@ use crate::saved_state::dns_finding::DnsFinding;
 use crate::saved_state::dns_state::DnsState;
 use crate::saved_state::groups::{LocalDetails, PastOutcomes, SharedDetails};
 use crate::saved_state::hidden_addresses::{HiddenAddress, HiddenAddressKey};
+use crate::saved_state::known_zones::KnownZones;
 use crate::saved_state::large_zones::LargeZone;
 use crate::saved_state::left_name::LeftName;
 use crate::saved_state::listed_addresses::ListedAddresses;
+use crate::saved_state::notice::ShownNotices;
+use crate::saved_state::notice::wording::Wording;
 use crate::saved_state::other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 use crate::saved_state::outdated::OutdatedWarning;
 use crate::saved_state::public_addresses::SavedPublicAddresses;
@@ -28,10 +33,6 @@ use crate::saved_state::refusals::{FailedUpdate, ReportedWait};
 use crate::saved_state::takeovers::ReplacedAddress;
 use crate::saved_state::{SavedRrSetState, SavedState, UnlistedState, WideVoteResults};
 use crate::serialization::is_default;
-use crate::service_names::ServiceNames;
-use crate::suspension::Suspensions;
-use crate::uplink::UplinkHistory;
-use crate::uplink::detour::RouteHistory;
 use alloc::borrow::Cow;
 use alloc::collections::BTreeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -81,7 +82,7 @@ struct StoredState<'a> {
     #[serde(default, skip_serializing_if = "is_default")]
     zones: Cow<'a, KnownZones>,
     #[serde(default, skip_serializing_if = "is_default")]
-    services: Cow<'a, ServiceNames>,
+    services: Cow<'a, AppNames>,
     #[serde(with = "borrowed_rows", default, skip_serializing_if = "BTreeMap::is_empty")]
     details: Rows<'a, RecordDetails>,
     #[serde(with = "borrowed_rows", default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -129,16 +130,16 @@ struct StoredState<'a> {
 impl Serialize for SavedState {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let stored = StoredState {
-            places: Cow::Borrowed(&self.places),
+            places: Cow::Borrowed(&self.rrsets),
             uplinks: Cow::Borrowed(&self.uplinks),
             routes: Cow::Borrowed(&self.routes),
             wide_votes: Cow::Borrowed(&self.wide_votes),
-            sources: Cow::Borrowed(&self.tracks),
-            stops: Cow::Borrowed(&self.stops),
-            troubles: Cow::Borrowed(&self.troubles),
+            sources: Cow::Borrowed(&self.breakers),
+            stops: Cow::Borrowed(&self.suspensions),
+            troubles: Cow::Borrowed(&self.incidents),
             notices: Cow::Borrowed(&self.notices),
             zones: Cow::Borrowed(&self.zones),
-            services: Cow::Borrowed(&self.services),
+            services: Cow::Borrowed(&self.apps),
             details: Cow::Borrowed(&self.shared.details),
             wordings: Cow::Borrowed(&self.shared.wordings),
             unmanaged: Cow::Borrowed(&self.shared.unmanaged),
@@ -170,17 +171,17 @@ impl<'de> Deserialize<'de> for SavedState {
         let stored = StoredState::deserialize(deserializer)?;
 
         Ok(Self {
-            places: stored.places.into_owned(),
+            rrsets: stored.places.into_owned(),
             uplinks: stored.uplinks.into_owned(),
             routes: stored.routes.into_owned(),
             wide_votes: stored.wide_votes.into_owned(),
-            tracks: stored.sources.into_owned(),
-            stops: stored.stops.into_owned(),
-            troubles: stored.troubles.into_owned(),
+            breakers: stored.sources.into_owned(),
+            suspensions: stored.stops.into_owned(),
+            incidents: stored.troubles.into_owned(),
             problems: stored.problems.into_owned(),
             notices: stored.notices.into_owned(),
             zones: stored.zones.into_owned(),
-            services: stored.services.into_owned(),
+            apps: stored.services.into_owned(),
             left_alone: stored.left_alone.into_owned(),
             large_zones: stored.large_zones.into_owned(),
             unlisted: stored.watch.into_owned(),

@@ -4,10 +4,10 @@ use super::{
     AccountRrSetKey, KEPT, KEPT_FOR, LastPush, PastChange, PushCertainty, PushRepeats,
     SavedRrSetState, SavedState, SettingsFingerprint,
 };
+use crate::desired::record_policy::GraceState;
 use crate::name::DomainName;
 use crate::plan::{KnownValues, ObservedRecords, PlanEffect};
 use crate::record::{RecordType, RrSet, RrSetKey};
-use crate::record_policy::GraceState;
 use alloc::borrow::ToOwned;
 use alloc::format;
 use alloc::string::{String, ToString};

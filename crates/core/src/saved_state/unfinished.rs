@@ -48,7 +48,7 @@ impl SavedState {
         set: &RrSet,
         desired: &DesiredRrSet,
     ) -> HalfReplacement {
-        let Some(entry) = self.places.get(key) else { return HalfReplacement::default() };
+        let Some(entry) = self.rrsets.get(key) else { return HalfReplacement::default() };
         let exists = |value: &&String| set.contains_all(slice::from_ref(value));
         let only_in = |values: &[String], others: &[String]| -> Vec<String> {
             values.iter().filter(|value| !others.contains(value)).filter(exists).cloned().collect()
@@ -77,7 +77,7 @@ impl SavedState {
         key: &AccountRrSetKey,
         existing: &[String],
     ) -> Option<&[String]> {
-        let entry = self.places.get(key)?;
+        let entry = self.rrsets.get(key)?;
         // A deletion has no intended values.
         let is_any_deleted = entry.published.iter().any(|value| !existing.contains(value));
         (is_any_deleted || !entry.intended.is_empty()).then_some(&entry.published)
@@ -85,7 +85,7 @@ impl SavedState {
 
     /// Whether a write was started, and has neither succeeded nor certainly failed.
     pub fn has_unfinished_write(&self, key: &AccountRrSetKey) -> bool {
-        self.places.get(key).is_some_and(|entry| !entry.intended.is_empty())
+        self.rrsets.get(key).is_some_and(|entry| !entry.intended.is_empty())
     }
 
     /// Whether the provider has accepted the creation of a set, but has never listed it.

@@ -4,12 +4,12 @@
 //! IPv6 address or that of a VPN, and a record with `host_id` has the address of another device.
 
 use crate::address::Prefix;
-use crate::map_changes::apply_changes;
+use crate::quorum::uplink::DetectionPath;
+use crate::quorum::uplink::detour::PathKey;
 use crate::saved_state::SavedState;
+use crate::serialization::map_changes::apply_changes;
 #[cfg(feature = "serde")]
 use crate::serialization::rows;
-use crate::uplink::DetectionPath;
-use crate::uplink::detour::PathKey;
 use alloc::collections::BTreeMap;
 
 /// The result of the last wide vote for each family and uplink.

@@ -1,13 +1,13 @@
-//! Records of services, which change while the configuration stays the same.
+//! Records of apps, which change while the configuration stays the same.
 
 use crate::scheduler::events::{CurrentTime, SchedulerSettings};
 use crate::scheduler::{Phase, Scheduler};
 
 impl Scheduler {
-    /// Notes that services request other names. The answer is a
+    /// Notes that apps request other names. The answer is a
     /// [`Load`](crate::scheduler::SchedulerAction::Load) at the next time at which the records can
     /// be replaced.
-    pub fn note_services_changed(&mut self, now: CurrentTime) {
+    pub fn note_apps_changed(&mut self, now: CurrentTime) {
         self.file.note(now.at);
     }
 

@@ -2,8 +2,8 @@
 
 use crate::address::Family;
 use crate::pacing::MonotonicTime;
+use crate::pacing::random::Random;
 use crate::quorum::Opinion;
-use crate::random::Random;
 use crate::scheduler::events::DetectionPath;
 use crate::scheduler::timing::IGNORED_BACKOFF;
 use alloc::collections::BTreeMap;

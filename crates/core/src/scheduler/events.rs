@@ -1,11 +1,11 @@
 //! The events that the scheduler handles and the actions that it returns.
 
+use crate::failure::suspension::waits::Wait;
 use crate::fault::FaultClass;
 use crate::pacing::MonotonicTime;
 use crate::quorum::Opinion;
+pub use crate::quorum::uplink::DetectionPath;
 use crate::record::AccountRrSetKey;
-use crate::suspension::waits::Wait;
-pub use crate::uplink::DetectionPath;
 use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -129,8 +129,8 @@ pub enum AttemptOutcome {
     Failed(FaultClass, WaitOutcome),
 }
 
-/// What [`decide_wait`](crate::suspension::waits::decide_wait) has decided about a record that has
-/// failed in a round. The scheduler wakes up at the end of the wait.
+/// What [`decide_wait`](crate::failure::suspension::waits::decide_wait) has decided about a record
+/// that has failed in a round. The scheduler wakes up at the end of the wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WaitOutcome {
     /// Its request has failed. Without a wait, the scheduler retries with growing delays.

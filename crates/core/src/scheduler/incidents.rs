@@ -1,7 +1,7 @@
 //! Sharing incidents between processes: which records fail, and whether the user was notified.
 
-use crate::incident::{Incident, IncidentEntry, Incidents, SentNotification};
-use crate::problem::ProblemAge;
+use crate::failure::incident::{Incident, IncidentEntry, Incidents, SentNotification};
+use crate::failure::problem::ProblemAge;
 use crate::scheduler::Scheduler;
 use crate::scheduler::events::{AttemptOutcome, CurrentTime};
 use crate::scheduler::tracked_record::{TrackedRecord, alarm_threshold};

@@ -1,8 +1,8 @@
 //! Reloading the configuration and shutting down.
 
+use crate::desired::record_policy::CleanupPolicy;
 use crate::pacing::MonotonicTime;
 use crate::record::AccountRrSetKey;
-use crate::record_policy::CleanupPolicy;
 use crate::scheduler::events::{
     CurrentTime, IncidentNotification, RoundCause, ScheduledRecord, SchedulerAction,
     SchedulerSettings,

@@ -2,13 +2,13 @@
 
 use super::*;
 use crate::address::Family;
+use crate::desired::record_policy::CleanupPolicy;
+use crate::failure::incident::{Incident, Incidents, SentNotification};
+use crate::failure::suspension::waits::{Wait, WaitReason};
 use crate::fault::FaultClass;
-use crate::incident::{Incident, Incidents, SentNotification};
 use crate::name::DomainName;
 use crate::quorum::Opinion;
 use crate::record::{AccountRrSetKey, RecordType, RrSetKey};
-use crate::record_policy::CleanupPolicy;
-use crate::suspension::waits::{Wait, WaitReason};
 use alloc::borrow::ToOwned;
 use alloc::boxed::Box;
 use alloc::string::String;

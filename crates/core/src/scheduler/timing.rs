@@ -1,7 +1,7 @@
 //! The configured times of the scheduler, and its constants.
 
+use crate::desired::record_policy::CleanupPolicy;
 use crate::pacing::{Backoff, Jitter};
-use crate::record_policy::CleanupPolicy;
 use alloc::boxed::Box;
 use core::fmt;
 use core::time::Duration;

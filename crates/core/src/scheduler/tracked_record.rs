@@ -1,11 +1,11 @@
 //! The state of one record: whether it is up to date, and when it is processed next.
 
+use crate::failure::incident::{Incident, SentNotification};
+use crate::failure::suspension::waits::{OUTAGE_BACKOFF, Wait};
 use crate::fault::FaultClass;
-use crate::incident::{Incident, SentNotification};
 use crate::pacing::{Backoff, MonotonicTime};
 use crate::scheduler::events::{AttemptOutcome, CurrentTime, ReadPolicy, WaitOutcome};
 use crate::scheduler::timing;
-use crate::suspension::waits::{OUTAGE_BACKOFF, Wait};
 use alloc::collections::BTreeMap;
 use core::time::Duration;
 

@@ -8,13 +8,13 @@ use crate::promises::Promises;
 use crate::records::{READABLE, RECORDS, RecordResult, Records, WRITE_ONLY, is_readable};
 use crate::{MINUTE, SECOND, pick};
 use dynflare_core::address::Family;
-use dynflare_core::incident::Incidents;
+use dynflare_core::desired::record_policy::CleanupPolicy;
+use dynflare_core::failure::incident::Incidents;
 use dynflare_core::name::DomainName;
 use dynflare_core::pacing::MonotonicTime;
+use dynflare_core::pacing::random::Random;
 use dynflare_core::quorum::Opinion;
-use dynflare_core::random::Random;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::scheduler::{
     AttemptOutcome, CurrentTime, DaemonEvent, DetectionPath, RegularSchedule, RoundCause,
     RoundReport, RoundTrigger, ScheduledRecord, Scheduler, SchedulerAction, SchedulerSettings,

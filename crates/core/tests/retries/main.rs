@@ -8,10 +8,10 @@ mod promises;
 mod records;
 
 use daemon::SimulatedDaemon;
+use dynflare_core::failure::suspension::waits::RefusalKind;
 use dynflare_core::fault::FaultClass;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_core::scheduler::RegularSchedule;
-use dynflare_core::suspension::waits::RefusalKind;
 use records::{READABLE, RECORDS, Reply, WRITE_ONLY};
 use std::time::Duration;
 

@@ -3,8 +3,8 @@
 
 use crate::records::{RECORDS, RecordResult, is_readable, of_same_account};
 use crate::{MINUTE, SECOND};
+use dynflare_core::failure::suspension::waits::{Wait, WaitReason};
 use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, RoundCause, WaitOutcome};
-use dynflare_core::suspension::waits::{Wait, WaitReason};
 
 /// The longest delay during an outage.
 const OUTAGE_DELAY: u64 = 5 * MINUTE;

@@ -1,11 +1,11 @@
 //! The records, their providers, and the failures that the daemon remembers. As in a real round,
 //! [`decide_wait`] decides whether a request is sent.
 
-use dynflare_core::fault::FaultClass;
-use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, WaitOutcome};
-use dynflare_core::suspension::waits::{
+use dynflare_core::failure::suspension::waits::{
     FailedAttempt, FailureKind, RefusalKind, Wait, WaitFacts, WaitPeriod, WaitReason, decide_wait,
 };
+use dynflare_core::fault::FaultClass;
+use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, WaitOutcome};
 use std::net::IpAddr;
 
 /// Each of the two accounts has two records.

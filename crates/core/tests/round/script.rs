@@ -3,7 +3,7 @@
 
 use crate::{A, B, C, Play, majority, ms, plurality, ten, voter};
 use core::time::Duration;
-use dynflare_core::breaker::SourcePriority;
+use dynflare_core::quorum::breaker::SourcePriority;
 use dynflare_core::quorum::{
     OperatorGroups, Opinion, Pool, PoolError, QuorumEvent, QuorumOutcome, QuorumRules,
     QuorumTimeouts, QuorumVote, SourceCandidate, VotingRight, VotingRule,

@@ -1,5 +1,6 @@
 //! The invariants of the scheduler, which are checked after each step.
 
+use dynflare_core::failure::suspension::waits::Wait;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::record::AccountRrSetKey;
@@ -7,7 +8,6 @@ use dynflare_core::scheduler::{
     AttemptOutcome, IncidentNotification, ReadPolicy, RegularSchedule, RoundCause, RoundReport,
     ScheduledRecord, Scheduler, SchedulerAction, WaitOutcome,
 };
-use dynflare_core::suspension::waits::Wait;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 

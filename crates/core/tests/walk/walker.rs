@@ -5,18 +5,18 @@ mod healing;
 use crate::laws::{Laws, PASSING, STAYING};
 use crate::world::{Mood, REFUSAL_WAIT, Voice, When, World, line, start_waits, timed_wait};
 use dynflare_core::address::Family;
+use dynflare_core::desired::record_policy::CleanupPolicy;
+use dynflare_core::failure::suspension::waits::WaitReason;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::pacing::MonotonicTime;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::scheduler::{
     AttemptOutcome, CalendarSchedule, CurrentTime, DaemonEvent, DetectionPath, ReadPolicy,
     RegularSchedule, RoundTrigger, ScheduledRecord, Scheduler, SchedulerAction, SchedulerSettings,
     SchedulerTiming,
 };
-use dynflare_core::suspension::waits::WaitReason;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -2,18 +2,18 @@
 //! report them, the providers with their records, and the faults of all of these.
 
 use dynflare_core::address::Family;
+use dynflare_core::desired::record_policy::{CleanupPolicy, RecordPolicy};
+use dynflare_core::failure::suspension::waits::{Wait, WaitReason};
 use dynflare_core::fault::{FaultClass, RetryCondition};
+use dynflare_core::pacing::random::Random;
 use dynflare_core::pacing::{MonotonicTime, RequestBudget};
 use dynflare_core::plan::RefreshState;
 use dynflare_core::quorum::{Ballot, Opinion, QuorumOutcome, QuorumRules, count_votes};
-use dynflare_core::random::Random;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{
     AttemptOutcome, DetectionPath, ReadPolicy, RoundReport, ScheduledRecord, WaitOutcome,
 };
-use dynflare_core::suspension::waits::{Wait, WaitReason};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;

@@ -3,7 +3,7 @@
 use crate::simulation::{GROUPS, LIMITS, SourceReply, operator_of, panel, pool, run, run_with};
 use crate::{HONEST, TRUE, knowing};
 use core::time::Duration;
-use dynflare_core::breaker::SourcePriority;
+use dynflare_core::quorum::breaker::SourcePriority;
 use dynflare_core::quorum::{QuorumAction, QuorumRules, QuorumVote, Verdict, WideVote};
 
 const OPERATORS: usize = GROUPS.len();

@@ -11,10 +11,10 @@ mod main_loop;
 mod server_options;
 
 use account::{AddAccountArgs, ServerAccountCommand};
-use dynflare_command::exit::Exit;
-use dynflare_command::failure::report_errors;
-use dynflare_command::options::Invocation;
-use dynflare_command::output::Output;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::failure::report_errors;
+use dynflare_cli_common::options::Invocation;
+use dynflare_cli_common::output::Output;
 use dynflare_config::{self as config, Environment, SecretsToRead, Settings};
 use dynflare_net::echo::echo_signature::SigningKeyKind;
 use dynflare_net::http_server::client_address::ForwardingMethod;

@@ -4,17 +4,17 @@
 
 use crate::demo_servers::echo::DemoAddress;
 use crate::demo_servers::nameserver::DemoNameServer;
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
 use dynflare_core::address::{Family, Prefix};
+use dynflare_core::decision::safety::SafetyLimits;
+use dynflare_core::desired::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::name::DomainName;
 use dynflare_core::quorum::QuorumRules;
+use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
-use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
-use dynflare_core::safety::SafetyLimits;
-use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::round::{
     AddressInput, AdmissionInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round,
     RoundMode, RoundOutcome, UnsavedFailures, VoteScope,

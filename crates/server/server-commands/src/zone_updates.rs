@@ -9,7 +9,7 @@
 //! database, [`shared_zone`] replaces the memory and the files. Both check a record again after a
 //! write with an unknown result ([`unsettled`]).
 //!
-//! The endpoint checks permissions ([`dynflare_endpoints::update`]).
+//! The endpoint checks permissions ([`dynflare_ddns_server::update`]).
 
 mod contexts;
 mod cooldown;
@@ -31,18 +31,18 @@ mod tests;
 
 use arc_swap::ArcSwap;
 use dynflare_core::address::Family;
+use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_core::safety::SafetyLimits;
-use dynflare_endpoints::database::{Database, RequestedUpdate};
-use dynflare_endpoints::update::audit::{AuditEntry, AuditLog};
-use dynflare_endpoints::update::handler::{
+use dynflare_ddns_server::database::{Database, RequestedUpdate};
+use dynflare_ddns_server::update::audit::{AuditEntry, AuditLog};
+use dynflare_ddns_server::update::handler::{
     DesiredAddress, HostnameUpdate, PATIENCE, UpdateHandler, UpdateOutcome, UpdateRefusal,
     ZoneQueueStatus, ZoneWriter,
 };
-use dynflare_endpoints::update::permissions::UpdatePermissions;
+use dynflare_ddns_server::update::permissions::UpdatePermissions;
 use dynflare_engine::round::DetectionSetup;
 use dynflare_net::BoxFuture;
 use dynflare_provider::{Adapter, RequestBudgets};

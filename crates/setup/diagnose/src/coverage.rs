@@ -4,11 +4,11 @@
 //! `admin.example.org`, it would publish the address that the user has hidden.
 
 use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::desired::apps::AppNeed;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::left_name::LeftName;
-use dynflare_core::service_names::ServiceNeed;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
@@ -54,7 +54,7 @@ impl<'a> NameCoverage<'a> {
             return Some(AppCoverage::Stranded(for_stranded_records(records, self.settings)));
         }
 
-        let Some(request) = self.state.services.requests(discovery.grace).remove(name) else {
+        let Some(request) = self.state.apps.requests(discovery.grace).remove(name) else {
             return self.has_silent_platform.then_some(AppCoverage::Unknown);
         };
         let mut accounts = discovery.accounts_for(name).into_iter().map(|(account, _)| account);
@@ -65,8 +65,8 @@ impl<'a> NameCoverage<'a> {
         let saved_key = AccountRrSetKey { account: account.to_owned(), key: key.clone() };
         Some(match (self.state.left_name(&saved_key), request.need) {
             (Some(left), _) => AppCoverage::LeftAlone(left.clone()),
-            (None, ServiceNeed::Running) => AppCoverage::Running,
-            (None, ServiceNeed::Stopped | ServiceNeed::Ended) => AppCoverage::Stopped,
+            (None, AppNeed::Running) => AppCoverage::Running,
+            (None, AppNeed::Stopped | AppNeed::Ended) => AppCoverage::Stopped,
         })
     }
 

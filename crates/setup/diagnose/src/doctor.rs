@@ -9,13 +9,13 @@ mod write_test;
 
 use crate::findings::FindingSubject::{Record, Sources};
 use crate::findings::{Finding, configuration, sorted, worst};
-use dynflare_command::daemon_config::DaemonConfig;
-use dynflare_command::exit::Exit;
-pub use dynflare_command::machine_report::MachineReport;
-use dynflare_command::options::{Invocation, OutputFormat};
-use dynflare_command::output::Output;
-use dynflare_command::progress;
-use dynflare_command::state_dirs::StateDirs;
+use dynflare_cli_common::daemon_config::DaemonConfig;
+use dynflare_cli_common::exit::Exit;
+pub use dynflare_cli_common::machine_report::MachineReport;
+use dynflare_cli_common::options::{Invocation, OutputFormat};
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::progress;
+use dynflare_cli_common::state_dirs::StateDirs;
 use dynflare_config::{
     self as config, ConfigArguments, Diagnostic, Environment, Installation, SecretsToRead, Settings,
 };

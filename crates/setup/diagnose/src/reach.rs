@@ -15,10 +15,10 @@ mod target;
 
 pub use target::ReachTarget;
 
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::progress;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::progress;
 use dynflare_config::Settings;
 use dynflare_core::address::Family;
 use dynflare_report::block::Block;

@@ -6,7 +6,7 @@ use crate::draft::ConfigDraft;
 use crate::file_edit::FileEdit;
 use crate::lookup;
 use crate::prepared::PreparedEdit;
-use dynflare_command::output_file::unused_name;
+use dynflare_cli_common::output_file::unused_name;
 use dynflare_config::secret_from_variables;
 use dynflare_provider::registry::{FieldLines, ProviderInfo};
 use std::collections::{BTreeMap, BTreeSet};

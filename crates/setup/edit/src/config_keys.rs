@@ -2,8 +2,8 @@
 
 use dynflare_config::{ConfigEditor, account_keys};
 use dynflare_core::record::notation::split_options;
+use dynflare_notification_services::kinds;
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
-use dynflare_targets::kinds;
 use toml_edit::Item;
 
 /// The beginnings of texts that make Dynflare read a file or a variable, run a program or open a

@@ -3,7 +3,7 @@
 
 use crate::EditError;
 use crate::entry_parts::{EntryEdit, EntryHead};
-use dynflare_command::status::missing_name_hint;
+use dynflare_cli_common::status::missing_name_hint;
 use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
@@ -143,7 +143,7 @@ impl<'s> ConfigEntries<'s> {
         }
 
         let requests =
-            round_setup::read_saved_state(self.settings).saved_state.services.requests(0);
+            round_setup::read_saved_state(self.settings).saved_state.apps.requests(0);
         requests.keys().any(|requested| requested.as_str() == name)
     }
 }

@@ -15,9 +15,9 @@ use dynflare_config::{ConfigEditor, account_keys};
 use dynflare_core::record::notation::split_options;
 use dynflare_net::secret::Secret;
 use dynflare_net::text::encoding::from_form;
+use dynflare_notification_services::kinds::{self, ChannelKind, ChannelTransport};
 use dynflare_provider::name_servers::sibling_adapter;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
-use dynflare_targets::kinds::{self, ChannelKind, ChannelTransport};
 use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::Item;
 

@@ -10,7 +10,7 @@ use crate::planned_zones::{TIME_FOR_QUESTIONS, list_zones};
 use crate::prepared::PreparedEdit;
 use crate::unlisted_names::notes::describe_large_account;
 use crate::{EditError, further_zones};
-use dynflare_command::output_file::check_writable;
+use dynflare_cli_common::output_file::check_writable;
 use dynflare_config::following::{FollowEffect, is_public};
 use dynflare_config::record::{complete_notation, with_options};
 use dynflare_config::{

@@ -55,10 +55,10 @@ pub mod unconfigured;
 pub mod unlisted_names;
 mod write_test;
 
-use dynflare_command::exit::Exit;
-use dynflare_command::failure::report_errors;
-use dynflare_command::output::Output;
-use dynflare_command::output_file::FileError;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::failure::report_errors;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::output_file::FileError;
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_messages::problem::{Problem, ProblemLevel, ProblemLine};

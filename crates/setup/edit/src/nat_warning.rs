@@ -3,7 +3,7 @@
 //!
 //! This module asks the router for its address while a name is added, and warns about that.
 
-use dynflare_command::detection::{ask_router_briefly, detect_nat};
+use dynflare_cli_common::detection::{ask_router_briefly, detect_nat};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;

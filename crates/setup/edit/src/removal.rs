@@ -9,7 +9,7 @@ use crate::lookup::{self, RecordPlace};
 use crate::prepared::PreparedEdit;
 use crate::summary::TaskSummary;
 use crate::{EditError, follow_setting};
-use dynflare_command::status;
+use dynflare_cli_common::status;
 use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};

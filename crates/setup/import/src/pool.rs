@@ -10,7 +10,7 @@ use crate::draft::{AddressSource, DraftEntry, DraftRecord, Families, ImportDraft
 use crate::numbering::NameCounts;
 use crate::toml_text::TomlValues;
 use crate::tree::NamedScalar;
-use dynflare_core::account_field::FieldVisibility;
+use dynflare_net::account_field::FieldVisibility;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use toml_writer::{ToTomlKey, TomlKeyBuilder};

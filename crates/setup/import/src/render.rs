@@ -12,7 +12,7 @@ use crate::toml_text::{TomlValues, assignment, quoted};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use crate::value::is_name;
-use dynflare_core::account_field::FieldVisibility;
+use dynflare_net::account_field::FieldVisibility;
 use itertools::Itertools as _;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use std::collections::{BTreeMap, BTreeSet};

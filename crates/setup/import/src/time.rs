@@ -5,7 +5,7 @@ use crate::script::has_times;
 use crate::shell::ShellWord;
 use crate::text::{has_word, split_pair};
 use crate::tree::NamedScalar;
-use dynflare_core::quantity::{parse_duration, show_duration};
+use dynflare_net::text::quantity::{parse_duration, show_duration};
 use itertools::Itertools as _;
 use std::time::Duration;
 

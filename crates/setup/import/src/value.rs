@@ -1,7 +1,7 @@
 //! Values that a file contains, or only refers to.
 
 use crate::place::ImportPlace;
-use dynflare_core::account_field::FieldVisibility;
+use dynflare_net::account_field::FieldVisibility;
 
 /// A key of an account or of a notification target.
 #[derive(Clone)]

@@ -1,9 +1,9 @@
 //! `dynflare generate KIND`: the files in `etc/` that run Dynflare as a service on various systems.
 
-use dynflare_command::exit::Exit;
-use dynflare_command::options::{Invocation, OutputFormat};
-use dynflare_command::output::Output;
-use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::{Invocation, OutputFormat};
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::output_file::{self, FileError, FileMode, FileToWrite};
 use dynflare_config::{ConfigArguments, SecretsToRead, connection_variables};
 use dynflare_config::{Environment, belongs_to_other_client, default_config_paths};
 use dynflare_messages::problem::Problem;

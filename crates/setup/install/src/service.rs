@@ -32,10 +32,10 @@ mod upgrade;
 mod windows;
 
 use crate::generate::DeploymentKind;
-use dynflare_command::exit::Exit;
-use dynflare_command::options::Invocation;
-use dynflare_command::output::Output;
-use dynflare_command::output_file::StagedFiles;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::Invocation;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::output_file::StagedFiles;
 use dynflare_config::{Environment, Installation, SERVICE_CONFIG, chosen_config_path};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_messages::problem::Problem;

@@ -10,7 +10,7 @@ mod sources;
 
 use dynflare::cli;
 use dynflare_core::fault::FaultClass;
-use dynflare_daemon::status_server;
+use dynflare_web_pages::status_server;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;

@@ -135,7 +135,7 @@ impl Scripted {
         let mut state = round.state.lock();
         // Incidents, problems and details are managed by the loop itself.
         world.memory.merge_details(&SavedState::default(), &state);
-        world.memory.troubles = state.troubles.clone();
+        world.memory.incidents = state.incidents.clone();
         world.memory.problems = state.problems.clone();
         assert_eq!(*state, world.memory, "the round has the last saved state");
         let place = round.records[0].account_rrset_key();

@@ -2,11 +2,11 @@
 //! words.
 
 use dynflare_core::address::Family;
+use dynflare_core::decision::safety;
+use dynflare_core::desired::record_policy::GraceState;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{PlanEffect, PlanRefusal};
 use dynflare_core::quorum::{Opinion, QuorumOutcome as Agreed, Verdict};
-use dynflare_core::record_policy::GraceState;
-use dynflare_core::safety;
 use dynflare_engine::round::{ManagedRecord, RoundOutcome};
 use dynflare_report::detection::DetectionReport;
 use dynflare_report::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome, Steps};

@@ -12,18 +12,18 @@
 //! address is unchanged), `stop asking`, `drop round`, `ask`, `load`, `withdraw`, `end`, `tell …`.
 
 use dynflare_core::address::Family;
+use dynflare_core::desired::record_policy::CleanupPolicy;
+use dynflare_core::failure::suspension::waits::Wait;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::scheduler::{
     AttemptOutcome, CurrentTime, DaemonEvent, DetectionPath, IncidentNotification, ReadPolicy,
     RegularSchedule, RoundReport, RoundTrigger, ScheduledRecord, Scheduler, SchedulerAction,
     SchedulerSettings, SchedulerTiming, WaitOutcome,
 };
-use dynflare_core::suspension::waits::Wait;
 use serde::Deserialize;
 use std::time::Duration;
 

@@ -7,7 +7,7 @@ use crate::days::processes::STEP;
 use crate::days::script::{FaultKind, RefusedAddresses, pick};
 use crate::days::servers::DnsBehavior;
 use dynflare_core::address::Family;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 const ACCOUNTS: [Account; 4] = [Account::DuckDns, Account::NoIp, Account::Dyndns2, Account::Inwx];

@@ -7,7 +7,7 @@ use Step::{
 };
 use Trouble::{FullOutage, Ipv4Outage, Ipv6Loss, ProviderOutage, ReadOnlyDomain, RevokedToken};
 use dynflare_core::address::Family;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 
 pub(super) const HOME: Name = Name { account: Account::Cloudflare, label: "home" };
 /// It is behind Cloudflare's proxy.

@@ -4,7 +4,7 @@ use crate::days::accounts::{Account, Name};
 use crate::days::clock::{HOUR, MINUTE, Time};
 use crate::days::script::{FaultKind, pick};
 use dynflare_core::address::Family;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 pub(super) const HOME: Name = Name { account: Account::Cloudflare, label: "home" };

@@ -3,7 +3,7 @@
 
 use super::network::Connection;
 use super::paths::SetupPath;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::home_zones::{self, full_name, zone_of};
 use itertools::Itertools as _;

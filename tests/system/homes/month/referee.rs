@@ -4,7 +4,7 @@
 use super::home::{EVENTS, HomeEvent, VPN_ADDRESS, now};
 use super::provider::{ACCOUNTS, StoredRecord, has_proxy, option_of};
 use dynflare_core::name::DomainName;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_engine::round::ManagedRecord;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};

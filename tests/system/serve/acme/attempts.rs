@@ -2,7 +2,7 @@
 
 use super::site::{NAME, Place, binding, notes};
 use crate::support::serving::Serving;
-use dynflare_endpoints::acme::ChallengeKind;
+use dynflare_ddns_server::acme::ChallengeKind;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::pebble::{BINDING, Pebble, PebbleOptions};
 

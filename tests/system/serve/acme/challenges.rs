@@ -2,7 +2,7 @@
 
 use super::site::{NAME, Place};
 use crate::support::echo_server::{body, exchange};
-use dynflare_endpoints::acme::ChallengeKind;
+use dynflare_ddns_server::acme::ChallengeKind;
 use dynflare_testkit::pebble::PebbleOptions;
 use std::net::SocketAddr;
 

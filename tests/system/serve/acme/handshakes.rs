@@ -2,7 +2,7 @@
 
 use super::site::Place;
 use crate::support::echo_server::body;
-use dynflare_endpoints::echo::EchoHandler;
+use dynflare_ddns_server::echo::EchoHandler;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
 use rustls::crypto::{CryptoProvider, SupportedKxGroup};

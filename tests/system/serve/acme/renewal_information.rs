@@ -2,7 +2,7 @@
 //! this, so the test adds it to the directory.
 
 use super::site::{NAME, Place};
-use dynflare_endpoints::acme::ChallengeKind;
+use dynflare_ddns_server::acme::ChallengeKind;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::tls::FileCertificate;
 use dynflare_net::http_server::{EventualResponse, HttpHandler, IncomingRequest, ServerResponse};

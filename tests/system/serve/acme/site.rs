@@ -1,12 +1,12 @@
 //! A server on loopback with an ACME certificate, and its clients.
 
 use dynflare_core::name::DomainName;
-use dynflare_endpoints::acme::{
+use dynflare_ddns_server::acme::{
     self, AcmeDependencies, AcmeSettings, CertificateStatus, ChallengeKind, ManagedCertificate,
 };
-use dynflare_endpoints::echo::EchoHandler;
-use dynflare_endpoints::event::ServerEvent;
-use dynflare_endpoints::handlers::{HttpHandlers, ListenerAccess, RoutingHandler};
+use dynflare_ddns_server::echo::EchoHandler;
+use dynflare_ddns_server::event::ServerEvent;
+use dynflare_ddns_server::handlers::{HttpHandlers, ListenerAccess, RoutingHandler};
 use dynflare_net::http::{Client, HttpRequest, Method};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::secret::Secret;

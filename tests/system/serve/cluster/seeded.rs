@@ -4,7 +4,7 @@
 //! The seed determines the faults, the addresses and their times.
 
 use super::*;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_testkit::harness::wait_until_blocking;
 use dynflare_testkit::signal::Signal;
 use std::io::{self, Read as _, Write as _};

@@ -8,7 +8,7 @@ use super::open_offer::NOTHING_TICKED;
 use super::owner::{ZoneOwner, default_answers, proxy_choices};
 use super::random_homes::{accepted_name, sample};
 use crate::support::visitor::{Response, Visitor};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::home_zones::{self, full_name, value};
 use dynflare_testkit::ordinary_homes::OrdinaryHome;

@@ -3,7 +3,7 @@
 use super::answers::at_terminal;
 use super::owner::{ZoneOwner, yes_without_default};
 use crate::support::configured_user::assert_says;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_testkit::home_zones::{ZONES, full_name, value};
 use dynflare_testkit::ordinary_homes::{LAN_LABEL, OrdinaryHome};
 use itertools::Itertools;

@@ -5,7 +5,7 @@
 //! status must contain.
 
 use super::machine::{Machine, TOKENS};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use serde_json::Value;
 
 /// The list at the start. No task removes these names, so that each account always has one.

@@ -7,7 +7,7 @@
 
 use super::machine::{EndedCommand, Machine};
 use super::model::{Difference, pick, require};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakeRecord, FakeZone};
 use dynflare_testkit::dyndns2::FakeDyndns2;
 

@@ -108,7 +108,7 @@ fn is_token(c: char) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use dynflare_core::random::Random;
+    use dynflare_core::pacing::random::Random;
 
     fn ip(text: &str) -> Option<IpAddr> {
         text.parse().ok()

@@ -151,7 +151,7 @@ pub async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<ProxyHead
 #[cfg(test)]
 mod tests {
     use super::*;
-    use dynflare_core::random::Random;
+    use dynflare_core::pacing::random::Random;
 
     fn v2(command: u8, family: u8, block: &[u8]) -> Vec<u8> {
         let length = u16::try_from(block.len()).expect("short").to_be_bytes();

@@ -29,7 +29,7 @@ impl Settings {
         let configured = configured.into_group_map_by(|record| record.name());
 
         let mut notes = Vec::new();
-        for name in state.services.requests(discovery.grace).keys() {
+        for name in state.apps.requests(discovery.grace).keys() {
             let Some(records) = configured.get(name) else { continue };
             for entry in discovery.entries_for(name) {
                 let account = &entry.account;

@@ -7,11 +7,11 @@ use crate::records::provider_support::check_provider_support;
 use crate::records::record::{AppRemoval, RecordSettings};
 use crate::values::diagnostic::Diagnostic;
 use dynflare_core::address::Family;
+use dynflare_core::desired::apps::{AppNeed, AppRequest};
+use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
-use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use std::sync::Arc;
 
 impl DiscoveryDomain {
@@ -24,27 +24,27 @@ impl DiscoveryDomain {
     pub(super) fn records(
         &self,
         name: &DomainName,
-        request: &ServiceRequest,
+        request: &AppRequest,
         options: &AppOptions,
     ) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {
         let need = match request.need {
-            ServiceNeed::Ended if !self.can_delete => ServiceNeed::Stopped,
+            AppNeed::Ended if !self.can_delete => AppNeed::Stopped,
             need => need,
         };
 
         let mut records = Vec::new();
         for example in &self.examples {
             let mut record = self.copy_example(example, name, options)?;
-            record.app = Some(ServiceRequest {
-                service: request.service.clone(),
+            record.app = Some(AppRequest {
+                app: request.app.clone(),
                 options: options.used_labels.clone(),
                 need,
             });
 
             match need {
-                ServiceNeed::Running => {}
-                ServiceNeed::Stopped => record.is_paused = true,
-                ServiceNeed::Ended => schedule_removal(&mut record, AppRemoval::AppEnded),
+                AppNeed::Running => {}
+                AppNeed::Stopped => record.is_paused = true,
+                AppNeed::Ended => schedule_removal(&mut record, AppRemoval::AppEnded),
             }
             records.push(record);
         }
@@ -56,7 +56,7 @@ impl DiscoveryDomain {
     pub(super) fn excluded_records(
         &self,
         name: &DomainName,
-        request: &ServiceRequest,
+        request: &AppRequest,
         state: &SavedState,
     ) -> Vec<RecordSettings> {
         let options = AppOptions::of_entry(self);

@@ -10,10 +10,10 @@ use crate::records::record::{complete_notation, with_options};
 use crate::settings::Settings;
 use dynflare_core::address::has_only_local_addresses;
 use dynflare_core::desired::TakeoverPolicy;
+use dynflare_core::desired::apps::AppNeed;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::service_names::ServiceNeed;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -55,7 +55,7 @@ impl Settings {
     ) -> BTreeMap<DomainName, Vec<StrandedRecord>> {
         let Some(discovery) = &self.discovery else { return BTreeMap::new() };
         let configured = self.configured_names();
-        let requests = state.services.requests(discovery.grace);
+        let requests = state.apps.requests(discovery.grace);
 
         let mut stranded: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (key, saved) in state.entries() {
@@ -68,7 +68,7 @@ impl Settings {
 
             let is_stranded = match requests.get(name) {
                 // An ended app is only remembered until a round has deleted what it can.
-                Some(app) => app.need == ServiceNeed::Ended && !domain.can_delete,
+                Some(app) => app.need == AppNeed::Ended && !domain.can_delete,
                 None if discovery.takeover == TakeoverPolicy::Allowed => {
                     !domain.can_delete || state.known_rrset_values(key).created.is_empty()
                 }

@@ -8,8 +8,8 @@ use crate::records::options::OPTIONS;
 use crate::records::uplinks::UPLINK_KEYS;
 use crate::sources::source_settings::SOURCE_KEYS;
 use crate::{accounts, serve};
+use dynflare_notification_services::kinds::KINDS;
 use dynflare_provider::registry::FieldVisibility;
-use dynflare_targets::kinds::KINDS;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 

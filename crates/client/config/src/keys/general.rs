@@ -14,8 +14,8 @@ use crate::values::origin::Setting;
 use crate::values::shown_value::{EffectiveSetting, ShownValue};
 use crate::values::value::LocatedValue;
 use dynflare_core::address::Prefix;
+use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::quorum::VotingRule;
-use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_provider::registry::FieldVisibility;
 use std::time::Duration;
 

@@ -30,9 +30,9 @@ use crate::{
 use dynflare_core::desired::{DriftPolicy, OwnerMark};
 use dynflare_core::quorum::QuorumRules;
 use dynflare_net::secret::Secret;
+use dynflare_notification_services::settings::NotificationSettings;
 use dynflare_source::router::events::RouterEventMode;
 use dynflare_source::{Source, time_limits};
-use dynflare_targets::settings::NotificationSettings;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

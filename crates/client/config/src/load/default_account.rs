@@ -4,7 +4,7 @@ use crate::keys::reader::ConfigReader;
 use crate::records::provider_support::requires_zone;
 use crate::records::record::RecordSettings;
 use crate::values::diagnostic::Diagnostic;
-use dynflare_core::record_policy::FamilyRequirement;
+use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_net::text::suggest;
 use dynflare_provider::registry::{self, AccountField, ProviderInfo};
 use dynflare_provider::update_url;

@@ -5,8 +5,8 @@
 
 use crate::records::record::RecordSettings;
 use crate::values::origin::Origin;
+use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_core::record::RecordType;
-use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_messages::record::Ipv6Remedy;
 use dynflare_messages::shell::ReplacedClient;
 use std::collections::BTreeMap;

@@ -5,9 +5,9 @@ use crate::records::record::RecordSettings;
 use crate::sources::privacy::AllowedOperators;
 use crate::values::diagnostic::Diagnostic;
 use dynflare_core::address::Family;
-use dynflare_core::quantity::pluralize;
+use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_core::quorum::{QuorumRules, VotingRight};
-use dynflare_core::record_policy::FamilyRequirement;
+use dynflare_net::text::quantity::pluralize;
 use dynflare_source::Source;
 use std::collections::BTreeSet;
 

@@ -7,14 +7,14 @@ use crate::values::names;
 use crate::values::origin::ConfigLocation;
 use crate::values::value::{ConfigValue, LocatedValue, TableEntry, split_list};
 use dynflare_core::address::HostId;
+use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::desired::{
     ContentTemplate, DriftPolicy, HostIdSet, OwnerMark, RecordTemplate, RecordTemplateError,
 };
-use dynflare_core::quantity::parse_duration;
+use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::record::{RecordAttributes, RecordType, RrSetKey};
-use dynflare_core::record_policy::CleanupPolicy;
-use dynflare_core::uplink::UplinkSelection;
 use dynflare_net::text::encoding::from_form;
+use dynflare_net::text::quantity::parse_duration;
 use dynflare_net::text::suggest;
 use std::borrow::Cow;
 use std::ops::RangeInclusive;

@@ -12,13 +12,13 @@ use crate::values::names;
 use crate::values::origin::{ConfigLocation, Origin};
 use crate::values::value::{LocatedValue, TableEntry};
 use dynflare_core::address::Family;
+use dynflare_core::desired::apps::AppRequest;
+use dynflare_core::desired::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::name::DomainName;
+use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::record::notation::{NotationField, RecordNotation, is_full_name, split_options};
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RecordType, RrSetKey};
-use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
-use dynflare_core::service_names::ServiceRequest;
-use dynflare_core::uplink::UplinkSelection;
 use dynflare_messages::record::{Ipv6Remedy, RecordIdentity};
 use dynflare_source::Source;
 use itertools::Itertools;
@@ -55,7 +55,7 @@ pub struct RecordSettings {
     /// When Dynflare deletes the record, and when it writes an unchanged one again.
     pub policy: RecordPolicy,
     /// The app that requests the name. `None` for a configured record.
-    pub app: Option<ServiceRequest>,
+    pub app: Option<AppRequest>,
     /// Why the record of an app is deleted. `None` as long as it is needed.
     pub removal: Option<AppRemoval>,
     /// The stopped container whose labels still apply to it, such as `container web`.
@@ -145,7 +145,7 @@ impl RecordSettings {
         if self.removal == Some(AppRemoval::Unwanted) {
             return Some("the configuration");
         }
-        Some(&self.app.as_ref()?.service)
+        Some(&self.app.as_ref()?.app)
     }
 
     /// The keys of the options that are set.

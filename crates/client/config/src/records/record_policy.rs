@@ -9,7 +9,7 @@ use crate::keys::reader::ConfigReader;
 use crate::records::options::parse_refresh_interval;
 use crate::records::record::RecordSettings;
 use crate::values::diagnostic::{ConfigNotice, Diagnostic};
-use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
+use dynflare_core::desired::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_provider::update_url;
 use dynflare_source::Source;
 use std::collections::{BTreeMap, BTreeSet};

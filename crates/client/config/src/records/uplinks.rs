@@ -11,7 +11,7 @@ use crate::values::diagnostic::{ConfigNotice, Diagnostic};
 use crate::values::table::ConfigTable;
 use crate::values::value::{ConfigValue, LocatedValue};
 use dynflare_core::address::Family;
-use dynflare_core::uplink::UplinkSelection;
+use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_net::text::suggest;
 use dynflare_net::{InterfaceName, SocketBinding};
 use std::collections::{BTreeMap, BTreeSet};

@@ -8,7 +8,7 @@ use crate::values::environment::Environment;
 use crate::values::origin::{ConfigInput, ConfigLocation, Setting};
 use crate::values::shown_value::EffectiveSetting;
 use crate::values::value::LocatedValue;
-use dynflare_core::quantity::show_duration;
+use dynflare_net::text::quantity::show_duration;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -3,10 +3,10 @@
 use super::*;
 use dynflare_core::saved_state::SavedState;
 
+use dynflare_core::desired::apps::{PlatformAnswer, RequestedName, AppNameList};
+use dynflare_core::desired::apps::{AppNames, AppNeed, AppRequest};
+use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::name::DomainName;
-use dynflare_core::record_policy::CleanupPolicy;
-use dynflare_core::service_names::{PlatformAnswer, RequestedName, ServiceNameList};
-use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
 use dynflare_net::http::streamed_response::ServerAddress;
 use std::collections::BTreeMap;
 
@@ -28,17 +28,17 @@ fn name(text: &str) -> DomainName {
     DomainName::parse(text).expect("a name")
 }
 
-fn request(need: ServiceNeed, options: &[(&str, &str)]) -> ServiceRequest {
+fn request(need: AppNeed, options: &[(&str, &str)]) -> AppRequest {
     let options =
         options.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-    ServiceRequest { service: "container web".to_owned(), options, need }
+    AppRequest { app: "container web".to_owned(), options, need }
 }
 
 /// Sets one app, and returns its records and the problems.
 fn records(
     settings: &mut Settings,
     text: &str,
-    request: ServiceRequest,
+    request: AppRequest,
 ) -> (Vec<RecordSettings>, Vec<String>) {
     let problems =
         settings.set_requests(&BTreeMap::from([(name(text), request)]), &SavedState::default());
@@ -53,7 +53,7 @@ const DOCKER: &str =
 fn an_app_gets_records_like_a_configured_name() {
     let mut settings = load(DOCKER, &[]).expect("valid");
     assert!(settings.records.is_empty() && !settings.is_without_records());
-    let requested = request(ServiceNeed::Running, &[("ttl", "300"), ("proxied", "true")]);
+    let requested = request(AppNeed::Running, &[("ttl", "300"), ("proxied", "true")]);
     let (records, problems) = records(&mut settings, "web.example.org", requested);
     assert_eq!(problems, [""; 0]);
     let found: Vec<_> =
@@ -78,7 +78,7 @@ fn a_label_replaces_each_value_of_the_proxy_of_its_domain() {
         let file = DOCKER.replace("example.org", &format!("example.org?proxied={of_domain}"));
         let mut settings = load(&file, &[]).expect("valid");
 
-        let requested = request(ServiceNeed::Running, &[("proxied", label)]);
+        let requested = request(AppNeed::Running, &[("proxied", label)]);
         let record = records(&mut settings, "web.example.org", requested).0.remove(0);
         assert_eq!((record.attributes.proxied, record.template.proxies_new_name()), expected);
     }
@@ -89,11 +89,11 @@ fn apps_get_neither_configured_names_nor_names_of_other_domains() {
     let mut settings =
         load(&format!("records = [\"web.example.org\"]\n{DOCKER}"), &[]).expect("valid");
     for text in ["web.example.org", "example.net", "badexample.org", "org"] {
-        let (records, _) = records(&mut settings, text, request(ServiceNeed::Running, &[]));
+        let (records, _) = records(&mut settings, text, request(AppNeed::Running, &[]));
         assert!(records.is_empty(), "{text}: {records:?}");
     }
     assert_eq!(settings.records.len(), 2);
-    let (apex, _) = records(&mut settings, "example.org", request(ServiceNeed::Running, &[]));
+    let (apex, _) = records(&mut settings, "example.org", request(AppNeed::Running, &[]));
     assert_eq!(apex.len(), 2);
 }
 
@@ -102,19 +102,19 @@ fn apps_do_not_get_paused_names() {
     let mut settings = load(&format!("records = [\"web.example.org?paused=true\"]\n{DOCKER}"), &[])
         .expect("valid");
     let (records, _) =
-        records(&mut settings, "web.example.org", request(ServiceNeed::Running, &[]));
+        records(&mut settings, "web.example.org", request(AppNeed::Running, &[]));
     assert_eq!((records.len(), settings.records.len(), settings.paused.len()), (0, 0, 2));
 }
 
 #[test]
 fn an_invalid_option_is_reported_and_ignored() {
     let mut settings = load(DOCKER, &[]).expect("valid");
-    let requested = request(ServiceNeed::Running, &[("ttl", "soon")]);
+    let requested = request(AppNeed::Running, &[("ttl", "soon")]);
     let (with_bad_ttl, problems) = records(&mut settings, "web.example.org", requested);
     assert_eq!(problems, ["container web: `ttl`: expected a whole number, found `soon`"]);
     assert_eq!((with_bad_ttl.len(), with_bad_ttl[0].attributes.ttl), (2, None));
     let (_, problems) =
-        records(&mut settings, "web.example.org", request(ServiceNeed::Running, &[("ttl", "5")]));
+        records(&mut settings, "web.example.org", request(AppNeed::Running, &[("ttl", "5")]));
     assert_eq!(
         problems,
         ["container web: `ttl`: Cloudflare accepts 1 (automatic) or 30 to 86400 seconds, not 5"]
@@ -123,7 +123,7 @@ fn an_invalid_option_is_reported_and_ignored() {
 
 #[test]
 fn the_record_of_an_ended_app_is_deleted_unless_deletions_are_forbidden() {
-    let ended = || request(ServiceNeed::Ended, &[]);
+    let ended = || request(AppNeed::Ended, &[]);
     let (deleted, _) = records(&mut load(DOCKER, &[]).expect("valid"), "web.example.org", ended());
     assert!(deleted.iter().all(RecordSettings::has_ended) && !deleted.is_empty());
     assert_eq!(
@@ -141,14 +141,14 @@ fn the_record_of_an_ended_app_is_kept_if_the_provider_does_not_show_it() {
     let account = "[providers.duckdns]\ntoken = \"00000000-0000-0000-0000-000000000000\"\n";
     let mut settings =
         load(&format!("{discovery}take_over = true\n{account}"), &[]).expect("valid");
-    records(&mut settings, "home.duckdns.org", request(ServiceNeed::Ended, &[]));
+    records(&mut settings, "home.duckdns.org", request(AppNeed::Ended, &[]));
     assert_eq!((settings.records.len(), settings.paused.len()), (0, 2));
 }
 
 #[test]
 fn the_records_of_an_app_are_paused_while_it_is_stopped() {
     let mut settings = load(DOCKER, &[]).expect("valid");
-    for (need, expected) in [(ServiceNeed::Stopped, (0, 2)), (ServiceNeed::Running, (2, 0))] {
+    for (need, expected) in [(AppNeed::Stopped, (0, 2)), (AppNeed::Running, (2, 0))] {
         records(&mut settings, "web.example.org", request(need, &[]));
         assert_eq!((settings.records.len(), settings.paused.len()), expected);
     }
@@ -172,7 +172,7 @@ fn a_provider_without_zone_lookup_gets_the_domain_as_the_zone() {
     let discovery = DOCKER.replace("example.org", "home:example.org");
     let mut settings = load(&format!("{discovery}{accounts}"), &[]).expect("valid");
     let (records, problems) =
-        records(&mut settings, "a.web.example.org", request(ServiceNeed::Running, &[]));
+        records(&mut settings, "a.web.example.org", request(AppNeed::Running, &[]));
     assert_eq!(problems, [""; 0]);
     let keys: Vec<String> = records.iter().map(|record| record.key().to_string()).collect();
     assert_eq!(keys, ["a.web.example.org A", "a.web.example.org AAAA"]);
@@ -237,14 +237,14 @@ fn only_names_that_apps_can_request_are_remembered() {
     let list = |names: &[&str]| {
         let requested = |text: &&str| RequestedName {
             name: name(text),
-            service: "container web".to_owned(),
+            app: "container web".to_owned(),
             options: BTreeMap::new(),
         };
         let names = names.iter().map(requested).collect();
-        let lists = vec![ServiceNameList { part: String::new(), names }];
+        let lists = vec![AppNameList { part: String::new(), names }];
         PlatformAnswer { lists, ..PlatformAnswer::default() }
     };
-    let mut names = ServiceNames::default();
+    let mut names = AppNames::default();
     let all =
         ["web.example.org", "configured.example.org", "stopped.example.org", "web.example.net"];
     names.note_answer(platform, &list(&all), 0, grace);
@@ -277,7 +277,7 @@ fn the_label_confirm_overrides_the_setting() {
     ] {
         let mut settings = load(&format!("confirm = {setting}\n{DOCKER}"), &[]).expect("valid");
         let (records, _) =
-            records(&mut settings, "web.example.org", request(ServiceNeed::Running, labels));
+            records(&mut settings, "web.example.org", request(AppNeed::Running, labels));
         assert_eq!(records[0].is_compared_with_dns, expected, "{setting} {labels:?}");
     }
 }

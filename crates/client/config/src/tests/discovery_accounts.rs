@@ -1,10 +1,10 @@
 //! A domain of `[discovery]` with several accounts, each with its own options.
 
 use crate::{ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings, load_text};
+use dynflare_core::desired::apps::{AppNeed, AppRequest};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -29,10 +29,10 @@ fn load(domains: &str, exclude: &str) -> Result<(Settings, Vec<String>), Vec<Str
 /// The A records of an app as `ACCOUNT SOURCE PROXIED`, followed by the problems.
 fn records(settings: &mut Settings, name: &str, labels: &[(&str, &str)]) -> Vec<String> {
     let options = labels.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
-    let request = ServiceRequest {
-        service: "app".into(),
+    let request = AppRequest {
+        app: "app".into(),
         options: options.collect(),
-        need: ServiceNeed::Running,
+        need: AppNeed::Running,
     };
     let requests = BTreeMap::from([(DomainName::parse(name).expect("a name"), request)]);
     let problems = settings.set_requests(&requests, &SavedState::default());

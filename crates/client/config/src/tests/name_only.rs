@@ -1,8 +1,8 @@
 //! Tests of records that are only a name, such as `home.example.org`.
 
 use super::*;
+use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_core::record::RecordType;
-use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_provider::registry;
 
 const TOKEN: (&str, &str) =

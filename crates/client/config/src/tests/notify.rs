@@ -3,8 +3,8 @@
 use super::*;
 use crate::file::mask::{self, is_secret};
 use crate::notify::secret_parts;
-use dynflare_targets::kinds::{ChannelFieldKind, KINDS};
-use dynflare_targets::settings::{NewsKind, NotificationSettings};
+use dynflare_notification_services::kinds::{ChannelFieldKind, KINDS};
+use dynflare_notification_services::settings::{NewsKind, NotificationSettings};
 use std::collections::BTreeMap;
 
 /// The targets in a file, or its errors as text.

@@ -1,9 +1,9 @@
 //! Tests of the option `source`, in the configuration and in labels.
 
 use crate::{ConfigArguments, ConfigNotice, Environment, SecretsToRead, Settings, load_text};
+use dynflare_core::desired::apps::{AppNeed, AppRequest};
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -106,11 +106,11 @@ fn rejects_sources_that_cannot_work_or_have_no_effect() {
 }
 
 /// The settings with a container that has this label, and the problems.
-fn with_label(source: &str, need: ServiceNeed) -> (Settings, Vec<String>) {
+fn with_label(source: &str, need: AppNeed) -> (Settings, Vec<String>) {
     let discovery = "[discovery]\ndomains = [\"example.org\"]\ndocker = \"http://192.0.2.1\"\n";
     let (mut settings, _) = load(&format!("{discovery}{VPN}")).expect("valid");
     let options = BTreeMap::from([("source".to_owned(), source.to_owned())]);
-    let request = ServiceRequest { service: "container web".to_owned(), options, need };
+    let request = AppRequest { app: "container web".to_owned(), options, need };
     let name = DomainName::parse("web.example.org").expect("a name");
     let problems =
         settings.set_requests(&BTreeMap::from([(name, request)]), &SavedState::default());
@@ -120,7 +120,7 @@ fn with_label(source: &str, need: ServiceNeed) -> (Settings, Vec<String>) {
 #[test]
 fn a_label_names_an_interface_or_a_table() {
     for source in ["interface:eth0", "vpn"] {
-        let (settings, problems) = with_label(source, ServiceNeed::Running);
+        let (settings, problems) = with_label(source, AppNeed::Running);
         assert_eq!((sources(&settings), problems), (vec![Some(source); 2], Vec::new()));
         assert_eq!(settings.source_files(), [Path::new("/run/vpn-address")]);
     }
@@ -130,23 +130,23 @@ fn a_label_names_an_interface_or_a_table() {
 fn a_name_only_counts_as_refused_while_its_app_runs() {
     let refused = |need| with_label("nope", need).0.refused_app_names.len();
 
-    assert_eq!(refused(ServiceNeed::Running), 1);
-    assert_eq!(refused(ServiceNeed::Stopped), 0);
-    assert_eq!(refused(ServiceNeed::Ended), 0);
+    assert_eq!(refused(AppNeed::Running), 1);
+    assert_eq!(refused(AppNeed::Stopped), 0);
+    assert_eq!(refused(AppNeed::Ended), 0);
 }
 
 #[test]
 fn a_label_with_any_other_source_gets_no_record_instead_of_the_public_address() {
     for source in ["file:/run/address", "command:id", "static:192.0.2.7", "ipify", "interface:", ""]
     {
-        let (settings, problems) = with_label(source, ServiceNeed::Running);
+        let (settings, problems) = with_label(source, AppNeed::Running);
         assert_eq!(sources(&settings), [], "{source}");
         assert!(
             problems.len() == 1 && problems[0].starts_with("container web: `source`: "),
             "{problems:?}"
         );
     }
-    let (settings, _) = with_label("removed", ServiceNeed::Ended);
+    let (settings, _) = with_label("removed", AppNeed::Ended);
     assert_eq!(
         settings.records.iter().filter(|record| record.has_ended()).count(),
         2,

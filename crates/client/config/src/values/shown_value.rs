@@ -1,7 +1,7 @@
 //! A row in the output of the command `config`, and the notation of its values.
 
 use crate::values::origin::Origin;
-use dynflare_core::quantity::show_duration;
+use dynflare_net::text::quantity::show_duration;
 use itertools::Itertools;
 use serde_json::json;
 use std::fmt::Display;

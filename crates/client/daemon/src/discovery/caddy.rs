@@ -3,7 +3,7 @@
 
 use crate::discovery::{App, AppGroup, AppListing, AppPlatform, PlatformApi, items};
 use async_trait::async_trait;
-use dynflare_core::service_names::PlatformProcess;
+use dynflare_core::desired::apps::PlatformProcess;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

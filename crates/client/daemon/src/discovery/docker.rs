@@ -11,7 +11,7 @@ use crate::discovery::{
     App, AppGroup, AppListing, AppPlatform, POLL_INTERVAL, PlatformApi, labels,
 };
 use async_trait::async_trait;
-use dynflare_core::service_names::PlatformProcess;
+use dynflare_core::desired::apps::PlatformProcess;
 use dynflare_net::http::streamed_response::ServerAddress;
 use events::{ContainerEvents, EventNotice};
 use serde::Deserialize;

@@ -3,7 +3,7 @@
 //! (<https://kubernetes-sigs.github.io/external-dns/latest/docs/annotations/annotations/>).
 
 use crate::discovery::{App, AppObstacle};
-use dynflare_core::quantity::parse_duration;
+use dynflare_net::text::quantity::parse_duration;
 use dynflare_net::text::suggest;
 use std::collections::BTreeMap;
 

@@ -43,7 +43,7 @@ pub(super) fn stop_note(
         }
     }
 
-    let wait = format_wait(state.services.grace_period(name, discovery.grace));
+    let wait = format_wait(state.apps.grace_period(name, discovery.grace));
     let end = match (deleted.is_empty(), kept.is_empty()) {
         (true, true) => return None,
         (true, false) => {

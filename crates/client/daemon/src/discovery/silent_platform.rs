@@ -1,7 +1,7 @@
 //! Describes a platform that does not answer. Its apps may request any names, so this is a failure.
 
 use dynflare_config::{Installation, InstallationKind, PlatformSettings};
-use dynflare_core::problem::{ProblemAge, ProblemEnd, ProblemKey, ProblemText};
+use dynflare_core::failure::problem::{ProblemAge, ProblemEnd, ProblemKey, ProblemText};
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::shell::without_commands;
 use dynflare_net::resource::Resource;

@@ -5,9 +5,9 @@ use crate::discovery::{
     silent_platform,
 };
 use dynflare_config::{DiscoverySettings, Settings};
-use dynflare_core::problem::ProblemKey;
+use dynflare_core::desired::apps::AppNeed;
+use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::service_names::ServiceNeed;
 use dynflare_messages::problem::Problem;
 use dynflare_net::Network;
 use dynflare_report::status::DaemonProblem;
@@ -93,16 +93,16 @@ pub fn forget_deleted_names(
     is_done: impl Fn(usize) -> bool,
 ) -> bool {
     let Some(DiscoverySettings { grace, .. }) = settings.discovery else { return false };
-    let before = state.services.clone();
-    state.forget_ended_services(grace);
-    let requests = state.services.requests(grace);
+    let before = state.apps.clone();
+    state.forget_ended_apps(grace);
+    let requests = state.apps.requests(grace);
 
     let mut done = BTreeSet::new();
     let mut open = BTreeSet::new();
     let mut has_deleted_unwanted = false;
     for (index, record) in settings.records.iter().enumerate().filter(|(_, one)| one.has_ended()) {
         // The app still has the name, but the configuration no longer wants this record.
-        if requests.get(record.name()).is_some_and(|request| request.need != ServiceNeed::Ended) {
+        if requests.get(record.name()).is_some_and(|request| request.need != AppNeed::Ended) {
             has_deleted_unwanted |= state.managed_values(&record.account_rrset_key()).is_empty();
         } else if is_done(index) {
             done.insert(record.name());
@@ -112,7 +112,7 @@ pub fn forget_deleted_names(
     }
 
     for name in done.difference(&open) {
-        state.services.forget_ended(name, grace);
+        state.apps.forget_ended(name, grace);
     }
-    state.services != before || has_deleted_unwanted
+    state.apps != before || has_deleted_unwanted
 }

@@ -9,7 +9,7 @@ mod rule;
 
 use crate::discovery::{App, AppGroup, AppListing, AppObstacle, AppPlatform, PlatformApi};
 use async_trait::async_trait;
-use dynflare_core::service_names::PlatformProcess;
+use dynflare_core::desired::apps::PlatformProcess;
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;

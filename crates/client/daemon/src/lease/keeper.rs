@@ -3,10 +3,10 @@
 use crate::kubernetes::ApiError;
 use crate::lease::object::{LeaseObject, LeaseStore};
 use crate::lease::{LeaseUpdate, Replica, SharedTenure, Tenure, now};
-use dynflare_core::lease::{
+use dynflare_core::pacing::MonotonicTime;
+use dynflare_core::scheduler::lease::{
     LeaseElection, LeaseRole, LeaseStep, RENEW_INTERVAL, RETRY_INTERVAL, WRITE_LIMIT,
 };
-use dynflare_core::pacing::MonotonicTime;
 use dynflare_report::status::LeaseStatus;
 use std::sync::Arc;
 use std::time::Duration;

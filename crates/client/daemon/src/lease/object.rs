@@ -4,7 +4,7 @@
 //! can show them.
 
 use crate::kubernetes::{ApiError, ApiServer};
-use dynflare_core::lease::{LEASE_DURATION, StoredLease};
+use dynflare_core::scheduler::lease::{LEASE_DURATION, StoredLease};
 use jiff::{Timestamp, ToSpan};
 use serde_json::{Value, json};
 use std::time::Duration;

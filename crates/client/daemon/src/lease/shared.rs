@@ -3,10 +3,10 @@
 use crate::lease::keeper::LeaseRequest;
 use crate::lease::{LeasePermit, state_text};
 use dynflare_core::fault::Fault;
-use dynflare_core::quantity::format_size;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state::StateStore;
 use dynflare_net::BoxFuture;
+use dynflare_net::text::quantity::format_size;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};

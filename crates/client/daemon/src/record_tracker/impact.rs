@@ -1,9 +1,9 @@
 //! Translates the result of a round into a verdict on the record's values. The core's
 //! `ImpactTracker` decides what follows from the verdicts.
 
+use dynflare_core::decision::safety::SafetyRefusal;
+use dynflare_core::failure::incident::impact::ValueVerdict;
 use dynflare_core::fault::FaultClass;
-use dynflare_core::incident::impact::ValueVerdict;
-use dynflare_core::safety::SafetyRefusal;
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
 
 /// The verdict on a result. `known_values` count if the record could not be read.
@@ -38,9 +38,9 @@ mod tests {
     use super::*;
     use crate::record_tracker::tests::unchanged;
     use dynflare_core::address::Family;
+    use dynflare_core::failure::incident::impact::{FailureImpact, ImpactTracker};
+    use dynflare_core::failure::incident::{Incident, Incidents};
     use dynflare_core::fault::Fault;
-    use dynflare_core::incident::impact::{FailureImpact, ImpactTracker};
-    use dynflare_core::incident::{Incident, Incidents};
 
     const OLD: &str = "203.0.113.5";
     const CURRENT: &str = "203.0.113.7";

@@ -3,8 +3,8 @@
 
 use crate::recorder::Recorder;
 use crate::recorder::problems::note_report;
-use dynflare_core::incident::{Incident, IncidentEntry, Incidents, SentNotification};
-use dynflare_core::problem::ProblemKey;
+use dynflare_core::failure::incident::{Incident, IncidentEntry, Incidents, SentNotification};
+use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::record::{AccountRrSetKey, RecordType};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{CurrentTime, IncidentNotification, SchedulerAction};
@@ -44,7 +44,7 @@ impl Recorder {
         now: CurrentTime,
     ) -> IncidentNews {
         let ended_problems = self.settle_problems(state, now.wall);
-        let further = self.save_incidents(notifications, &mut state.troubles, now.wall);
+        let further = self.save_incidents(notifications, &mut state.incidents, now.wall);
 
         let event = |notification| self.incident_event(notification, now);
         let further_event =
@@ -248,7 +248,7 @@ fn was_reported_with(record: &AccountRrSetKey, problem: &ProblemKey, state: &Sav
 
     needs_user
         && state.problems.of_record(record).next() == Some(problem)
-        && state.troubles.of(record).is_some_and(has_asked_user)
+        && state.incidents.of(record).is_some_and(has_asked_user)
 }
 
 /// The index of the record, if a notification says that its updates fail.

@@ -2,8 +2,8 @@
 
 use crate::recorder::Recorder;
 use dynflare_core::address::Family;
-use dynflare_core::incident::SentNotification;
-use dynflare_core::problem::{ProblemAge, ProblemEnd, ProblemKey, ProblemStage};
+use dynflare_core::failure::incident::SentNotification;
+use dynflare_core::failure::problem::{ProblemAge, ProblemEnd, ProblemKey, ProblemStage};
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::AttemptOutcome;
@@ -29,7 +29,7 @@ impl EarlierFailure {
             return None;
         }
 
-        match state.troubles.of(record) {
+        match state.incidents.of(record) {
             Some(incident) if incident.is_repaired => None,
             Some(incident) if incident.known != SentNotification::Nothing => Some(Self {
                 since: incident.since,

@@ -4,10 +4,10 @@ use crate::run::Daemon;
 use crate::trigger::{AppReport, TriggerKind};
 use crate::{discovery, translate};
 use dynflare_config::{PlatformSettings, Settings};
+use dynflare_core::desired::apps::AppRequest;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::AttemptOutcome;
-use dynflare_core::service_names::ServiceRequest;
 use dynflare_report::address_notes::stranded;
 use dynflare_report::detection::DetectionReport;
 use dynflare_round_setup::RoundSetup;
@@ -20,10 +20,10 @@ pub(super) type AppReports = BTreeMap<TriggerKind, (u64, Arc<AppReport>)>;
 /// Adds the records of the apps that an earlier process has noted. Their addresses stay up to date
 /// until the platforms answer.
 pub(super) fn restore(settings: &mut Settings, state: &mut SavedState) {
-    settings.retain_app_names(&mut state.services);
+    settings.retain_app_names(&mut state.apps);
     let grace = settings.app_grace();
     // Apps may have started since then.
-    state.services.note_interruption(grace);
+    state.apps.note_interruption(grace);
     // The first report of the platform repeats the problems.
     let _reported_later = settings.set_apps(state);
 }
@@ -63,7 +63,7 @@ impl Daemon {
         let has_changed = before != self.app_requests(&self.settings);
         // A record may have failed because its app was not known to run.
         if has_changed || self.confirmed_failures() > confirmed {
-            self.recorder.scheduler.note_services_changed(now);
+            self.recorder.scheduler.note_apps_changed(now);
         }
         self.save_state_if_changed();
         has_changed
@@ -91,12 +91,12 @@ impl Daemon {
         let state = self.state.lock();
         let records = self.settings.records.iter().enumerate();
         let failing = records.filter(|(index, _)| self.recorder.scheduler.failures(*index) > 0);
-        failing.filter(|(_, record)| state.services.is_confirmed(record.name())).count()
+        failing.filter(|(_, record)| state.apps.is_confirmed(record.name())).count()
     }
 
-    fn app_requests(&self, settings: &Settings) -> BTreeMap<DomainName, ServiceRequest> {
+    fn app_requests(&self, settings: &Settings) -> BTreeMap<DomainName, AppRequest> {
         let Some(discovery) = &settings.discovery else { return BTreeMap::new() };
-        self.state.lock().services.requests(discovery.grace)
+        self.state.lock().apps.requests(discovery.grace)
     }
 
     /// Logs the problems that are not known yet.
@@ -108,7 +108,7 @@ impl Daemon {
 
     /// Adds the records of the apps to the configuration.
     pub(super) fn add_apps(&mut self, settings: &mut Settings) {
-        settings.retain_app_names(&mut self.state.lock().services);
+        settings.retain_app_names(&mut self.state.lock().apps);
         let problems = settings.set_apps(&self.state.lock()).into_iter().collect();
         self.log_new_problems(&problems, &self.option_problems);
         self.option_problems = problems;
@@ -145,7 +145,7 @@ impl Daemon {
             matches!(endings.get(&record), Some(AttemptOutcome::Right | AttemptOutcome::Changed))
         };
         if discovery::forget_deleted_names(&self.settings, &mut self.state.lock(), is_done) {
-            self.recorder.scheduler.note_services_changed(self.clock.now());
+            self.recorder.scheduler.note_apps_changed(self.clock.now());
         }
     }
 }
@@ -155,9 +155,9 @@ mod tests {
     use super::*;
     use crate::discovery::{App, AppGroup, AppListing};
     use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
+    use dynflare_core::desired::apps::AppNeed;
     use dynflare_core::plan::PlanEffect;
     use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-    use dynflare_core::service_names::ServiceNeed;
     use std::path::Path;
 
     const CONFIG: &str =
@@ -192,10 +192,10 @@ mod tests {
         // Otherwise, there is nothing to delete.
         state.note_published(&address_record("web.example.org"), &["203.0.113.7".to_owned()], 0);
         note(&mut state, &[], 1..30);
-        let requests = |state: &SavedState| state.services.requests(600);
+        let requests = |state: &SavedState| state.apps.requests(600);
         assert_eq!(
             requests(&state).values().next().map(|request| request.need),
-            Some(ServiceNeed::Ended)
+            Some(AppNeed::Ended)
         );
         restore(&mut settings, &mut state);
         assert_eq!(
@@ -213,9 +213,9 @@ mod tests {
               "absence": { "seen": 900, "lasted": 600 } }
         ] }"#;
         let state: SavedState = serde_json::from_str(saved).expect("a state");
-        let requests = state.services.requests(600).into_values();
+        let requests = state.apps.requests(600).into_values();
         let found: Vec<_> = requests.map(|request| (request.need, request.options.len())).collect();
-        assert_eq!(found, [(ServiceNeed::Running, 1), (ServiceNeed::Ended, 0)]);
+        assert_eq!(found, [(AppNeed::Running, 1), (AppNeed::Ended, 0)]);
     }
 
     #[test]
@@ -231,12 +231,12 @@ mod tests {
         state.note_change(&record, &effect, 900);
 
         // A platform answers while the round is still busy with other records.
-        state.forget_ended_services(600);
-        assert_eq!(state.services.requests(600).len(), 1);
+        state.forget_ended_apps(600);
+        assert_eq!(state.apps.requests(600).len(), 1);
 
         assert_eq!(state.take_unreported_changes(&record).len(), 1);
-        state.forget_ended_services(600);
-        assert_eq!(state.services.requests(600).len(), 0);
+        state.forget_ended_apps(600);
+        assert_eq!(state.apps.requests(600).len(), 0);
     }
 
     fn address_record(name: &str) -> AccountRrSetKey {

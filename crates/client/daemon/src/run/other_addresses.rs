@@ -1,7 +1,7 @@
 //! Keeps the notes about other addresses in the status current, and logs each address once.
 
 use crate::run::Daemon;
-use dynflare_core::lease::LeaseRole;
+use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::address_notes::{self, AddressNoteKind, LookedUpRecords, saving};

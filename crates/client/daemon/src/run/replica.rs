@@ -4,7 +4,7 @@
 use crate::lease::{LeaseStateWriter, Replica};
 use crate::run::Daemon;
 use dynflare_config::Settings;
-use dynflare_core::lease::LeaseRole;
+use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
 use dynflare_engine::round::RoundMode;
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
@@ -40,7 +40,7 @@ impl Daemon {
         {
             let mut state = self.state.lock();
             // This replica observes the apps itself, and has problems of its own.
-            shared.services = std::mem::take(&mut state.services);
+            shared.apps = std::mem::take(&mut state.apps);
             shared.problems = std::mem::take(&mut state.problems);
             state.adopt_shared_part(shared);
         }
@@ -68,9 +68,9 @@ impl Daemon {
         self.state = self.state.detach_rounds().with_store(Arc::new(lease.clone()));
         if let Some(mut inherited) = lease.inherited() {
             // This replica has observed the apps differently, or not yet.
-            inherited.services.note_interruption(self.settings.app_grace());
+            inherited.apps.note_interruption(self.settings.app_grace());
             if self.has_own_alarm {
-                inherited.troubles = self.state.lock().troubles.clone();
+                inherited.incidents = self.state.lock().incidents.clone();
                 inherited.problems = self.state.lock().problems.clone();
             }
             self.state.lock().adopt_shared_part(inherited);
@@ -81,13 +81,13 @@ impl Daemon {
         self.save_with_lease();
         self.repeat_app_reports(&self.settings.clone());
         let now = self.clock.now();
-        self.recorder.scheduler.take_over(&self.state.lock().troubles, now);
+        self.recorder.scheduler.take_over(&self.state.lock().incidents, now);
         // Another replica may have changed the records.
         for record in &mut self.recorder.records {
             record.up_to_date_values = None;
         }
         if self.settings.discovery.is_some() {
-            self.recorder.scheduler.note_services_changed(now);
+            self.recorder.scheduler.note_apps_changed(now);
         }
     }
 
@@ -97,7 +97,7 @@ impl Daemon {
         if self.has_own_alarm || !self.is_standby() {
             self.dependencies.host.borrow_mut().publish_events(events, &self.cleaner);
         }
-        self.has_own_alarm &= self.state.lock().troubles.all().next().is_some();
+        self.has_own_alarm &= self.state.lock().incidents.all().next().is_some();
     }
 
     /// Adds the lease to the status, and logs a problem with it.

@@ -2,7 +2,7 @@
 
 use crate::recorder::RecordNews;
 use crate::run::Daemon;
-use dynflare_core::lease::LeaseRole;
+use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_core::scheduler::{AttemptOutcome, DaemonEvent, Scheduler};
 use dynflare_report::address_notes;
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};

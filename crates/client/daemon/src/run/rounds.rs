@@ -3,8 +3,8 @@
 use crate::record_tracker::SavedWrite;
 use crate::run::{Daemon, RoundTask};
 use crate::translate;
-use dynflare_core::lease::LeaseRole;
 use dynflare_core::pacing::millis;
+use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, ReadPolicy, RoundCause, RoundReport};
 use dynflare_engine::round::{ManagedRecord, Round, RoundOutcome};
 use dynflare_report::breakers::describe_open_breaker;

@@ -2,9 +2,9 @@
 //! still unknown.
 
 use crate::run::{BackgroundOutcome, Daemon};
+use dynflare_core::desired::record_policy::CleanupPolicy;
+use dynflare_core::failure::incident::Incident;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::incident::Incident;
-use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_engine::round::{ManagedRecord, RoundMode};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::cause::undeleted_values;
@@ -128,7 +128,7 @@ impl Daemon {
         let now = self.clock.now().wall;
         let key = managed.account_rrset_key();
 
-        let incidents = &mut self.state.lock().troubles;
+        let incidents = &mut self.state.lock().incidents;
         if incidents.of(&key).is_none() {
             incidents.note(&key, Incident::begin(now), cause, now);
         }

@@ -8,9 +8,9 @@ use crate::{
 };
 use dynflare_config::{self as config, ConfigArguments, Environment, SecretsToRead, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::lease::LeaseRole;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_engine::confirm::ConfirmationSettings;
 use dynflare_engine::round::{Round, RoundOutcome};

@@ -3,7 +3,7 @@
 //! the writer's state.
 
 use crate::run::Daemon;
-use dynflare_core::lease::LeaseRole;
+use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_report::event::LogEvent;
 use dynflare_report::follow_status::FollowStatus;
 use dynflare_report::history_event::HistoryEvent;

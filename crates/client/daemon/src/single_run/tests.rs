@@ -4,9 +4,9 @@ use super::*;
 use crate::record_tracker::tests::{after_looks, answers, just_after_update, unchanged};
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
 use dynflare_core::address::Family;
+use dynflare_core::desired::record_policy::GraceState;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{PlanEffect, Steps};
-use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::RecordWarning;
 use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_engine::event::ExistingValues;
@@ -371,7 +371,7 @@ fn an_upgrade_during_a_failure_only_adds_the_alarm_that_the_user_lacks() {
             "times":4,"told":"failing","cause":"it fails"{impact}}}]"#
         );
         let mut runs = Runs::after_update();
-        runs.state.troubles = serde_json::from_str(&saved).expect("an incident");
+        runs.state.incidents = serde_json::from_str(&saved).expect("an incident");
 
         assert_eq!(runs.alarms(&results).iter().flatten().count(), expected, "{impact}");
     }

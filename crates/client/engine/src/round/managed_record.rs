@@ -2,11 +2,11 @@
 
 use crate::detection::DetectionKey;
 use dynflare_core::address::Family;
+use dynflare_core::desired::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::desired::{AgreedAddresses, DesiredRrSet, RecordTemplate};
 use dynflare_core::name::DomainName;
+use dynflare_core::quorum::uplink::{DetectionPath, UplinkSelection};
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
-use dynflare_core::uplink::{DetectionPath, UplinkSelection};
 use dynflare_source::Source;
 use std::sync::Arc;
 

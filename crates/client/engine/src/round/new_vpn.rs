@@ -1,4 +1,5 @@
-//! Collects what the records contain, for the [verdict about a new VPN](dynflare_core::uplink::new_vpn).
+//! Collects what the records contain, for the [verdict about a new
+//! VPN](dynflare_core::quorum::uplink::new_vpn).
 //!
 //! No record gets the result of such a detection until then. The zones are listed while the
 //! detections run, so the verdict needs no request of its own at a provider that can be read.
@@ -10,8 +11,8 @@ use crate::round::dns::look::look_once_at;
 use crate::round::managed_record::ManagedRecord;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::parse_addresses;
+use dynflare_core::quorum::uplink::new_vpn::{ExistingAddresses, VpnVerdict, judge_new_vpn};
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
-use dynflare_core::uplink::new_vpn::{ExistingAddresses, VpnVerdict, judge_new_vpn};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;

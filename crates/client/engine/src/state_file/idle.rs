@@ -4,10 +4,10 @@
 //! saved once an hour. In between, a run only sets the modification time of the directory's lock
 //! file, which `dynflare status` reads.
 
-use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreaker};
-use dynflare_core::incident::{SentNotification, cause_without_details};
+use dynflare_core::failure::incident::{SentNotification, cause_without_details};
+use dynflare_core::quorum::breaker::{BreakerState, PATIENCE, SourceBreaker};
+use dynflare_core::quorum::uplink::UplinkObservation;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::uplink::UplinkObservation;
 use dynflare_net::files::atomic_file::{LOCK_FILE, open_lock};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -20,8 +20,8 @@ pub(super) fn is_idle(saved: &SavedState, current: &SavedState, now: u64) -> boo
     let age = saved_run(saved, now).and_then(|at| now.checked_sub(at));
     let has_same_rest = || {
         let mut refreshed = with_uplink_times(saved, current);
-        refreshed.tracks.clone_from(&current.tracks);
-        refreshed.troubles.clone_from(&current.troubles);
+        refreshed.breakers.clone_from(&current.breakers);
+        refreshed.incidents.clone_from(&current.incidents);
         refreshed.problems.clone_from(&current.problems);
         refreshed == *current
     };
@@ -59,15 +59,15 @@ fn has_same_breakers(saved: &SavedState, current: &SavedState, now: u64) -> bool
         let is_open = matches!(breaker.state(now), BreakerState::Open(_));
         (is_open, breaker.failures.min(PATIENCE), breaker.dissents > 0)
     };
-    current.tracks.all().all(|(source, family, breaker)| {
-        essence(breaker) == essence(&saved.tracks.of(source, family))
+    current.breakers.all().all(|(source, family, breaker)| {
+        essence(breaker) == essence(&saved.breakers.of(source, family))
     })
 }
 
 /// Whether the same records fail in the same way.
 fn has_same_incidents(saved: &SavedState, current: &SavedState) -> bool {
     let [saved, current] = [saved, current].map(|state| {
-        state.troubles.all().map(|(key, entry)| {
+        state.incidents.all().map(|(key, entry)| {
             // The number of failures only decides when the user is notified.
             let times = (entry.known == SentNotification::Nothing).then_some(entry.times);
             let causes = [&entry.cause, entry.overall_cause()].map(cause_without_details);
@@ -102,8 +102,8 @@ pub fn last_run(directory: &Path, saved: &SavedState, now: u64) -> Option<u64> {
 
 /// The time of the run that saved this state.
 fn saved_run(saved: &SavedState, now: u64) -> Option<u64> {
-    let requests = saved.tracks.all().filter_map(|(_, _, breaker)| breaker.asked);
-    let times = requests.chain(saved.troubles.all().map(|(_, incident)| incident.last));
+    let requests = saved.breakers.all().filter_map(|(_, _, breaker)| breaker.asked);
+    let times = requests.chain(saved.incidents.all().map(|(_, incident)| incident.last));
     // While the clock was ahead, later times were saved.
     times.max_by_key(|at| (*at <= now, *at))
 }

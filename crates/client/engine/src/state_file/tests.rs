@@ -2,17 +2,17 @@
 
 use super::{LoadedState, StateFile, StateFileParseError, StateFileWarning};
 use dynflare_core::address::Family;
-use dynflare_core::breaker::SourceRequestOutcome;
+use dynflare_core::desired::record_policy::Absence;
+use dynflare_core::failure::incident::{self, Incident};
+use dynflare_core::failure::suspension::{Suspension, SuspensionScope};
 use dynflare_core::fault::FaultClass;
-use dynflare_core::incident::{self, Incident};
 use dynflare_core::name::DomainName;
+use dynflare_core::quorum::breaker::SourceRequestOutcome;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-use dynflare_core::record_policy::Absence;
 use dynflare_core::saved_state::{
     LastPush, PastChange, PushCertainty, PushRepeats, SavedRrSetState, SavedState,
     SettingsFingerprint,
 };
-use dynflare_core::suspension::{Suspension, SuspensionScope};
 use dynflare_net::files::atomic_file::{MAX_TEMPORARY_AGE, write_and_sync};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -82,7 +82,7 @@ fn remembered() -> SavedState {
         salt: 7,
         mark: [1, 2, 3],
     };
-    saved_state.stops.put(
+    saved_state.suspensions.put(
         SuspensionScope { account: "noip".to_owned(), name: Some(place().key.name) },
         suspension,
     );
@@ -91,7 +91,7 @@ fn remembered() -> SavedState {
         known: incident::SentNotification::Failing,
         ..Incident::begin(1_800_000_020)
     };
-    saved_state.troubles.note(&place(), incident, "it was refused", 1_800_000_080);
+    saved_state.incidents.note(&place(), incident, "it was refused", 1_800_000_080);
     saved_state.notices.put("everybody can read it".to_owned(), 1_800_000_000);
     saved_state
 }
@@ -583,7 +583,7 @@ fn many_runs_that_save_at_once_lose_no_changes() {
         );
         let uplink = format!("line{number}");
         saved_state.uplinks.note(&uplink, Family::V4, Some([192, 0, 2, number].into()), 5);
-        saved_state.tracks.note(&uplink, Family::V4, SourceRequestOutcome::Answered, 5);
+        saved_state.breakers.note(&uplink, Family::V4, SourceRequestOutcome::Answered, 5);
         assert!(store.save(&saved_state).is_none());
     };
     std::thread::scope(|scope| (0..16).for_each(|number| drop(scope.spawn(move || run(number)))));
@@ -591,7 +591,7 @@ fn many_runs_that_save_at_once_lose_no_changes() {
     let counts = [
         saved_state.entries().count(),
         saved_state.uplinks.observations().count(),
-        saved_state.tracks.all().count(),
+        saved_state.breakers.all().count(),
     ];
     assert_eq!((counts, file_names(&directory)), ([16; 3], vec!["memory.json".to_owned()]));
 }

@@ -67,7 +67,7 @@ impl World {
         let alarms = AlarmLog::default();
         let target = DeliveryTask {
             name: "x".into(),
-            kind: dynflare_targets::kinds::find("program").expect("a kind"),
+            kind: dynflare_notification_services::kinds::find("program").expect("a kind"),
             channel: Arc::new(channel.clone()),
             queue: Arc::clone(&queue),
             counts: Arc::clone(&tally),

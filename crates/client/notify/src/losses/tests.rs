@@ -25,7 +25,7 @@ fn reopened(folder: &TempDir) -> MessageLosses {
 }
 
 fn kind(name: &str) -> &'static ChannelKind {
-    dynflare_targets::kinds::find(name).expect("a kind")
+    dynflare_notification_services::kinds::find(name).expect("a kind")
 }
 
 fn lose(losses: &mut MessageLosses, fault: &Fault, now: u64) -> bool {

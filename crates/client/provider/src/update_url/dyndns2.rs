@@ -13,8 +13,8 @@ use crate::update_url::request_variant::{PerFamily, QueryParameter, QueryParamet
 use crate::update_url::stored_definition::UpdateUrlField;
 use crate::update_url::stored_values::duration;
 use dynflare_core::address::Family;
-use dynflare_core::quantity::pluralize;
 use dynflare_net::text::encoding::is_decimal;
+use dynflare_net::text::quantity::pluralize;
 use std::net::IpAddr;
 use std::time::Duration;
 

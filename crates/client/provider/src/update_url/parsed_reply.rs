@@ -2,8 +2,8 @@
 
 use crate::push::{PushOutcome, PushUpdateError, ReplyScope};
 use crate::update_url::reply_rule::ReplyMeaning;
+use dynflare_core::failure::suspension::SuspensionPeriod;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::suspension::SuspensionPeriod;
 use std::time::Duration;
 
 /// The meaning of a reply for one name.

@@ -2,10 +2,10 @@
 
 use crate::history::{FILE_NAME, MAX_READ_SIZE, ROTATED_FILES};
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare_core::problem::ProblemKey;
-use dynflare_core::quantity::format_size;
+use dynflare_core::failure::problem::ProblemKey;
 use dynflare_net::files::atomic_file::{open_regular, read_at_most};
 use dynflare_net::files::rotating_file::rotated_path;
+use dynflare_net::text::quantity::format_size;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;

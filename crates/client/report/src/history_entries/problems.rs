@@ -5,7 +5,7 @@ use crate::history_entries::{ShownEvents, older_alarms};
 use crate::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd, end_clause};
 use crate::status::{DaemonStatus, ProblemStatus, RecordCondition};
 use crate::words::format_rounded_duration;
-use dynflare_core::problem::{ProblemKey, ProblemStage};
+use dynflare_core::failure::problem::{ProblemKey, ProblemStage};
 use itertools::Itertools as _;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,7 +3,7 @@
 use super::*;
 use crate::history_event::{HistoryEventDetails, ProblemEnd};
 use crate::status::{ProblemStatus, RecordState, RecordStatus};
-use dynflare_core::problem::{OpenProblem, ProblemKey, ProblemStage, ProblemText};
+use dynflare_core::failure::problem::{OpenProblem, ProblemKey, ProblemStage, ProblemText};
 use dynflare_messages::record::RecordIdentity;
 use std::num::NonZeroU64;
 

@@ -6,7 +6,7 @@
 
 use crate::status::{DaemonStatus, RecordCondition, RecordStatus};
 use crate::words::group;
-use dynflare_core::problem::{OpenProblem, OpenProblems, ProblemKey, ProblemStage};
+use dynflare_core::failure::problem::{OpenProblem, OpenProblems, ProblemKey, ProblemStage};
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
 use serde::{Deserialize, Serialize};

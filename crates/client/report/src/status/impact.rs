@@ -3,8 +3,8 @@
 use crate::impact::{AddressMismatch, ImpactGroup, IpVersions, RecordImpact};
 use crate::status::{DaemonStatus, RecordCondition, RecordStatus};
 use crate::words::group;
-use dynflare_core::incident::impact::FailureImpact;
-use dynflare_core::problem::ProblemKey;
+use dynflare_core::failure::incident::impact::FailureImpact;
+use dynflare_core::failure::problem::ProblemKey;
 use dynflare_messages::record::RecordIdentity;
 use std::collections::BTreeMap;
 

@@ -6,9 +6,9 @@ use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::status::{
     DaemonProblem, DaemonStatus, ProblemStatus, RecordState, RecordStatus, RoundStatus,
 };
-use dynflare_core::incident::IncidentEntry;
+use dynflare_core::failure::incident::IncidentEntry;
+use dynflare_core::failure::problem::{GAP_TIME, ProblemKey};
 use dynflare_core::name::DomainName;
-use dynflare_core::problem::{GAP_TIME, ProblemKey};
 use dynflare_core::saved_state::dns_state::DnsState;
 use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_core::saved_state::{RecordDetails, ReportedWait, SavedState};
@@ -94,7 +94,7 @@ impl LastRunRecords {
             known.left_over_since =
                 saved_state.outdated_warning_time(record_key).or(entry.left_over_since);
         }
-        let incidents = saved_state.troubles.all();
+        let incidents = saved_state.incidents.all();
         for (record_key, incident) in incidents.filter(|(_, incident)| !incident.is_repaired) {
             let known = records.entry(record_key.into()).or_default();
             known.incident = Some(incident.clone());
@@ -140,7 +140,7 @@ impl LastRunRecords {
         for record in configured.into_iter().flatten() {
             records.entry(record.clone()).or_default();
         }
-        let apps = saved_state.services.requests(u64::MAX);
+        let apps = saved_state.apps.requests(u64::MAX);
         let apps: BTreeSet<&str> = apps.keys().map(DomainName::as_str).collect();
         let is_configured = |record: &RecordIdentity| {
             configured.is_some_and(|all| all.contains(record))

@@ -3,7 +3,7 @@
 use crate::status::{DaemonStatus, LeaseStatus};
 use crate::time_format::format_ago;
 use crate::words::join_some;
-use dynflare_core::problem::{OpenProblem, ProblemKey};
+use dynflare_core::failure::problem::{OpenProblem, ProblemKey};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;

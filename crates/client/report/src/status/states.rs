@@ -5,9 +5,9 @@
 
 use crate::detection::DetectionReport;
 use crate::event::RecordOutcome;
-use dynflare_core::lease::LeaseRole;
+use dynflare_core::desired::record_policy::GraceState;
 use dynflare_core::quorum::QuorumOutcome;
-use dynflare_core::record_policy::GraceState;
+use dynflare_core::scheduler::lease::LeaseRole;
 use serde::{Deserialize, Serialize};
 
 /// The outcome of the last round for a record, or why there is none.

@@ -8,12 +8,12 @@ use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, U
 use dynflare_config::following::FollowEffect;
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::AgreedAddresses;
+use dynflare_core::desired::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::fault::Fault;
-use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::plan::KnownValues;
-use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
+use dynflare_core::quorum::uplink::UplinkSelection;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::now;
 use dynflare_engine::round::{AddressInput, ManagedRecord, RoundMode};

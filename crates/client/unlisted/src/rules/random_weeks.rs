@@ -12,18 +12,18 @@ use super::stays::note_finished;
 use super::{AddressFacts, ConfigFacts, Replacement, forecast, is_due, note_check, plan_zone};
 use crate::rules::tests::{ACCOUNT, OFF, ON, name, record};
 use dynflare_core::address::{DetectedAddress, Family, Prefix};
+use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::decision::{
     DecisionInput, ExistingAddress, RecordDecision, RecordFacts, RecordRole, UpdateDecision,
     decide_record,
 };
+use dynflare_core::desired::record_policy::RecordPolicy;
 use dynflare_core::desired::{AgreedAddresses, DesiredRrSetOutcome};
-use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
+use dynflare_core::pacing::random::Random;
 use dynflare_core::plan::ObservedRecords;
-use dynflare_core::random::Random;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::record::{AccountRrSetKey, Record};
-use dynflare_core::record_policy::RecordPolicy;
-use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::{
     AddressDoubt, LeftBehindName, RecordListKind, SavedState, UnlistedState, ZoneFindings,
 };

@@ -22,8 +22,8 @@
 
 use crate::rules::is_same_family;
 use dynflare_core::address::{Family, Prefix};
-use dynflare_core::known_zones::ZoneQuery;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::saved_state::{
     AddressStay, FollowState, FoundZones, UnlistedState, WaitingHostnames, ZoneProgress,
 };

@@ -3,10 +3,10 @@
 use super::*;
 use crate::desired::OwnerMark;
 use crate::desired::app_rules::AppRules;
+use crate::desired::apps::{PlatformAnswer, RequestedName, AppNameList};
 use crate::plan::KnownValues;
 use crate::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 use crate::saved_state::SavedState;
-use crate::service_names::{PlatformAnswer, RequestedName, ServiceNameList};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec;
@@ -147,13 +147,12 @@ fn an_adoption_lasts_until_the_source_label_changes() {
 #[test]
 fn an_annotation_counts_as_a_label_and_the_host_of_an_ingress_as_a_site() {
     let mut case = Case::below_wildcard(&["192.168.1.2"], true);
-    let request =
-        RequestedName { name: name(APP), service: "web".into(), options: BTreeMap::new() };
-    let list = ServiceNameList { part: "ingresses".into(), names: vec![request] };
+    let request = RequestedName { name: name(APP), app: "web".into(), options: BTreeMap::new() };
+    let list = AppNameList { part: "ingresses".into(), names: vec![request] };
     let answer = PlatformAnswer { lists: [list].into(), ..PlatformAnswer::default() };
-    case.state.services.note_answer("kubernetes", &answer, 0, 600);
+    case.state.apps.note_answer("kubernetes", &answer, 0, 600);
     assert_eq!(case.results(), ["leave"; 2]);
 
-    case.state.services.note_labelled("kubernetes", "ingresses", name(APP));
+    case.state.apps.note_labelled("kubernetes", "ingresses", name(APP));
     assert_eq!(case.results(), ["create"; 2]);
 }

@@ -1,7 +1,9 @@
 //! Tests of decisions: the evidence for managed records, the proof for deletions, policies and
 //! safety checks.
 
+use crate::decision::safety::{SafetyLimits, SafetyRefusal};
 use crate::decision::{DecisionInput, RemovalCause, UpdateDecision, decide};
+use crate::desired::record_policy::{CleanupPolicy, RecordPolicy};
 use crate::desired::{DesiredRrSet, OwnerMark};
 use crate::plan::tests::{
     OTHERS, OURS, after_all, contents, desired, key, record, rrset, spf, txt,
@@ -11,8 +13,6 @@ use crate::plan::{
     RecordChange, Steps, plan_record_changes, plan_replacement,
 };
 use crate::record::{AccountRrSetKey, Record, RecordType};
-use crate::record_policy::{CleanupPolicy, RecordPolicy};
-use crate::safety::{SafetyLimits, SafetyRefusal};
 use crate::saved_state::SavedState;
 use alloc::borrow::ToOwned;
 use alloc::string::{String, ToString};

@@ -1,13 +1,13 @@
 //! Random lives of a name: rounds, lost writes, crashes, lost states, and changes by other
 //! programs. Dynflare must never delete a record that it did not create.
 
+use crate::decision::safety::SafetyLimits;
 use crate::decision::{DecisionInput, RemovalCause, UpdateDecision, decide};
+use crate::desired::record_policy::{CleanupPolicy, RecordPolicy};
+use crate::pacing::random::Random;
 use crate::plan::tests::{OURS, after, desired, key, record, rrset};
 use crate::plan::{ObservedRecords, PlannedChange, RecordChange, RrSetReplacement, Steps};
-use crate::random::Random;
 use crate::record::{AccountRrSetKey, Record, RecordType};
-use crate::record_policy::{CleanupPolicy, RecordPolicy};
-use crate::safety::SafetyLimits;
 use crate::saved_state::{SavedRrSetState, SavedState};
 use alloc::borrow::ToOwned;
 use alloc::collections::BTreeSet;

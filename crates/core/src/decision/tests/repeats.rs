@@ -1,12 +1,12 @@
 //! Tests of pushes with unchanged values, which are sent again because another client may have
 //! updated the name.
 
+use crate::decision::safety::SafetyLimits;
 use crate::decision::{DecisionInput, UpdateDecision, decide};
+use crate::desired::record_policy::RecordPolicy;
 use crate::plan::tests::{desired, key, rrset};
 use crate::plan::{ObservedRecords, PushReason, RepeatCause, Steps};
 use crate::record::{AccountRrSetKey, RecordType, RrSet};
-use crate::record_policy::RecordPolicy;
-use crate::safety::SafetyLimits;
 use crate::saved_state::ReleaseScope;
 use crate::saved_state::{SavedState, SettingsFingerprint};
 use alloc::borrow::ToOwned;

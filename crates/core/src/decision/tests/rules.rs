@@ -1,10 +1,13 @@
 //! The rules that `decide_record` adds to `decide`.
 
 use crate::decision::app_names::AppTreatment;
+use crate::decision::safety::{SafetyLimits, SafetyRefusal};
 use crate::decision::{
     DecisionInput, ExistingAddress, RecordDecision, RecordFacts, RecordRole, UpdateDecision,
     decide_record,
 };
+use crate::desired::apps::{PlatformAnswer, RequestedName, AppNameList};
+use crate::desired::record_policy::RecordPolicy;
 use crate::desired::{DesiredRrSet, TakeoverPolicy};
 use crate::name::DomainName;
 use crate::plan::tests::{OURS, desired, key, record, rrset};
@@ -12,10 +15,7 @@ use crate::plan::{
     ObservedRecords, PlanEffect, PlanNote, PlanRefusal, PlannedChange, RecordChange,
 };
 use crate::record::{AccountRrSetKey, Record, RecordAttributes, RecordType, RrSetKey};
-use crate::record_policy::RecordPolicy;
-use crate::safety::{SafetyLimits, SafetyRefusal};
 use crate::saved_state::SavedState;
-use crate::service_names::{PlatformAnswer, RequestedName, ServiceNameList};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec;
@@ -83,11 +83,10 @@ impl Case {
 
     fn note_running_app(&mut self) {
         let name = self.key.key.name.clone();
-        let request =
-            RequestedName { name, service: "container www".into(), options: BTreeMap::new() };
-        let list = ServiceNameList { part: String::new(), names: vec![request] };
+        let request = RequestedName { name, app: "container www".into(), options: BTreeMap::new() };
+        let list = AppNameList { part: String::new(), names: vec![request] };
         let answer = PlatformAnswer { lists: [list].into(), ..PlatformAnswer::default() };
-        self.state.services.note_answer("docker", &answer, NOW, 600);
+        self.state.apps.note_answer("docker", &answer, NOW, 600);
     }
 }
 
@@ -171,7 +170,7 @@ fn only_a_running_app_gets_a_new_record() {
     let app = RecordRole::App(AppTreatment::Usual);
     for role in [app, RecordRole::Unlisted] {
         let decision = decide_record(&RecordFacts { role, ..case.facts() });
-        assert_eq!(decision, RecordDecision::UnconfirmedService);
+        assert_eq!(decision, RecordDecision::UnconfirmedApp);
     }
 
     case.note_running_app();

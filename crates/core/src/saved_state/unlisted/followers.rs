@@ -10,8 +10,8 @@
 //! This file only stores and reads these facts. `rules.rs` in the crate `dynflare-unlisted` decides.
 
 use crate::address::Family;
-use crate::known_zones::ZoneQuery;
 use crate::name::DomainName;
+use crate::record::zone::ZoneQuery;
 use crate::saved_state::{UnlistedState, WaitingHostnames};
 use alloc::collections::BTreeSet;
 use core::net::IpAddr;

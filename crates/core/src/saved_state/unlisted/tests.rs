@@ -5,9 +5,9 @@ use super::{
     WAIT, ZoneFindings,
 };
 use crate::address::Family;
-use crate::known_zones::ZoneQuery;
 use crate::name::DomainName;
 use crate::record::RecordType;
+use crate::record::zone::ZoneQuery;
 use crate::saved_state::SavedState;
 use alloc::collections::BTreeSet;
 use alloc::{format, vec};

@@ -5,9 +5,9 @@ use super::super::{
     RoundReport, RoundTrigger, Scheduler, SchedulerAction, SchedulerTiming, WaitOutcome,
 };
 use super::{FOR_USER, new_scheduler, now, report, settled, timing, wants};
+use crate::failure::incident::Incidents;
+use crate::failure::suspension::waits::{Wait, WaitReason};
 use crate::fault::FaultClass;
-use crate::incident::Incidents;
-use crate::suspension::waits::{Wait, WaitReason};
 use alloc::vec;
 use alloc::vec::Vec;
 use core::time::Duration;

@@ -5,8 +5,8 @@ use super::super::{
     SchedulerAction,
 };
 use super::{FOR_USER, now, report, settled};
+use crate::failure::incident::{Incident, Incidents, SentNotification};
 use crate::fault::FaultClass;
-use crate::incident::{Incident, Incidents, SentNotification};
 use alloc::vec;
 
 #[test]

@@ -5,8 +5,8 @@ use super::super::{
     WaitOutcome,
 };
 use super::{FOR_USER, new_scheduler, now, report};
+use crate::failure::incident::{Incident, Incidents, SentNotification};
 use crate::fault::FaultClass;
-use crate::incident::{Incident, Incidents, SentNotification};
 use alloc::vec::Vec;
 
 const OUTAGE: AttemptOutcome = AttemptOutcome::Failed(FaultClass::Unavailable, WaitOutcome::OUTAGE);

@@ -8,7 +8,7 @@ use domain::base::iana::{Class, Opcode};
 use domain::base::{MessageBuilder, Name, Question, Rtype, Ttl, UnknownRecordData};
 use domain::rdata::tsig::Time48;
 use domain::tsig::{self, ClientTransaction};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

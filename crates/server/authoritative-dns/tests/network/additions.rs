@@ -9,7 +9,7 @@ use domain::base::{MessageBuilder, Name, Question, Rtype, Ttl, UnknownRecordData
 use domain::rdata::tsig::Time48;
 use domain::tsig::{self, ClientTransaction};
 use dynflare_authoritative_dns::{DnsRequestOutcome, DnsTransport, NameServer as Engine};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, PrimaryZone, TestNameServer};
 use std::str::FromStr;
 use std::sync::Arc;

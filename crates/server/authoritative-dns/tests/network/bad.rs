@@ -3,7 +3,7 @@
 
 use crate::{ZONE, question, serve, serve_with};
 use dynflare_authoritative_dns::net::TcpLimits;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream, UdpSocket};
 use std::time::Duration;

@@ -1,13 +1,13 @@
 //! `dynflare serve account`: creates accounts for the update endpoint, and lists them.
 
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::table::table;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::table::table;
 use dynflare_config::{ConfigEditor, ServeSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_endpoints::database::Database;
+use dynflare_ddns_server::database::Database;
 use dynflare_login::password::{self, HashedPassword, HashedToken, SecretKind};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::{adapt_commands, quote};

@@ -3,13 +3,13 @@
 
 use crate::command::Args;
 use crate::command::main_loop::report_start_error;
-use dynflare_command::exit::Exit;
-use dynflare_command::failure::{print_notices, report_errors};
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::failure::{print_notices, report_errors};
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
 use dynflare_config::{self as config, Environment};
-use dynflare_endpoints::connect_back::ConnectBackHandler;
-use dynflare_endpoints::echo::{self, EchoHandler};
+use dynflare_ddns_server::connect_back::ConnectBackHandler;
+use dynflare_ddns_server::echo::{self, EchoHandler};
 use dynflare_messages::problem::Problem;
 use dynflare_net::echo::echo_signature::{EchoSigner, SigningKeyKind, generate_key};
 use dynflare_net::http_server::client_address::TrustedProxies;

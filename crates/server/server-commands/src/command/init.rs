@@ -5,11 +5,11 @@
 //! replaced on request.
 
 use crate::command::account;
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
-use dynflare_command::taken_ports::TakenPorts;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::output_file::{self, FileError, FileMode, FileToWrite};
+use dynflare_cli_common::taken_ports::TakenPorts;
 use dynflare_config::ConfigEditor;
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;

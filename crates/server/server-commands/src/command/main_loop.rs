@@ -5,20 +5,20 @@
 
 use crate::command::server_options::server_options;
 use crate::zone_updates::UpdateDispatcher;
-use dynflare_command::event_logger::EventLogger;
-use dynflare_command::exit::Exit;
-use dynflare_command::options::{Invocation, OutputFormat};
-use dynflare_command::output::Output;
+use dynflare_cli_common::event_logger::EventLogger;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::{Invocation, OutputFormat};
+use dynflare_cli_common::output::Output;
 use dynflare_config::{
     self as config, Diagnostic, Environment, InheritedSocket, SecretsToRead, ServeSettings,
     Settings,
 };
 use dynflare_daemon::service::ServiceManager;
 use dynflare_daemon::trigger::{ReloadCause, Trigger, TriggerWatchers};
-use dynflare_endpoints::ServerStartError;
-use dynflare_endpoints::event::ServerEvent;
-use dynflare_endpoints::server::Server;
-use dynflare_endpoints::sockets::InheritedSockets;
+use dynflare_ddns_server::ServerStartError;
+use dynflare_ddns_server::event::ServerEvent;
+use dynflare_ddns_server::server::Server;
+use dynflare_ddns_server::sockets::InheritedSockets;
 use dynflare_messages::problem::Problem;
 use dynflare_report::event::LogEvent;
 use dynflare_round_setup as round_setup;

@@ -2,7 +2,7 @@
 
 use dynflare_config::serve::ServeSettings;
 use dynflare_config::{Origin, Settings};
-use dynflare_endpoints::options::{LocalZoneOptions, ServerOptions};
+use dynflare_ddns_server::options::{LocalZoneOptions, ServerOptions};
 use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_round_setup as round_setup;
 

@@ -10,7 +10,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RrSet, RrSetKey};
-use dynflare_endpoints::name_server::CurrentNameServer;
+use dynflare_ddns_server::name_server::CurrentNameServer;
 use dynflare_net::BoxFuture;
 use dynflare_provider::{ProviderZone, RrSetAdapter};
 use std::net::IpAddr;

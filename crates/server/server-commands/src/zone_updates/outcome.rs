@@ -1,9 +1,9 @@
 //! Converts the result of a round to the outcome for the client, and decides when to retry.
 
+use dynflare_core::decision::safety;
+use dynflare_core::failure::suspension::waits::Wait;
 use dynflare_core::fault::{Fault, FaultClass, RetryCondition};
-use dynflare_core::safety;
-use dynflare_core::suspension::waits::Wait;
-use dynflare_endpoints::update::handler::{UpdateOutcome, UpdateRefusal};
+use dynflare_ddns_server::update::handler::{UpdateOutcome, UpdateRefusal};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::cause::{guard_cause, undeleted_values};
 use dynflare_report::event::{RecordEvent, RecordOutcome};
@@ -164,9 +164,9 @@ pub(super) fn worse(one: UpdateOutcome, other: UpdateOutcome) -> UpdateOutcome {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::failure::suspension::waits::WaitReason;
     use dynflare_core::name::DomainName;
     use dynflare_core::record::{RecordType, RrSetKey};
-    use dynflare_core::suspension::waits::WaitReason;
     use dynflare_report::event::ApplyProgress;
 
     #[test]

@@ -3,8 +3,8 @@
 use crate::zone_updates::outcome::WriteOutcome;
 use crate::zone_updates::zone_queue::ZoneQueue;
 use crate::zone_updates::zone_round::ZoneRoundRecord;
-use dynflare_core::quantity::pluralize;
 use dynflare_messages::clean::Cleaner;
+use dynflare_net::text::quantity::pluralize;
 use dynflare_report::cause::undeleted_values;
 use dynflare_report::event::{LogEvent, RecordEvent};
 use dynflare_report::revealed_address::{OptionPlace, explain_revealed};

@@ -3,7 +3,7 @@
 
 use crate::zone_updates::outcome::WriteOutcome;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_endpoints::update::handler::{UpdateOutcome, UpdateRefusal};
+use dynflare_ddns_server::update::handler::{UpdateOutcome, UpdateRefusal};
 use serde::{Deserialize, Serialize};
 
 /// The saved form of an [`UpdateOutcome`].

@@ -6,7 +6,7 @@ use crate::zone_updates::zone_round::OpenUpdate;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState};
-use dynflare_endpoints::database::{Database, OpenRecord};
+use dynflare_ddns_server::database::{Database, OpenRecord};
 use dynflare_engine::state::StateStore;
 use dynflare_net::BoxFuture;
 use parking_lot::Mutex;
@@ -113,8 +113,8 @@ impl StateStore for SharedStateStore {
 mod tests {
     use super::*;
     use dynflare_core::record::RecordType;
-    use dynflare_endpoints::database::RequestedUpdate;
-    use dynflare_endpoints::update::handler::UpdateAccountIdentity;
+    use dynflare_ddns_server::database::RequestedUpdate;
+    use dynflare_ddns_server::update::handler::UpdateAccountIdentity;
 
     #[test]
     fn a_state_without_unsettled_writes_keeps_its_released_form() {

@@ -1,5 +1,5 @@
 //! The updates of one zone in a database that several instances share.
-//! [`dynflare_endpoints::database`] explains the guarantees.
+//! [`dynflare_ddns_server::database`] explains the guarantees.
 //!
 //! One task stores the requested values, so that a slow provider does not delay unchanged ones.
 //! Another one writes all values that are due, whichever instance has stored them, and then answers
@@ -21,12 +21,12 @@ use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_core::saved_state::SavedState;
-use dynflare_endpoints::database::{
+use dynflare_ddns_server::database::{
     Database, DatabaseError, FinishedRecord, MAX_LEASE, OpenRecord, RequestedUpdate, StoreOutcome,
     ZoneClaimState,
 };
-use dynflare_endpoints::update::handler::{PATIENCE, UpdateOutcome};
-use dynflare_endpoints::update::permissions::UpdatePermissions;
+use dynflare_ddns_server::update::handler::{PATIENCE, UpdateOutcome};
+use dynflare_ddns_server::update::permissions::UpdatePermissions;
 use dynflare_engine::state::StateHandle;
 use parking_lot::Mutex;
 use std::collections::HashMap;

@@ -9,7 +9,7 @@ use async_trait::async_trait;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::record::RrSet;
-use dynflare_endpoints::update::account::UpdateAccount;
+use dynflare_ddns_server::update::account::UpdateAccount;
 use dynflare_engine::round::DetectionSetup;
 use dynflare_login::password::HashedToken;
 use dynflare_net::secret::Secret;

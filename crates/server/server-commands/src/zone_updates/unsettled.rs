@@ -14,7 +14,7 @@
 
 use crate::zone_updates::outcome::WriteOutcome;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_endpoints::update::handler::UpdateOutcome;
+use dynflare_ddns_server::update::handler::UpdateOutcome;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::time::Duration;

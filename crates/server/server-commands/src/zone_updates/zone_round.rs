@@ -5,15 +5,15 @@ use crate::zone_updates::local::LocalProvider;
 use crate::zone_updates::outcome::{RetryReason, RetryScope, WriteOutcome, to_write_outcome};
 use crate::zone_updates::unsettled::UnsettledWrites;
 use dynflare_core::address::{DetectedAddress, Family};
+use dynflare_core::desired::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::desired::{AgreedAddresses, DriftPolicy, RecordTemplate};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::KnownValues;
+use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
-use dynflare_core::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState};
-use dynflare_core::uplink::UplinkSelection;
-use dynflare_endpoints::database::RequestedUpdate;
+use dynflare_ddns_server::database::RequestedUpdate;
 use dynflare_engine::round::{
     AddressInput, AdmissionInput, Interrupt, ManagedRecord, Round, RoundMode, UnsavedFailures,
 };

@@ -15,7 +15,7 @@ use crate::findings::FindingSubject::{self, Configuration, Credential, Record};
 use crate::findings::{
     Finding, clock, files, last_run, offline, other_clients, record, unconfigured,
 };
-use dynflare_command::notification_targets;
+use dynflare_cli_common::notification_targets;
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_core::saved_state::SavedState;
 use dynflare_daemon::discovery;
@@ -129,7 +129,7 @@ async fn check_with_accounts(
     }
 
     findings.extend(providers::check_credentials(settings, &events, &permissions, cleaner));
-    findings.extend(last_run::judge(&events, &saved_state.troubles, now, cleaner));
+    findings.extend(last_run::judge(&events, &saved_state.incidents, now, cleaner));
     findings.extend(last_run::judge_outdated(&events, &saved_state));
     findings.extend(last_run::judge_unread(&events, &saved_state));
     findings.extend(last_run::judge_unlisted(&saved_state, cleaner));

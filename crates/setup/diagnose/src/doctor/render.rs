@@ -2,9 +2,9 @@
 //! passed.
 
 use crate::findings::{Finding, worst};
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_report::block::Block;
 use dynflare_report::human::DetailLevel;

@@ -7,13 +7,13 @@
 
 use dynflare_config::Settings;
 use dynflare_core::address::DetectedAddress;
+use dynflare_core::decision::safety::SafetyLimits;
+use dynflare_core::desired::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::desired::{AgreedAddresses, RecordTemplate, TakeoverPolicy};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::KnownValues;
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
-use dynflare_core::safety::SafetyLimits;
 use dynflare_edit::lookup;
 use dynflare_engine::round::{
     AddressInput, AdmissionInput, ManagedRecord, Round, RoundMode, UnsavedFailures,

@@ -2,11 +2,11 @@
 
 use crate::findings::Finding;
 use crate::findings::FindingSubject::{Configuration, OtherClients, Service};
-use dynflare_command::daemon_config::DaemonConfig;
-use dynflare_command::machine_report::MachineReport;
-use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::status;
-use dynflare_command::taken_ports::TakenPorts;
+use dynflare_cli_common::daemon_config::DaemonConfig;
+use dynflare_cli_common::machine_report::MachineReport;
+use dynflare_cli_common::state_dirs::StateDirs;
+use dynflare_cli_common::status;
+use dynflare_cli_common::taken_ports::TakenPorts;
 use dynflare_config::Settings;
 use dynflare_messages::problem::{Problem, ProblemLevel};
 
@@ -71,7 +71,7 @@ pub(super) fn check_version(machine: &MachineReport) -> Vec<Finding> {
     }
 
     #[cfg(unix)]
-    if let Some(problem) = dynflare_command::obsolete_units::warning() {
+    if let Some(problem) = dynflare_cli_common::obsolete_units::warning() {
         findings.push(Finding { subject: Service, problem, is_prominent: false });
     }
     findings

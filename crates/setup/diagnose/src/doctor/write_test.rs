@@ -6,9 +6,9 @@
 
 use crate::doctor::scratch_record::{ADDRESSES, Deletion, ScratchRecord};
 use crate::findings::{Finding, FindingSubject, worst};
-use dynflare_command::exit::Exit;
-use dynflare_command::output::Output;
-use dynflare_command::progress;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::progress;
 use dynflare_config::{AccountSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_edit::lookup;

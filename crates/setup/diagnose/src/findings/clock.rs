@@ -3,7 +3,7 @@
 
 use crate::findings::Finding;
 use crate::findings::FindingSubject::Clock;
-use dynflare_core::problem::EARLIEST_TIME;
+use dynflare_core::failure::problem::EARLIEST_TIME;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::text::suggest::quoted_list;
 use dynflare_net::time::http_date;

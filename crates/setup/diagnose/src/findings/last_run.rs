@@ -2,8 +2,8 @@
 //! updating them, so the other checks can pass nevertheless.
 
 use crate::findings::{Finding, FindingSubject};
-use dynflare_core::incident::impact::ValueVerdict;
-use dynflare_core::incident::{IncidentEntry, Incidents};
+use dynflare_core::failure::incident::impact::ValueVerdict;
+use dynflare_core::failure::incident::{IncidentEntry, Incidents};
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
@@ -50,7 +50,7 @@ pub fn judge_outdated(events: &[RecordEvent], state: &SavedState) -> Option<Find
         let needs_values =
             matches!(&event.outcome, RecordOutcome::Pending(_, effect) if !effect.added.is_empty());
         let has_worked = state.published(&key).is_some_and(|values| !values.is_empty());
-        needs_values && has_worked && state.troubles.of(&key).is_none()
+        needs_values && has_worked && state.incidents.of(&key).is_none()
     };
     let keys: Vec<_> = events.iter().filter(is_outdated).map(|event| &event.key).collect();
     if keys.is_empty() {
@@ -105,7 +105,7 @@ pub fn judge_unlisted(state: &SavedState, cleaner: &Cleaner) -> Vec<Finding> {
 mod tests {
     use super::super::tests::level_and_message;
     use super::*;
-    use dynflare_core::incident::{Incident, SentNotification};
+    use dynflare_core::failure::incident::{Incident, SentNotification};
     use dynflare_core::name::DomainName;
     use dynflare_core::plan::{PlanEffect, Steps};
     use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};

@@ -1,7 +1,7 @@
 //! Judges the quorum: whether enough operators agree, and how many more may fail.
 
 use crate::findings::{Finding, FindingSubject};
-use dynflare_core::record_policy::FamilyRequirement;
+use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;

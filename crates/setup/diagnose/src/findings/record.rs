@@ -4,9 +4,9 @@
 use crate::findings::Finding;
 use crate::findings::FindingSubject::{OtherClients, Record};
 use dynflare_config::AUTOMATIC_TTL;
+use dynflare_core::desired::record_policy::GraceState;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{ObservedValue, PlanNote};
-use dynflare_core::record_policy::GraceState;
 use dynflare_edit::long_ttl::{MAX_USUAL_TTL, ZONE_TTL_HINT, describe_long_ttl};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};

@@ -7,7 +7,7 @@ use crate::reach::ReachTarget;
 use crate::reach::facts::{PortFacts, VisitorFacts};
 use crate::reach::provider::{ProviderAnswer, ProviderQuery};
 use crate::reach::saved::SavedFacts;
-use dynflare_command::detection::detect_nat;
+use dynflare_cli_common::detection::detect_nat;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;

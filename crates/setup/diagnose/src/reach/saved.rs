@@ -3,8 +3,8 @@
 
 use dynflare_config::RecordSettings;
 use dynflare_core::address::Family;
-use dynflare_core::incident::impact::FailureImpact;
-use dynflare_core::problem::{ProblemKey, ProblemStage};
+use dynflare_core::failure::incident::impact::FailureImpact;
+use dynflare_core::failure::problem::{ProblemKey, ProblemStage};
 use dynflare_core::record::RrSetKey;
 use dynflare_core::saved_state::SavedState;
 use std::net::IpAddr;
@@ -39,7 +39,7 @@ impl SavedFacts {
         let key = record.account_rrset_key();
         let values = state.last_known_values(&key).unwrap_or_default();
 
-        let incident = state.troubles.of(&key).filter(|incident| !incident.is_repaired);
+        let incident = state.incidents.of(&key).filter(|incident| !incident.is_repaired);
         let mut problems = state.problems.of_record(&key).filter_map(|key| state.problems.get(key));
         let problem = problems.find(|one| incident.is_some() || one.stage != ProblemStage::Brief);
         let cause = problem.map(|problem| &problem.text.cause).or(incident.map(|one| &one.cause));

@@ -7,7 +7,7 @@ use crate::add::{AddError, AddOptions, MissingAccount, NewEntry, suggest_provide
 use crate::file_edit::{FileEdit, sibling_provider};
 use crate::prepared::PreparedEdit;
 use crate::{EditError, accounts, lookup};
-use dynflare_command::output_file::unused_name;
+use dynflare_cli_common::output_file::unused_name;
 use dynflare_config::Settings;
 use dynflare_core::name::DomainName;
 use dynflare_provider::registry::{AdapterKind, ProviderInfo};

@@ -18,7 +18,7 @@ use crate::planned_zones::{self, ListingError};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::unlisted_names::{self, UnlistedName};
 use crate::{EditError, follow_setting, lookup};
-use dynflare_command::detection::has_public_ipv6_interface;
+use dynflare_cli_common::detection::has_public_ipv6_interface;
 use dynflare_config::{Origin, RecordSelector, RecordSettings, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::address::parse_addresses;

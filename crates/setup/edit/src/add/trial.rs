@@ -7,7 +7,7 @@ use crate::add::first_entries::WrittenEntries;
 use crate::add::{AccountRefusal, AddOptions, NewEntry};
 use crate::lookup::{self, LookupResult, RecordPlace};
 use crate::prepared::PreparedEdit;
-use dynflare_command::exit::Exit;
+use dynflare_cli_common::exit::Exit;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};

@@ -8,8 +8,8 @@ use crate::add::AddAudience;
 use crate::file_edit::FileEdit;
 use crate::prepared::PreparedEdit;
 use dynflare_config::Settings;
-use dynflare_core::uplink::detour::Detour;
-use dynflare_core::uplink::new_vpn::VpnVerdict;
+use dynflare_core::quorum::uplink::detour::Detour;
+use dynflare_core::quorum::uplink::new_vpn::VpnVerdict;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundMode;
 

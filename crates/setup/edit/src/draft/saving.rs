@@ -2,8 +2,8 @@
 
 use crate::EditError;
 use crate::draft::{BackupPolicy, ConfigDraft};
-use dynflare_command::exit::Exit;
-use dynflare_command::output_file::{self, FileError, FileToWrite, StagedFiles};
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::output_file::{self, FileError, FileToWrite, StagedFiles};
 use dynflare_config::{self as config, Installation};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_messages::problem::Problem;

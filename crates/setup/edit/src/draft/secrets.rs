@@ -2,8 +2,8 @@
 
 use crate::config_keys::is_reference;
 use crate::draft::ConfigDraft;
-use dynflare_command::output_file::{self, FileToWrite, unused_name};
-use dynflare_command::privileges::sandbox::is_root;
+use dynflare_cli_common::output_file::{self, FileToWrite, unused_name};
+use dynflare_cli_common::privileges::sandbox::is_root;
 use dynflare_config::{self as config, ConfigEditor, MANAGED_DIR};
 use dynflare_net::secret::Secret;
 use std::collections::BTreeSet;
@@ -204,7 +204,10 @@ impl ConfigDraft {
     pub(crate) fn share_secrets(&self) {
         #[cfg(unix)]
         if let Some(user) = self.service_user() {
-            dynflare_command::privileges::service_access::share(user, &self.referenced_secrets());
+            dynflare_cli_common::privileges::service_access::share(
+                user,
+                &self.referenced_secrets(),
+            );
         }
     }
 

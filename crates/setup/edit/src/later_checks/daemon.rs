@@ -9,8 +9,8 @@ use crate::later_checks::planned_record::{
 };
 use crate::plan::DnsEffect;
 use crate::prepared::PreparedEdit;
-use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
-use dynflare_command::status::query_status;
+use dynflare_cli_common::daemon_config::{DaemonConfig, ReloadMode};
+use dynflare_cli_common::status::query_status;
 use dynflare_config::DecidingValues;
 use dynflare_core::address::Family;
 use dynflare_engine::detection::DetectionReport;

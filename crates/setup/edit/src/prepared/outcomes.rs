@@ -3,7 +3,7 @@
 use crate::EditError;
 use crate::entries::record_labels;
 use crate::prepared::{PreparedEdit, TaskKind};
-use dynflare_command::exit::Exit;
+use dynflare_cli_common::exit::Exit;
 use dynflare_config::Settings;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;

@@ -111,7 +111,7 @@ impl PreparedEdit {
         if self.kind == TaskKind::Add {
             let added: BTreeSet<_> =
                 self.named.keys().map(|key| (&key.account, Some(&key.key.name))).collect();
-            state.stops.retain(|scope, stop| {
+            state.suspensions.retain(|scope, stop| {
                 stop.until.is_some() || !added.contains(&(&scope.account, scope.name.as_ref()))
             });
             for key in self.named.keys() {

@@ -15,7 +15,7 @@ use crate::entry_parts::{EntryEdit, EntryOptions};
 use crate::file_edit::FileEdit;
 use crate::prepared::{PreparedEdit, TaskKind};
 use crate::review::Audience;
-use dynflare_command::exit::Exit;
+use dynflare_cli_common::exit::Exit;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::PlanRefusal;
 use dynflare_core::record::AccountRrSetKey;

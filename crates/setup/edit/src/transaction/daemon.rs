@@ -3,7 +3,7 @@
 use crate::EditError;
 use crate::prepared::TaskKind;
 use crate::transaction::Transaction;
-use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
+use dynflare_cli_common::daemon_config::{DaemonConfig, ReloadMode};
 use dynflare_config::{Installation, InstallationKind};
 use dynflare_report::status::ConfigStatus;
 use std::path::Path;

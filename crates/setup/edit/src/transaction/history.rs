@@ -142,8 +142,8 @@ impl Transaction<'_> {
             evaluated.note_dns_state(&key, dns);
 
             let mut state = self.state.lock();
-            if evaluated.troubles.of(&key).is_none() {
-                state.troubles.note_repaired(&key, now);
+            if evaluated.incidents.of(&key).is_none() {
+                state.incidents.note_repaired(&key, now);
                 state.problems.note_outdated(&key, false, result.outcome.is_changed());
             }
 

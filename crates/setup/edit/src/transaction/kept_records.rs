@@ -5,7 +5,7 @@
 
 use crate::transaction::Transaction;
 use crate::{EditError, dropped_families};
-use dynflare_command::kick::send_kick;
+use dynflare_cli_common::kick::send_kick;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{KeptRecord, RecordJob, SavedState};
 use dynflare_engine::event::RecordEvent;
@@ -76,7 +76,7 @@ impl Transaction<'_> {
 
         // For example, the user has repaired a token at the provider, and pasted the same one again.
         let was_failing = |event: &RecordEvent| {
-            self.state_before.troubles.of(&event.account_rrset_key()).is_some()
+            self.state_before.incidents.of(&event.account_rrset_key()).is_some()
         };
         let has_repair = !self.changes_files && self.events.iter().any(was_failing);
 

@@ -5,7 +5,7 @@ use crate::dns_change::{self, DnsChange};
 use crate::dropped_families;
 use crate::prepared::TaskKind;
 use crate::transaction::{SavingProgress, Transaction, until_signal};
-use dynflare_command::output_file::WrittenFiles;
+use dynflare_cli_common::output_file::WrittenFiles;
 use dynflare_config::RecordSettings;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_engine::event::{ApplyProgress, RecordOutcome};

@@ -9,7 +9,7 @@ use crate::record::{ImportedRecord, ImportedZone};
 use crate::target::DraftTarget;
 use crate::tree::{NamedScalar, Syntax};
 use crate::{mapping, source};
-use dynflare_core::account_field::FieldVisibility::{self, Plain, Secret};
+use dynflare_net::account_field::FieldVisibility::{self, Plain, Secret};
 use std::collections::BTreeMap;
 
 const KNOWN: KnownSettings = &[

@@ -3,7 +3,7 @@
 use dynflare_config::{
     ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings, load, load_text,
 };
-use dynflare_targets::settings::ChannelFieldValue;
+use dynflare_notification_services::settings::ChannelFieldValue;
 use std::path::Path;
 
 fn shown(errors: &[Diagnostic]) -> String {

@@ -7,12 +7,12 @@ use crate::service::report::ServiceState;
 use crate::service::{
     ConfigChange, ConfigChanger, ServiceCommand, files, sudo_marker, systemd, uninstall, upgrade,
 };
-use dynflare_command::exit::Exit;
-use dynflare_command::options::{Invocation, StepMode};
-use dynflare_command::output::Output;
-use dynflare_command::privileges::sandbox::is_root;
-use dynflare_command::privileges::service_secrets;
-use dynflare_command::reader_files;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::{Invocation, StepMode};
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::privileges::sandbox::is_root;
+use dynflare_cli_common::privileges::service_secrets;
+use dynflare_cli_common::reader_files;
 use dynflare_config::{Environment, is_service_restarting};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;

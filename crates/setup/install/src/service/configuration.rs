@@ -3,8 +3,8 @@
 use crate::service::daemon::{ask_for_status, service_arguments, with_service_rights};
 use crate::service::init_system::InitSystem;
 use crate::service::systemd::{has_additions, is_lost_at_restart};
-use dynflare_command::failure::to_diagnostic;
-use dynflare_command::output_file::{FileMode, FileToWrite};
+use dynflare_cli_common::failure::to_diagnostic;
+use dynflare_cli_common::output_file::{FileMode, FileToWrite};
 use dynflare_config::{
     self as config, ConfigEditor, ConfigNotice, Diagnostic, Environment, Installation, Origin,
     SERVICE_CONFIG, SecretsToRead, Settings,

@@ -1,13 +1,13 @@
 //! Reaches the configuration and the daemon of the service, in the same way on every system.
 
 use crate::argument_settings::arguments_for;
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::output::Output;
-use dynflare_command::privileges::service_identity::{IdentityScope, with_rights_for};
-use dynflare_command::runtime::try_block_on;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::privileges::service_identity::{IdentityScope, with_rights_for};
+use dynflare_cli_common::runtime::try_block_on;
 use dynflare_config::{self as config, ConfigArguments, Environment, Origin, SERVICE_CONFIG};
-use dynflare_daemon::status_server::control::{ControlRequest, ask};
+use dynflare_daemon::control::{ControlRequest, ask};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::transaction::lock_for_saving;
 use dynflare_engine::config_lock::ConfigLock;

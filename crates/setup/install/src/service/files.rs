@@ -3,10 +3,10 @@
 
 use crate::service::daemon::wait_until;
 use crate::service::init_system::InitSystem;
-use dynflare_command::output_file::{self, FileError, FileToWrite, WrittenFiles, paths_in};
-use dynflare_command::privileges::service_access::can_share;
-use dynflare_command::privileges::service_secrets::{SECRET_LIST, files_of_server};
-use dynflare_command::state_dirs::SERVICE_FILE_LIST;
+use dynflare_cli_common::output_file::{self, FileError, FileToWrite, WrittenFiles, paths_in};
+use dynflare_cli_common::privileges::service_access::can_share;
+use dynflare_cli_common::privileges::service_secrets::{SECRET_LIST, files_of_server};
+use dynflare_cli_common::state_dirs::SERVICE_FILE_LIST;
 use dynflare_config::{
     Installation, MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR,
 };

@@ -4,7 +4,7 @@
 //! check shows that nothing is updated.
 
 use crate::service::daemon::{daemon_status, wait_until};
-use dynflare_command::exit::Exit;
+use dynflare_cli_common::exit::Exit;
 use dynflare_core::fault::FaultClass;
 use serde_json::Value;
 use std::path::Path;

@@ -8,15 +8,15 @@ use crate::service::init_system::{InitSystem, succeeds};
 #[cfg(windows)]
 use crate::service::windows::created_files::adopt;
 use crate::service::{NewServiceConfig, ServiceInstallation};
-use dynflare_command::exit::Exit;
-use dynflare_command::options::OutputFormat;
-use dynflare_command::other_instances;
-use dynflare_command::output::Output;
-use dynflare_command::output_file::FileError;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::OutputFormat;
+use dynflare_cli_common::other_instances;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::output_file::FileError;
 #[cfg(unix)]
-use dynflare_command::output_file::WrittenFiles;
-use dynflare_command::privileges::sandbox::is_root;
-use dynflare_command::reader_files;
+use dynflare_cli_common::output_file::WrittenFiles;
+use dynflare_cli_common::privileges::sandbox::is_root;
+use dynflare_cli_common::reader_files;
 use dynflare_config::{Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;

@@ -1,7 +1,7 @@
 //! Saves that `sudo` does not find the installed program, so that all hints can name its path.
 
 use crate::service::init_system::InitSystem;
-use dynflare_command::output_file::FileToWrite;
+use dynflare_cli_common::output_file::FileToWrite;
 use dynflare_config::Environment;
 use dynflare_messages::shell::{CommandReader, ProgramNames, SUDO_PATH_MARKER};
 use dynflare_net::files::atomic_file::check_writable;

@@ -5,8 +5,8 @@ use crate::generate::steps::SYSTEMD_USER;
 use crate::generate::{is_hidden_from_service, quote_for_unit};
 use crate::service::init_system::printed_text;
 use crate::service::install::NOTE;
-use dynflare_command::output_file::{FileToWrite, paths_in};
-use dynflare_command::privileges::service_access::can_share;
+use dynflare_cli_common::output_file::{FileToWrite, paths_in};
+use dynflare_cli_common::privileges::service_access::can_share;
 use dynflare_config::{
     Installation, MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR,
     SERVICE_STATE_DIR, ServiceControl, credential_name,

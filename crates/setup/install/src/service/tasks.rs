@@ -4,16 +4,16 @@ use crate::generate::DeploymentKind;
 use crate::service::from_setup::adopt;
 use crate::service::init_system::{InitSystem, succeeds};
 use crate::service::systemd;
-use dynflare_command::output::Output;
-use dynflare_command::output_file::WrittenFiles;
-use dynflare_command::privileges::daemon_user::{is_privileged_port, need_for_root};
-use dynflare_command::privileges::handover::hand_over;
-use dynflare_command::privileges::sandbox::is_root;
-use dynflare_command::privileges::service_access::share;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::output_file::WrittenFiles;
+use dynflare_cli_common::privileges::daemon_user::{is_privileged_port, need_for_root};
+use dynflare_cli_common::privileges::handover::hand_over;
+use dynflare_cli_common::privileges::sandbox::is_root;
+use dynflare_cli_common::privileges::service_access::share;
 use dynflare_config::{
     Installation, SERVICE_CONFIG, SERVICE_STATE_DIR, SecretsToRead, is_service_running,
 };
-use dynflare_daemon::status_server::control;
+use dynflare_daemon::control;
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_messages::problem::Problem;

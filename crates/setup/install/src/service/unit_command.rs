@@ -9,13 +9,13 @@
 
 use crate::generate::is_hidden_from_service;
 use crate::service::init_system::{InitSystem, printed_text, succeeds};
-use dynflare_command::exit::Exit;
-use dynflare_command::machine_report::MachineReport;
-use dynflare_command::options::Invocation;
-use dynflare_command::output::{Output, note_write_error};
-use dynflare_command::privileges::sandbox::needs_more_than_files;
-use dynflare_command::privileges::service_identity::{IdentityScope, with_rights_for};
-use dynflare_command::runtime::block_on;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::machine_report::MachineReport;
+use dynflare_cli_common::options::Invocation;
+use dynflare_cli_common::output::{Output, note_write_error};
+use dynflare_cli_common::privileges::sandbox::needs_more_than_files;
+use dynflare_cli_common::privileges::service_identity::{IdentityScope, with_rights_for};
+use dynflare_cli_common::runtime::block_on;
 use dynflare_config::{self as config, Environment, SecretsToRead, ServiceInput};
 use dynflare_edit::signals::wait_for_interrupt;
 use dynflare_messages::problem::Problem;

@@ -13,10 +13,10 @@ mod uninstall;
 
 use crate::service::report::ServiceState;
 use crate::service::{ConfigChanger, ServiceCommand};
-use dynflare_command::exit::Exit;
-use dynflare_command::options::Invocation;
-use dynflare_command::output::Output;
-use dynflare_command::reader_files;
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::options::Invocation;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::reader_files;
 use dynflare_config::{Environment, SERVICE_STATE_DIR, is_root};
 use dynflare_messages::problem::Problem;
 use dynflare_net::error::os_error_text;

@@ -3,14 +3,14 @@
 use crate::docs::{add_table, anchor, heading, start_page, write_to};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_notification_services::kinds::{
+    ChannelFieldKind, ChannelFieldRequirement, ChannelKind, ChannelPurpose, KINDS, PLACES,
+    SINGLE_RECORD_PLACES,
+};
 use dynflare_notify::NotificationMessage;
 use dynflare_notify::program::VARIABLES;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
 use dynflare_report::status::FailureImpact;
-use dynflare_targets::kinds::{
-    ChannelFieldKind, ChannelFieldRequirement, ChannelKind, ChannelPurpose, KINDS, PLACES,
-    SINGLE_RECORD_PLACES,
-};
 
 /// 2026-11-23 08:00 UTC.
 const EXAMPLE_TIME: u64 = 1_795_420_800;

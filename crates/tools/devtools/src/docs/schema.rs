@@ -4,8 +4,8 @@
 //! other, exist only in the program (`dynflare check`), so that the two cannot disagree.
 
 use dynflare::config::{self, ConfigKey};
+use dynflare_notification_services::kinds::{self, ChannelFieldKind, ChannelTransport};
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
-use dynflare_targets::kinds::{self, ChannelFieldKind, ChannelTransport};
 use serde_json::{Map, Value, json};
 
 /// The schema in draft 7, which TOML editors support.

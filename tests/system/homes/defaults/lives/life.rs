@@ -2,7 +2,7 @@
 
 use crate::homes::defaults::network::{Connection, HOME_ADDRESSES};
 use crate::homes::defaults::random_home::{BOTH_TYPES, ProxyOption, Wish, pick};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 #[cfg(doc)]
 use dynflare_testkit::home_zones;
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use BodyKind::{ErrorReply, Reply, Request};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use serde_json::json;
 
 const PASSWORD: &str = "p&ss=w%41rd+#/?\\\"<'>{$x";

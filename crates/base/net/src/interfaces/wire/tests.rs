@@ -1,7 +1,7 @@
 //! Tests the parser with handmade messages and tens of thousands of invalid ones.
 
 use super::*;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 
 /// A message with its header, padded.
 fn message(kind: u16, flags: u16, sequence: u32, body: &[u8]) -> Vec<u8> {

@@ -2,7 +2,7 @@
 //! nginx.
 
 use super::*;
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 
 /// Text in a site that looks like syntax, but has no effect on its names.
 const DISTRACTIONS: [&str; 10] = [

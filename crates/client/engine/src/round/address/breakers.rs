@@ -2,8 +2,10 @@
 
 use crate::detection::DetectionReport;
 use dynflare_core::address::Family;
-use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreakers, SourceRequestOutcome};
 use dynflare_core::fault::Fault;
+use dynflare_core::quorum::breaker::{
+    BreakerState, PATIENCE, SourceBreakers, SourceRequestOutcome,
+};
 
 /// A source whose circuit breaker has opened in this round.
 #[derive(Debug)]

@@ -3,9 +3,9 @@
 use crate::detection::{DetectionKey, DetectionReport};
 use crate::round::managed_record::ManagedRecord;
 use dynflare_core::address::{Family, Prefix};
+use dynflare_core::quorum::uplink::DetectionPath;
+use dynflare_core::quorum::uplink::detour::{PublishedMatch, RouteHistory};
 use dynflare_core::saved_state::{SavedState, WideVoteResults};
-use dynflare_core::uplink::DetectionPath;
-use dynflare_core::uplink::detour::{PublishedMatch, RouteHistory};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -41,7 +41,7 @@ impl DetectionHistory {
         let mut history = Self {
             routes: state.routes().clone(),
             wide_votes: state.wide_votes().clone(),
-            has_failing_record: state.troubles.all().next().is_some(),
+            has_failing_record: state.incidents.all().next().is_some(),
             has_published: state
                 .entries()
                 .any(|(key, entry)| key.key.rtype.is_address() && !entry.published.is_empty()),

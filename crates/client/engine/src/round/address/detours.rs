@@ -1,13 +1,14 @@
 //! Finds detours: VPNs and transparent proxies, through which address services see another address
-//! than this machine's. `dynflare_core::uplink::detour` decides whether such an address is published.
+//! than this machine's. `dynflare_core::quorum::uplink::detour` decides whether such an address is
+//! published.
 
 use crate::detection::{DetectionReport, DetourFinding};
 use crate::round::address::detection_history::DetectionHistory;
 use crate::round::address::review::ReviewSetup;
 use dynflare_core::address::Family;
+use dynflare_core::quorum::uplink::detour::{Detour, DetourDecision, PublishedMatch, RouteHistory};
+use dynflare_core::quorum::uplink::new_vpn::VpnVerdict;
 use dynflare_core::quorum::{AddressPart, Ballot};
-use dynflare_core::uplink::detour::{Detour, DetourDecision, PublishedMatch, RouteHistory};
-use dynflare_core::uplink::new_vpn::VpnVerdict;
 use dynflare_net::connection::local_address::is_in_local_network;
 use dynflare_source::AnswerDetails;
 use dynflare_source::interface::local_network::LocalNetwork;

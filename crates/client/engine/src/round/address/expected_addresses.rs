@@ -5,10 +5,10 @@ use crate::round::address::detection_history::DetectionHistory;
 use crate::round::address::detections::DetectionSetup;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
 use dynflare_core::address::DetectedAddress;
+use dynflare_core::desired::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::desired::{AgreedAddresses, DesiredRrSetOutcome, OwnerMark, RecordTemplate};
+use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::record::RrSetKey;
-use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
-use dynflare_core::uplink::UplinkSelection;
 use std::net::IpAddr;
 
 /// The addresses that a name should have.

@@ -1,7 +1,7 @@
 //! Decides whether the votes of a round ask more operators than their panel.
 
 use crate::round::address::detection_history::DetectionHistory;
-use dynflare_core::uplink::DetectionPath;
+use dynflare_core::quorum::uplink::DetectionPath;
 use dynflare_source::Widening;
 
 /// Which operators decide about the address.
@@ -45,7 +45,7 @@ impl VoteScope {
 mod tests {
     use super::*;
     use dynflare_core::address::Family;
-    use dynflare_core::incident::Incident;
+    use dynflare_core::failure::incident::Incident;
     use dynflare_core::name::DomainName;
     use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
     use dynflare_core::saved_state::SavedState;
@@ -64,7 +64,7 @@ mod tests {
         let key = RrSetKey { name, rtype: RecordType::A };
         let record = AccountRrSetKey { account: "home".into(), key };
         let incident = Incident::begin(1_000);
-        state.troubles.note(&record, incident, "no IP lookup service has answered", 1_000);
+        state.incidents.note(&record, incident, "no IP lookup service has answered", 1_000);
 
         assert_eq!(widening(&state), Widening::AfterPanel { known: None });
     }

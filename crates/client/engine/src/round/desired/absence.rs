@@ -23,7 +23,7 @@ use crate::round::context::RoundContext;
 use crate::round::desired::target::cancel_deletion;
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::address::Family;
-use dynflare_core::record_policy::{FamilyRequirement, GraceState};
+use dynflare_core::desired::record_policy::{FamilyRequirement, GraceState};
 use std::sync::Arc;
 
 type Reports = [Arc<DetectionReport>];

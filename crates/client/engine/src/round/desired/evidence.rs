@@ -8,9 +8,11 @@ use crate::round::managed_record::AddressInput;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::AgreedAddresses;
+use dynflare_core::quorum::uplink::{
+    UplinkCandidate, UplinkChoice, UplinkSelection, UplinkState, choose,
+};
 use dynflare_core::quorum::{Opinion, QuorumOutcome};
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::uplink::{UplinkCandidate, UplinkChoice, UplinkSelection, UplinkState, choose};
 use std::net::IpAddr;
 use std::sync::Arc;
 

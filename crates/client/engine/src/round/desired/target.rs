@@ -5,8 +5,8 @@ use crate::round::desired::evidence::KnownAddresses;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::Family;
 use dynflare_core::decision::app_names::AppTreatment;
+use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::desired::{DesiredRrSet, DesiredRrSetOutcome};
-use dynflare_core::record_policy::CleanupPolicy;
 
 /// A record with the values that it should have.
 #[derive(Clone)]

@@ -5,11 +5,11 @@
 
 use crate::event::RetryFacts;
 use crate::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
-use dynflare_core::fault::Fault;
-use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::suspension::waits::{
+use dynflare_core::failure::suspension::waits::{
     FailedAttempt, FailureKind, Wait, WaitFacts, WaitPeriod, WaitReason, decide_wait,
 };
+use dynflare_core::fault::Fault;
+use dynflare_core::record::AccountRrSetKey;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -9,11 +9,11 @@ use crate::round::desired::target::RecordTarget;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
 use crate::round::shared::saved_reply::saved_reply;
-use dynflare_core::plan::PlannedChange;
-use dynflare_core::saved_state::{FailedUpdate, SettingsFingerprint};
-use dynflare_core::suspension::waits::{
+use dynflare_core::failure::suspension::waits::{
     FailedAttempt, FailureKind, WaitFacts, WaitPeriod, decide_wait,
 };
+use dynflare_core::plan::PlannedChange;
+use dynflare_core::saved_state::{FailedUpdate, SettingsFingerprint};
 
 /// The write of one record.
 pub(super) struct QuotaWrite<'a> {

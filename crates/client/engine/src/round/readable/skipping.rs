@@ -6,8 +6,8 @@ use crate::round::desired::absence::missing_address_event;
 use crate::round::desired::evidence::KnownAddresses;
 use crate::round::desired::target::{MissingAddress, RecordTarget, add_evidence};
 use crate::round::record::RoundRecord;
+use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::desired::{DesiredRrSet, DesiredRrSetOutcome};
-use dynflare_core::record_policy::CleanupPolicy;
 
 /// Whether a record waits after a failure, unless it needs other values than before.
 pub(super) fn is_waiting(record: RoundRecord) -> bool {

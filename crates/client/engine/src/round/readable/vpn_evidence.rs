@@ -7,7 +7,7 @@ use dynflare_core::address::parse_addresses;
 use dynflare_core::desired::Ownership;
 use dynflare_core::desired::app_rules::ExistingNamePolicy;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::uplink::new_vpn::ExistingAddresses;
+use dynflare_core::quorum::uplink::new_vpn::ExistingAddresses;
 
 /// For records that have just been listed.
 pub(super) fn note_listed(listing: &ExistingRecords, records: &[RoundRecord]) {

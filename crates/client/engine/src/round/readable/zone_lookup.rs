@@ -8,8 +8,9 @@ use crate::round::managed_record::ManagedRecord;
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::known_zones::{KnownZone, ZoneQuery};
 use dynflare_core::name::DomainName;
+use dynflare_core::record::zone::ZoneQuery;
+use dynflare_core::saved_state::known_zones::KnownZone;
 use dynflare_provider::ProviderZone;
 use std::collections::BTreeMap;
 

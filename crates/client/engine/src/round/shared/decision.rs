@@ -5,16 +5,16 @@ use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::address::named_source::accepted_blocks;
 use crate::round::desired::target::RecordTarget;
 use crate::round::managed_record::AddressInput;
+use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::decision::{
     DecisionInput, RecordDecision, RecordFacts, RecordRole, RemovalCause, UpdateDecision,
 };
+use dynflare_core::desired::record_policy::{CleanupPolicy, GraceState, RecordPolicy};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{KnownValues, ObservedRecords};
+use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::record_policy::{CleanupPolicy, GraceState, RecordPolicy};
-use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::uplink::UplinkSelection;
 use dynflare_provider::NEW_RECORD_TTL;
 
 /// The facts about a record that do not depend on its provider.
@@ -124,7 +124,7 @@ pub(crate) fn update_or_fault(decision: RecordDecision) -> Result<UpdateDecision
     match decision {
         RecordDecision::Update(update) => Ok(update),
         RecordDecision::NeverListed => Err(unlisted_fault()),
-        RecordDecision::UnconfirmedService => Err(unconfirmed_app_fault()),
+        RecordDecision::UnconfirmedApp => Err(unconfirmed_app_fault()),
     }
 }
 

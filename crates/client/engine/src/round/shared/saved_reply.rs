@@ -1,8 +1,8 @@
 //! The form in which the saved state keeps a provider's refusal.
 
+use dynflare_core::failure::suspension::Suspension;
 use dynflare_core::fault::Fault;
 use dynflare_core::saved_state::SettingsFingerprint;
-use dynflare_core::suspension::Suspension;
 
 /// The maximum length of a saved provider message, in characters.
 const MAX_REPLY_LENGTH: usize = 200;

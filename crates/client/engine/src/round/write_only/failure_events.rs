@@ -6,9 +6,9 @@ use crate::event::{RecordEvent, RecordOutcome, RepeatObstacle};
 use crate::round::write_only::pass::{PushTarget, from_saved_state};
 use crate::round::write_only::pauses::{Pause, PauseReach, SavedFailure, find_pause};
 use crate::round::write_only::waits::minimum_interval;
+use dynflare_core::failure::suspension::waits::{FailureKind, RefusalKind, Wait, WaitReason};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::suspension::waits::{FailureKind, RefusalKind, Wait, WaitReason};
 use dynflare_net::time::http_date;
 use std::time::Duration;
 
@@ -33,7 +33,7 @@ pub(super) fn held_event(target: &PushTarget, wait: Option<Wait>) -> RecordEvent
 /// Repeats the reply with which the provider has asked to wait.
 fn requested_fault(PushTarget { account, record, .. }: &PushTarget) -> Fault {
     let state = account.state();
-    let reply = state.stops.requested(account.name, record.name(), account.now());
+    let reply = state.suspensions.requested(account.name, record.name(), account.now());
     let reply = reply.expect("invariant: it has named a wait");
 
     let remaining = reply.until.map(|until| until.saturating_sub(account.now()));

@@ -8,10 +8,10 @@
 use crate::round::record::RoundRecord;
 use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::refusals::PausedRecords;
-use dynflare_core::incident::FORGOTTEN_AFTER;
+use dynflare_core::failure::incident::FORGOTTEN_AFTER;
+use dynflare_core::failure::suspension::{Suspension, SuspensionScope};
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{FailedUpdate, FailureSubject, SavedState};
-use dynflare_core::suspension::{Suspension, SuspensionScope};
 
 /// Removes the failures of this account that have ended, or whose settings have changed.
 pub(super) fn forget(account: WriteOnlyAccount) {
@@ -19,7 +19,7 @@ pub(super) fn forget(account: WriteOnlyAccount) {
     let mut state = account.state();
 
     move_stop_of_other_settings(account, &mut state);
-    state.stops.retain(|scope, suspension| {
+    state.suspensions.retain(|scope, suspension| {
         let has_ended = suspension.remaining(now).is_none();
         scope.account != account.name || (!has_ended && still_applies(account, scope, suspension))
     });
@@ -49,9 +49,9 @@ fn still_applies(account: WriteOnlyAccount, scope: &SuspensionScope, stop: &Susp
 /// hostnames that this job does not update.
 fn move_stop_of_other_settings(account: WriteOnlyAccount, state: &mut SavedState) {
     let scope = SuspensionScope { account: account.name.to_owned(), name: None };
-    let stop = state.stops.all().find(|(other, _)| **other == scope).map(|(_, stop)| stop.clone());
+    let stop = state.suspensions.all().find(|(other, _)| **other == scope).map(|(_, stop)| stop.clone());
     let Some(stop) = stop.filter(|stop| !account.has_same_settings(stop, None)) else { return };
-    state.stops.lift(&scope);
+    state.suspensions.lift(&scope);
 
     let mut keys: Vec<AccountRrSetKey> = state.entries().map(|(key, _)| key.clone()).collect();
     keys.retain(|key| key.account == account.name && !account.has_hostname(key));
@@ -59,9 +59,9 @@ fn move_stop_of_other_settings(account: WriteOnlyAccount, state: &mut SavedState
         let name = key.key.name.clone();
         if stop.until.is_none() && was_refused(&key, stop.since, state) {
             state.note_failed_update(&key, refusal_of_account(stop.clone()));
-        } else if stop.until.is_some() && state.stops.of(account.name, &name, stop.since).is_none()
+        } else if stop.until.is_some() && state.suspensions.of(account.name, &name, stop.since).is_none()
         {
-            state.stops.put(SuspensionScope { name: Some(name), ..scope.clone() }, stop.clone());
+            state.suspensions.put(SuspensionScope { name: Some(name), ..scope.clone() }, stop.clone());
         }
     }
 }
@@ -74,7 +74,7 @@ fn refusal_of_account(suspension: Suspension) -> FailedUpdate {
 fn convert_earlier_refusals(account: WriteOnlyAccount, state: &mut SavedState) {
     let is_in_round = |name| RoundRecord::first(account.context, account.name, name).is_some();
 
-    let earlier = state.stops.clone();
+    let earlier = state.suspensions.clone();
     for (scope, refusal) in earlier.all() {
         let is_own = scope.account == account.name && scope.name.as_ref().is_none_or(is_in_round);
         if is_own && refusal.until.is_none() {
@@ -92,7 +92,7 @@ fn narrow(
     state: &mut SavedState,
 ) {
     if !account.is_final(&suspension, state) {
-        state.stops.lift(scope);
+        state.suspensions.lift(scope);
         return;
     }
 
@@ -106,7 +106,7 @@ fn narrow(
         return;
     }
 
-    state.stops.lift(scope);
+    state.suspensions.lift(scope);
     let update = FailedUpdate { holds_new_records, ..FailedUpdate::new(suspension) };
     for key in keys {
         state.note_failed_update(&key, update.clone());

@@ -15,11 +15,13 @@
 //! `removed_records.rs` has the exceptions for records that the user has removed.
 
 use crate::round::write_only::pass::PushTarget;
+use dynflare_core::failure::suspension::waits::{
+    FailedAttempt, FailureKind, WaitFacts, decide_wait,
+};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType};
 use dynflare_core::saved_state::{FailedUpdate, FailureSubject, SavedState};
-use dynflare_core::suspension::waits::{FailedAttempt, FailureKind, WaitFacts, decide_wait};
 use std::cmp::Reverse;
 
 /// A failure that applies to a record: its own, or that of its account or of another record.
@@ -56,7 +58,7 @@ impl Pause {
 /// The pause that keeps a record waiting longest. `None` if nothing keeps it waiting.
 pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Pause> {
     let PushTarget { account, key, values, .. } = target;
-    if let Some((scope, refusal)) = state.stops.lasting(account.name, &key.key.name) {
+    if let Some((scope, refusal)) = state.suspensions.lasting(account.name, &key.key.name) {
         let reach = if scope.name.is_some() { PauseReach::Name } else { PauseReach::Account };
         return Some(Pause {
             fault: refusal.fault(),

@@ -12,11 +12,11 @@ use crate::round::write_only::pass::{
 use crate::round::write_only::{failure_events, family_from_dns, gone_records, waits};
 use dynflare_core::address::Family;
 use dynflare_core::decision::{RecordDecision, UpdateDecision, decide_record};
+use dynflare_core::failure::suspension::waits::Wait;
 use dynflare_core::plan::{
     ObservedRecords, PlanNote, PlannedChange, RepeatCause, Steps, plan_forced_push,
 };
 use dynflare_core::record::RrSet;
-use dynflare_core::suspension::waits::Wait;
 use dynflare_provider::push::OmittedFamily;
 
 /// Asks core about a record. `in_dns` is what the name servers return instead of its values.

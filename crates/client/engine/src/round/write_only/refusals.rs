@@ -13,11 +13,11 @@
 use crate::round::shared::saved_reply::saved_reply;
 use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::pass::{PendingPush, PushResult};
+use dynflare_core::failure::suspension::waits::{FailureKind, WaitPeriod};
+use dynflare_core::failure::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{FailedUpdate, FailureSubject, SavedState};
-use dynflare_core::suspension::waits::{FailureKind, WaitPeriod};
-use dynflare_core::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
 use dynflare_provider::push::{PushUpdateError, ReplyScope};
 use std::collections::BTreeMap;
 
@@ -53,7 +53,7 @@ fn note_other_failure(failed: &FailedPush, state: &mut SavedState) {
         let since = context.round.now + context.started.elapsed().as_secs();
         let until = Some(since.saturating_add(wait.as_secs()));
         let reply = failed.saved_reply(scope.name.is_some());
-        state.stops.put(scope, Suspension { since, until, ..reply });
+        state.suspensions.put(scope, Suspension { since, until, ..reply });
 
         // The provider's wait replaces Dynflare's own.
         kind = FailureKind::Outage;
@@ -84,7 +84,7 @@ fn note_refusal(scope: SuspensionScope, refused: &[FailedPush], state: &mut Save
     let is_whole_scope = matches!(paused, PausedRecords::Account | PausedRecords::Name);
     if kind == FailureKind::Final && is_whole_scope {
         let reply = first.saved_reply(scope.name.is_some());
-        state.stops.put(scope, reply);
+        state.suspensions.put(scope, reply);
         return;
     }
     for failed in refused.iter().filter(|failed| paused.includes(&failed.push.target.key)) {

@@ -13,15 +13,15 @@
 use crate::round::write_only::account::other_family;
 use crate::round::write_only::pass::{PushPass, PushTarget};
 use crate::round::write_only::pauses::find_pause;
+use dynflare_core::failure::suspension::Suspension;
+use dynflare_core::failure::suspension::waits::{Wait, WaitFacts, WaitPeriod, decide_wait};
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::suspension::Suspension;
-use dynflare_core::suspension::waits::{Wait, WaitFacts, WaitPeriod, decide_wait};
 
 /// Why and until when the values of a record must wait. `None` if they may be sent now.
 pub(super) fn find_wait(target: &PushTarget) -> Option<Wait> {
     let PushTarget { account, record, values, .. } = target;
     let state = account.state();
-    let requested = state.stops.requested(account.name, record.name(), account.now());
+    let requested = state.suspensions.requested(account.name, record.name(), account.now());
     let pause = find_pause(target, &state);
 
     decide_wait(&WaitFacts {

@@ -2,19 +2,20 @@
 
 use super::super::{StateFileParseError, parse, render};
 use dynflare_core::address::Family;
-use dynflare_core::breaker::SourceBreaker;
+use dynflare_core::desired::record_policy::Absence;
+use dynflare_core::failure::incident::{self, IncidentEntry};
+use dynflare_core::failure::suspension::{Suspension, SuspensionScope};
 use dynflare_core::fault::FaultClass;
-use dynflare_core::incident::{self, IncidentEntry};
-use dynflare_core::known_zones::{KnownZone, ZoneQuery};
 use dynflare_core::name::DomainName;
+use dynflare_core::quorum::breaker::SourceBreaker;
+use dynflare_core::quorum::uplink::UplinkObservation;
+use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-use dynflare_core::record_policy::Absence;
+use dynflare_core::saved_state::known_zones::KnownZone;
 use dynflare_core::saved_state::{
     LastPush, PastChange, PushCertainty, PushRepeats, SavedRrSetState, SavedState,
     SettingsFingerprint,
 };
-use dynflare_core::suspension::{Suspension, SuspensionScope};
-use dynflare_core::uplink::UplinkObservation;
 
 fn place(account: &str, name: &str, rtype: RecordType) -> AccountRrSetKey {
     let name = DomainName::parse(name).expect("a name");
@@ -92,8 +93,8 @@ fn complete() -> SavedState {
         until: Some(u64::MAX),
         dissents: 7,
     };
-    saved_state.tracks.restore("icanhazip".to_owned(), Family::V4, breaker);
-    saved_state.tracks.restore("icanhazip".to_owned(), Family::V6, SourceBreaker::default());
+    saved_state.breakers.restore("icanhazip".to_owned(), Family::V4, breaker);
+    saved_state.breakers.restore("icanhazip".to_owned(), Family::V6, SourceBreaker::default());
 
     for (count, class) in (0_u8..).zip(FaultClass::ALL) {
         let suspension = Suspension {
@@ -106,12 +107,12 @@ fn complete() -> SavedState {
             mark: [count, 0, 255],
         };
         let name = DomainName::parse(&format!("{class}.example.org")).expect("a name");
-        saved_state.stops.put(
+        saved_state.suspensions.put(
             SuspensionScope { account: "noip".to_owned(), name: Some(name) },
             suspension.clone(),
         );
         saved_state
-            .stops
+            .suspensions
             .put(SuspensionScope { account: format!("all-{class}"), name: None }, suspension);
     }
 
@@ -130,7 +131,7 @@ fn complete() -> SavedState {
             ..IncidentEntry::default()
         };
         saved_state
-            .troubles
+            .incidents
             .put(place("home", &format!("{word}.example.org"), RecordType::A), error);
     }
 
@@ -188,8 +189,8 @@ fn absent_values_are_read_in_every_form() {
     let (first, second) = ([192, 0, 2, 1].into(), [192, 0, 2, 2].into());
     expected.uplinks.restore("without-last".to_owned(), Family::V4, observation(9, Some(9), first));
     expected.uplinks.restore("without-times".to_owned(), Family::V4, observation(0, None, second));
-    expected.tracks.restore("null".to_owned(), Family::V6, SourceBreaker::default());
-    expected.tracks.restore("missing".to_owned(), Family::V4, SourceBreaker::default());
+    expected.breakers.restore("null".to_owned(), Family::V6, SourceBreaker::default());
+    expected.breakers.restore("missing".to_owned(), Family::V4, SourceBreaker::default());
     let suspension = Suspension {
         class: FaultClass::Denied,
         what: "refused".to_owned(),
@@ -200,11 +201,11 @@ fn absent_values_are_read_in_every_form() {
         mark: [3, 4, 5],
     };
     expected
-        .stops
+        .suspensions
         .put(SuspensionScope { account: "null".to_owned(), name: None }, suspension.clone());
-    expected.stops.put(SuspensionScope { account: "missing".to_owned(), name: None }, suspension);
+    expected.suspensions.put(SuspensionScope { account: "missing".to_owned(), name: None }, suspension);
     let error = IncidentEntry { since: 1, last: 3, times: 2, ..IncidentEntry::default() };
-    expected.troubles.put(place("home", "null.example.org", RecordType::A), error);
+    expected.incidents.put(place("home", "null.example.org", RecordType::A), error);
     assert_eq!(parse(json.as_bytes()).expect("a memory"), expected);
 }
 

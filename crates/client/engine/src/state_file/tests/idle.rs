@@ -2,9 +2,9 @@
 
 use super::*;
 use crate::state_file::{last_run, load_read_only};
-use dynflare_core::incident::IncidentEntry;
-use dynflare_core::incident::SentNotification;
-use dynflare_core::incident::impact::FailureImpact;
+use dynflare_core::failure::incident::IncidentEntry;
+use dynflare_core::failure::incident::SentNotification;
+use dynflare_core::failure::incident::impact::FailureImpact;
 
 const START: u64 = 1_800_000_000;
 
@@ -13,7 +13,7 @@ const START: u64 = 1_800_000_000;
 fn is_saved(directory: &TempDir, seconds: u64, change: impl FnOnce(&mut SavedState, u64)) -> bool {
     let before = fs::read(state_path(directory)).ok();
     let LoadedState { file, mut saved_state, .. } = StateFile::open(directory.path());
-    saved_state.tracks.note("ipify", Family::V4, SourceRequestOutcome::Answered, START + seconds);
+    saved_state.breakers.note("ipify", Family::V4, SourceRequestOutcome::Answered, START + seconds);
     change(&mut saved_state, START + seconds);
     assert!(file.expect("a file").save_after_run(&saved_state, START + seconds).is_none());
     fs::read(state_path(directory)).ok() != before
@@ -35,10 +35,10 @@ fn home() -> AccountRrSetKey {
 
 /// Notes a failure. The user is notified of the third one.
 fn fail(state: &mut SavedState, cause: &str, now: u64) {
-    let times = state.troubles.of(&home()).map_or(1, |entry| entry.times + 1);
+    let times = state.incidents.of(&home()).map_or(1, |entry| entry.times + 1);
     let known = if times < 3 { SentNotification::Nothing } else { SentNotification::Failing };
     let incident = Incident { times, known, needs_user: true, ..Incident::begin(START) };
-    state.troubles.note(&home(), incident, cause, now);
+    state.incidents.note(&home(), incident, cause, now);
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn another_cause_and_a_recovery_are_saved_at_once() {
     let minutes = saved_minutes(|state, now| match (now - START) / 60 {
         0..30 => fail(state, "the API is unavailable", now),
         30..45 => fail(state, "the token was rejected", now),
-        _ => state.troubles.end(&home()),
+        _ => state.incidents.end(&home()),
     });
     assert_eq!(minutes, [0, 5, 10, 30, 45, 105]);
 }
@@ -77,8 +77,8 @@ fn a_failing_record_that_loses_its_address_is_saved_at_once() {
             _ => FailureImpact::WrongAddress { since: START + 30 * 60, or_earlier: true },
         };
         fail(state, "the token was rejected", now);
-        let entry = state.troubles.of(&home()).cloned().expect("the record fails");
-        state.troubles.put(home(), IncidentEntry { impact: Some(impact), ..entry });
+        let entry = state.incidents.of(&home()).cloned().expect("the record fails");
+        state.incidents.put(home(), IncidentEntry { impact: Some(impact), ..entry });
     });
     assert_eq!(minutes, [0, 5, 10, 30, 90]);
 }
@@ -86,7 +86,7 @@ fn a_failing_record_that_loses_its_address_is_saved_at_once() {
 #[test]
 fn a_source_that_always_fails_is_saved_when_its_breaker_opens() {
     let failures = saved_minutes(|state, now| {
-        state.tracks.note("amazon", Family::V4, SourceRequestOutcome::Failed, now);
+        state.breakers.note("amazon", Family::V4, SourceRequestOutcome::Failed, now);
     });
     assert_eq!(failures, [0, 5, 10, 15, 25, 45, 85]);
 }

@@ -6,7 +6,7 @@ use crate::random_input::{damage, noise};
 use domain::base::iana::Class as DnsClass;
 use domain::base::name::Name;
 use domain::base::{MessageBuilder, Record, Ttl};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_net::dns::query::HEADER;
 use std::collections::BTreeSet;
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::random_input::{damage, noise};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_net::echo::stun::{FINGERPRINT_XOR, crc32};
 
 /// The transaction ID of the examples in RFC 5769.

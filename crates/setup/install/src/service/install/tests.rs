@@ -6,7 +6,7 @@
 use super::{NOTE, definition};
 use crate::generate::DeploymentKind;
 use crate::service::systemd::{WANTS_ACCESS, access_units, drop_in};
-use dynflare_command::output_file::FileToWrite;
+use dynflare_cli_common::output_file::FileToWrite;
 
 const PROGRAM: &str = "/usr/local/bin/dynflare";
 

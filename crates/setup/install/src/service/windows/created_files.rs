@@ -1,9 +1,9 @@
 //! The list of the files that Dynflare has created next to the service's configuration, so that
 //! `service uninstall --purge` deletes none of the user's own.
 
-use dynflare_command::output::Output;
-use dynflare_command::output_file::{WrittenFiles, paths_in};
-use dynflare_command::state_dirs::SERVICE_FILE_LIST;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::output_file::{WrittenFiles, paths_in};
+use dynflare_cli_common::state_dirs::SERVICE_FILE_LIST;
 use dynflare_config::{self as config, SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use dynflare_net::files::atomic_file;
 use dynflare_net::system::windows::service::HANDOVER_MARK;

@@ -10,7 +10,7 @@
 //! can read and create files below `C:\ProgramData`.
 
 use crate::service::windows::at_path;
-use dynflare_command::output_file::paths_in;
+use dynflare_cli_common::output_file::paths_in;
 use dynflare_config::windows_owner::check_owner;
 use dynflare_config::{SERVICE_CONFIG_DIR, SERVICE_STATE_DIR};
 use dynflare_net::system::windows::access::{AccessInheritance, set_access};

@@ -7,11 +7,11 @@ use crate::service::windows::folders;
 use crate::service::windows::log::LogReader;
 use crate::service::windows::tasks::{firewall_note, has_page};
 use crate::service::windows::{at_path, created_files, manager};
-use dynflare_command::exit::Exit;
-use dynflare_command::failure::report_errors;
-use dynflare_command::options::{Invocation, StepMode};
-use dynflare_command::output::Output;
-use dynflare_command::output_file::{self, FileToWrite, StagedFiles};
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::failure::report_errors;
+use dynflare_cli_common::options::{Invocation, StepMode};
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::output_file::{self, FileToWrite, StagedFiles};
 use dynflare_config::windows_owner::may_be_written_by_service;
 use dynflare_config::{
     self as config, ConfigEditor, ConfigNotice, Diagnostic, Environment, Installation,

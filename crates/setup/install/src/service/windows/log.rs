@@ -1,8 +1,8 @@
 //! Shows the log of the service.
 
-use dynflare_command::exit::Exit;
-use dynflare_command::output::Output;
-use dynflare_command::service_log::{current_file, previous_file};
+use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::service_log::{current_file, previous_file};
 use dynflare_messages::problem::Problem;
 use dynflare_net::error::os_error_text;
 use itertools::Itertools as _;

@@ -3,8 +3,8 @@
 use crate::service::windows::created_files::adopt;
 use crate::service::windows::folders;
 use crate::service::windows::has_scheduled_task;
-use dynflare_command::output::Output;
-use dynflare_command::output_file::WrittenFiles;
+use dynflare_cli_common::output::Output;
+use dynflare_cli_common::output_file::WrittenFiles;
 use dynflare_config::{ConfigEditor, Settings, is_root};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;

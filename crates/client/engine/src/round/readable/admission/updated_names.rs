@@ -67,7 +67,7 @@ fn is_listed(context: &RoundContext, account: &str, name: &DomainName) -> bool {
 fn is_app(context: &RoundContext, account: &str, name: &DomainName) -> bool {
     match RoundRecord::first(context, account, name) {
         Some(record) => record.template.is_for_app(),
-        None => context.state().services.is_confirmed(name),
+        None => context.state().apps.is_confirmed(name),
     }
 }
 

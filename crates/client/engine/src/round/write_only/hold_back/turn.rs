@@ -13,7 +13,7 @@
 //! The first row is a waiting update's only way into a request. The last two rows then apply to it,
 //! too.
 
-use dynflare_core::suspension::waits::{Wait, WaitReason};
+use dynflare_core::failure::suspension::waits::{Wait, WaitReason};
 
 /// What is known about an update that a record needs.
 #[derive(Clone, Copy, Debug)]

@@ -6,7 +6,7 @@ use crate::add::decision::tests::verdicts::needs_consent;
 use crate::add::decision::{AddDecision, AddNote, ProxyDecision, decide};
 use crate::add::facts::AddFacts;
 use crate::add::questions::{AddAnswers, OfferDefault};
-use dynflare_core::random::Random;
+use dynflare_core::pacing::random::Random;
 use dynflare_core::record::zone::{Exposure, PlannedAddresses};
 use dynflare_testkit::home_zones::{describe, full_name};
 use dynflare_testkit::ordinary_homes::{LAN_LABEL, OrdinaryHome};

@@ -1,0 +1,121 @@
+//! The form that checks whether visitors can reach a service at a name, and its result.
+
+use crate::layout::{FormField, FormPage};
+use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_diagnose::reach::link::{LinkOutcome, LinkState, VisitorLink};
+use dynflare_diagnose::reach::{self, ReachTarget, VisitorPath};
+use dynflare_edit::EditError;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_messages::problem::Problem;
+use dynflare_net::http_server::ServerResponse;
+use dynflare_report::words::capitalize;
+use dynflare_web_pages::page::{
+    PageRoute, StatusIcon, hidden, name_address, paragraph, prose, text,
+};
+use maud::{Markup, html};
+
+/// The form for the name with this selector.
+pub(super) fn form(page: &FormPage, selector: &str) -> Markup {
+    let hint = "the port that visitors use, such as 443 or 51820/udp";
+    let fields = html! {
+        (hidden("name", selector))
+        div.fields {
+            (page.field(&FormField::plain("port", "Port", hint), false))
+        }
+        button.secondary { "Check the port" }
+    };
+    page.frame.form(PageRoute::Reach, &fields)
+}
+
+/// Runs the check. Only names in the configuration are accepted.
+pub(super) async fn answer(
+    draft: &ConfigDraft,
+    page: &FormPage,
+) -> Result<ServerResponse, EditError> {
+    let settings = draft
+        .settings(SecretsToRead::ReadRecords)
+        .or_else(|_| draft.settings(SecretsToRead::Sources))?;
+    let selector = RecordSelector::parse(page.form.text("name"));
+    let record = settings.all_records().find(|record| selector.selects(record));
+    let record = record.ok_or_else(|| {
+        EditError::usage("cannot check this hostname", "it is not in the configuration", None)
+    })?;
+
+    let name = record.name().as_str();
+    let title = format!("Can visitors reach {name}?");
+    let form = html! {
+        div.card.panel { (form(page, page.form.text("name"))) }
+        p { a href=(name_address(&record.account, name)) { "Back to " (text(name)) } }
+    };
+    let target = match ReachTarget::parse(&format!(
+        "{name}:{}",
+        page.form.text("port").trim().trim_start_matches(':')
+    )) {
+        Ok(target) if page.is_submitted => target,
+        Ok(_) => return Ok(page.respond_with_boxes(&title, &[], &form)),
+        Err(reason) => {
+            return Ok(page.respond_with_boxes(&title, &[Problem::error(reason)], &form));
+        }
+    };
+
+    let paths = reach::follow(&target, &settings).await;
+    Ok(page.respond_with_boxes(
+        &title,
+        &[],
+        &html! { @for path in &paths { (render_path(path, page)) } (form) },
+    ))
+}
+
+fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
+    if !path.is_tested() {
+        return html! { p.card.panel.quiet { (path.family) ": " (prose(&path.headline())) } };
+    }
+
+    let first_broken = path.first_broken().map(|(link, _)| link);
+    let (icon, result) = match path.first_broken() {
+        Some((link, outcome)) => (StatusIcon::Bad, link.consequence(outcome)),
+        None if path.failure.is_some() => (StatusIcon::Warning, "updates of the hostname fail"),
+        None if path.links().all(|(_, outcome)| outcome.state == LinkState::Ok) => {
+            (StatusIcon::Good, "visitors can connect")
+        }
+        None => (StatusIcon::Waiting, "no problem found, but not everything could be tested"),
+    };
+    html! {
+        div.card.panel {
+            h2 { (icon.with_text(&format!("{}: {result}", path.family))) }
+            @if let Some(cause) = &path.failure { (paragraph(cause)) }
+            @if let Some(note) = &path.note { p.quiet { (prose(note)) "." } }
+            ol.chain {
+                @for (link, outcome) in path.used_links() {
+                    (render_link(link, outcome, first_broken, page))
+                }
+            }
+        }
+    }
+}
+
+/// Only the first broken link gets a box. One that was not tested says why.
+fn render_link(
+    link: VisitorLink,
+    outcome: &LinkOutcome,
+    first_broken: Option<VisitorLink>,
+    page: &FormPage,
+) -> Markup {
+    let (icon, state) = match outcome.state {
+        LinkState::Ok => (StatusIcon::Good, "works"),
+        LinkState::Broken => (StatusIcon::Bad, "broken"),
+        LinkState::NotTested => (StatusIcon::Waiting, "not tested"),
+    };
+    let explanation = html! {
+        p { (prose(&capitalize(&outcome.message))) }
+        @if let Some(hint) = &outcome.hint { (page.frame.advice(hint)) }
+    };
+
+    html! {
+        li.broken[outcome.state == LinkState::Broken] {
+            (icon.with_text(&format!("{}: {state}", link.title())))
+            @if first_broken == Some(link) { div.problem { (explanation) } }
+            @else if outcome.state == LinkState::NotTested { div.quiet { (explanation) } }
+        }
+    }
+}
