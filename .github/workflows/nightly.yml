@@ -29,9 +29,9 @@ jobs:
           curl --fail --retry 5 --retry-connrefused --data password=correct-horse http://127.0.0.1:9153/login
       - name: check the builds with at most one feature
         run: |
-          cargo clippy --locked --no-default-features -- -D warnings
-          cargo clippy --locked --no-default-features --features serve -- -D warnings
-          cargo clippy --locked --no-default-features --features setup -- -D warnings
+          cargo clippy --locked --package dynflare --no-default-features -- -D warnings
+          cargo clippy --locked --package dynflare --no-default-features --features serve -- -D warnings
+          cargo clippy --locked --package dynflare --no-default-features --features setup -- -D warnings
       - name: build the documentation of the code
         run: cargo doc --locked --workspace --no-deps
         env:

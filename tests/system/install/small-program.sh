@@ -3,7 +3,7 @@
 # The argument is the target folder, in which the program becomes tmp/small/debug/dynflare.
 #
 # It reuses what was compiled for the tests. For that, the dependencies must have the same features and flags: it selects
-# the same packages and a test, and only the last step gets the flag for static linking.
+# the packages of the small build and a test, and only the last step gets the flag for static linking.
 set -eu
 
 # Cargo calls this script again for each run of the compiler.
@@ -16,4 +16,6 @@ if [ -n "${IS_COMPILER_WRAPPER:-}" ]; then
 fi
 
 IS_COMPILER_WRAPPER=true RUSTC_WRAPPER=$(realpath "$0") CARGO_BUILD_BUILD_DIR=$1 exec "${CARGO:-cargo}" build \
-    --workspace --exclude devtools --no-default-features --bin dynflare --test skipped --target-dir "$1/tmp/small"
+    --workspace --exclude devtools --exclude dynflare-diagnose --exclude dynflare-edit --exclude dynflare-install \
+    --exclude dynflare-server-commands --exclude dynflare-terminal-ui --exclude dynflare-web-forms \
+    --no-default-features --bin dynflare --test skipped --target-dir "$1/tmp/small"

@@ -26,7 +26,7 @@ use async_trait::async_trait;
 use dynflare_config::{DiscoverySettings, PlatformSettings, RecordSettings, Settings};
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::desired::apps::{
-    PlatformAnswer, PlatformProcess, RequestedName, AppNameList, AppNeed,
+    AppNameList, AppNeed, PlatformAnswer, PlatformProcess, RequestedName,
 };
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
@@ -210,8 +210,7 @@ pub(crate) fn note_listings(
 
     let mut stops = Vec::new();
     for (name, request) in &requested {
-        let was_running =
-            before.get(name).is_some_and(|before| before.need == AppNeed::Running);
+        let was_running = before.get(name).is_some_and(|before| before.need == AppNeed::Running);
         if was_running && request.need == AppNeed::Stopped {
             stops.extend(notes::stop_note(discovery, state, name, &request.app));
         }

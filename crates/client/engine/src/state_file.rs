@@ -271,7 +271,8 @@ impl StateFile {
             // Lost results of sources need no warning. A failing record does, because otherwise the
             // user would never be notified.
             Err(_)
-                if base.is_equivalent_to(saved_state) && base.incidents == saved_state.incidents =>
+                if base.is_equivalent_to(saved_state)
+                    && base.incidents == saved_state.incidents =>
             {
                 None
             }

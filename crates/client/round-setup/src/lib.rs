@@ -86,7 +86,8 @@ pub fn detection_setup(
     saved_state: &SavedState,
 ) -> DetectionSetup {
     let now = now();
-    let sources = Source::assign_priorities(settings.pool.value.clone(), &saved_state.breakers, now);
+    let sources =
+        Source::assign_priorities(settings.pool.value.clone(), &saved_state.breakers, now);
     let uplinks = settings.uplinks.iter().map(|(name, settings)| {
         (Arc::clone(name), Uplink { binding: settings.binding, hold_down: settings.hold_down })
     });

@@ -351,8 +351,7 @@ impl AppNames {
             let is_better = |other: &AppRequest| rank < (other.need, other.options.is_empty());
             if requests.get(&key.name).is_none_or(is_better) {
                 let (app, options) = (saved.app.clone(), saved.options.clone());
-                requests
-                    .insert(key.name.clone(), AppRequest { app, options, need: rank.0 });
+                requests.insert(key.name.clone(), AppRequest { app, options, need: rank.0 });
             }
         }
 

@@ -3,8 +3,6 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
-#![cfg(feature = "enabled")]
-
 mod coverage;
 pub mod doctor;
 pub mod findings;

@@ -142,8 +142,7 @@ impl<'s> ConfigEntries<'s> {
             return false;
         }
 
-        let requests =
-            round_setup::read_saved_state(self.settings).saved_state.apps.requests(0);
+        let requests = round_setup::read_saved_state(self.settings).saved_state.apps.requests(0);
         requests.keys().any(|requested| requested.as_str() == name)
     }
 }

@@ -12,8 +12,6 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
-#![cfg(feature = "enabled")]
-
 pub mod accounts;
 pub mod add;
 mod address_visibility;

@@ -2,8 +2,6 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
-#![cfg(feature = "enabled")]
-
 pub mod argument_settings;
 pub mod generate;
 pub mod service;

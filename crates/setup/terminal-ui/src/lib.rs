@@ -3,8 +3,6 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
-#![cfg(feature = "enabled")]
-
 pub mod import;
 pub mod init;
 pub mod manage;

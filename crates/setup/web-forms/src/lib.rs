@@ -5,8 +5,6 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
-#![cfg(feature = "enabled")]
-
 mod accounts;
 pub mod add;
 mod address_fields;

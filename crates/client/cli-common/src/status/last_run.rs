@@ -106,7 +106,8 @@ fn hide_following_hostnames(
         }
     }
 
-    let saved = state.entries().map(|(key, _)| key).chain(state.incidents.all().map(|(key, _)| key));
+    let saved =
+        state.entries().map(|(key, _)| key).chain(state.incidents.all().map(|(key, _)| key));
     let saved: BTreeSet<RecordIdentity> = saved.map(RecordIdentity::from).collect();
     history.retain(|event| event.record.as_ref().is_none_or(|record| saved.contains(record)));
 }

@@ -3,7 +3,7 @@
 use super::*;
 use dynflare_core::saved_state::SavedState;
 
-use dynflare_core::desired::apps::{PlatformAnswer, RequestedName, AppNameList};
+use dynflare_core::desired::apps::{AppNameList, PlatformAnswer, RequestedName};
 use dynflare_core::desired::apps::{AppNames, AppNeed, AppRequest};
 use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::name::DomainName;
@@ -101,8 +101,7 @@ fn apps_get_neither_configured_names_nor_names_of_other_domains() {
 fn apps_do_not_get_paused_names() {
     let mut settings = load(&format!("records = [\"web.example.org?paused=true\"]\n{DOCKER}"), &[])
         .expect("valid");
-    let (records, _) =
-        records(&mut settings, "web.example.org", request(AppNeed::Running, &[]));
+    let (records, _) = records(&mut settings, "web.example.org", request(AppNeed::Running, &[]));
     assert_eq!((records.len(), settings.records.len(), settings.paused.len()), (0, 0, 2));
 }
 

@@ -29,11 +29,8 @@ fn load(domains: &str, exclude: &str) -> Result<(Settings, Vec<String>), Vec<Str
 /// The A records of an app as `ACCOUNT SOURCE PROXIED`, followed by the problems.
 fn records(settings: &mut Settings, name: &str, labels: &[(&str, &str)]) -> Vec<String> {
     let options = labels.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
-    let request = AppRequest {
-        app: "app".into(),
-        options: options.collect(),
-        need: AppNeed::Running,
-    };
+    let request =
+        AppRequest { app: "app".into(), options: options.collect(), need: AppNeed::Running };
     let requests = BTreeMap::from([(DomainName::parse(name).expect("a name"), request)]);
     let problems = settings.set_requests(&requests, &SavedState::default());
 

@@ -3,7 +3,7 @@
 use super::*;
 use crate::desired::OwnerMark;
 use crate::desired::app_rules::AppRules;
-use crate::desired::apps::{PlatformAnswer, RequestedName, AppNameList};
+use crate::desired::apps::{AppNameList, PlatformAnswer, RequestedName};
 use crate::plan::KnownValues;
 use crate::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 use crate::saved_state::SavedState;

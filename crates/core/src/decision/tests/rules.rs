@@ -6,7 +6,7 @@ use crate::decision::{
     DecisionInput, ExistingAddress, RecordDecision, RecordFacts, RecordRole, UpdateDecision,
     decide_record,
 };
-use crate::desired::apps::{PlatformAnswer, RequestedName, AppNameList};
+use crate::desired::apps::{AppNameList, PlatformAnswer, RequestedName};
 use crate::desired::record_policy::RecordPolicy;
 use crate::desired::{DesiredRrSet, TakeoverPolicy};
 use crate::name::DomainName;

@@ -31,12 +31,7 @@ fn need(names: &AppNames, text: &str) -> Option<AppNeed> {
 }
 
 /// Notes the same list every minute.
-fn repeat(
-    names: &mut AppNames,
-    platform: &str,
-    requested: &[&str],
-    minutes: RangeInclusive<u64>,
-) {
+fn repeat(names: &mut AppNames, platform: &str, requested: &[&str], minutes: RangeInclusive<u64>) {
     minutes.for_each(|minute| {
         names.note_answer(platform, &with_lists(&[list(requested)]), minute * 60, GRACE);
     });
@@ -74,8 +69,7 @@ fn a_restarted_app_keeps_its_name() {
 #[test]
 fn an_unknown_group_keeps_its_names_and_gives_its_apps_time_to_start() {
     let mut names = AppNames::default();
-    let part =
-        |part: &str, names: &[&str]| AppNameList { part: part.to_string(), ..list(names) };
+    let part = |part: &str, names: &[&str]| AppNameList { part: part.to_string(), ..list(names) };
     let both = [part("ingresses", &["web.example.org"]), part("services", &["db.example.org"])];
     names.note_answer("kubernetes", &with_lists(&both), 0, GRACE);
     let empty = [part("ingresses", &[]), part("services", &[])];
@@ -105,12 +99,11 @@ fn an_ended_app_is_not_deleted_while_its_platform_is_unknown() {
     for grace in [0, 1, GRACE, 2 * GRACE] {
         let mut names = AppNames::default();
         let need = |names: &AppNames| names.requests(grace)[&name("web.example.org")].need;
-        let note =
-            |names: &mut AppNames, lists: &[AppNameList], minutes: RangeInclusive<u64>| {
-                for minute in minutes {
-                    names.note_answer("docker", &with_lists(lists), minute * 60, grace);
-                }
-            };
+        let note = |names: &mut AppNames, lists: &[AppNameList], minutes: RangeInclusive<u64>| {
+            for minute in minutes {
+                names.note_answer("docker", &with_lists(lists), minute * 60, grace);
+            }
+        };
         note(&mut names, &[list(&["web.example.org"])], 0..=0);
         note(&mut names, &[list(&[])], 1..=30);
         assert_eq!(need(&names), AppNeed::Ended, "{grace}");
@@ -151,8 +144,7 @@ fn of_several_apps_with_the_same_name_the_first_one_with_options_counts() {
     );
     // This platform comes first in the alphabet.
     names.note_answer("caddy", &with_lists(&[list(&["web.example.org"])]), 0, GRACE);
-    let app =
-        |names: &AppNames| names.requests(GRACE)[&name("web.example.org")].app.clone();
+    let app = |names: &AppNames| names.requests(GRACE)[&name("web.example.org")].app.clone();
     assert_eq!(app(&names), "b");
     repeat(&mut names, "docker", &[], 1..=1);
     assert_eq!(app(&names), "web", "a running app has priority");
@@ -286,8 +278,7 @@ fn the_source_of_a_stopped_container_applies_while_a_proxy_lists_its_name() {
     let pairs = |pairs: &[(&str, &str)]| -> BTreeMap<String, String> {
         pairs.iter().map(|(key, value)| ((*key).to_string(), (*value).to_string())).collect()
     };
-    let options =
-        |names: &AppNames| names.requests(GRACE)[&name("a.example.org")].options.clone();
+    let options = |names: &AppNames| names.requests(GRACE)[&name("a.example.org")].options.clone();
 
     let mut names = AppNames::default();
     let mut labelled = list(&["a.example.org"]);

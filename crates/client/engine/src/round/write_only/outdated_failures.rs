@@ -49,7 +49,8 @@ fn still_applies(account: WriteOnlyAccount, scope: &SuspensionScope, stop: &Susp
 /// hostnames that this job does not update.
 fn move_stop_of_other_settings(account: WriteOnlyAccount, state: &mut SavedState) {
     let scope = SuspensionScope { account: account.name.to_owned(), name: None };
-    let stop = state.suspensions.all().find(|(other, _)| **other == scope).map(|(_, stop)| stop.clone());
+    let stop =
+        state.suspensions.all().find(|(other, _)| **other == scope).map(|(_, stop)| stop.clone());
     let Some(stop) = stop.filter(|stop| !account.has_same_settings(stop, None)) else { return };
     state.suspensions.lift(&scope);
 
@@ -59,9 +60,12 @@ fn move_stop_of_other_settings(account: WriteOnlyAccount, state: &mut SavedState
         let name = key.key.name.clone();
         if stop.until.is_none() && was_refused(&key, stop.since, state) {
             state.note_failed_update(&key, refusal_of_account(stop.clone()));
-        } else if stop.until.is_some() && state.suspensions.of(account.name, &name, stop.since).is_none()
+        } else if stop.until.is_some()
+            && state.suspensions.of(account.name, &name, stop.since).is_none()
         {
-            state.suspensions.put(SuspensionScope { name: Some(name), ..scope.clone() }, stop.clone());
+            state
+                .suspensions
+                .put(SuspensionScope { name: Some(name), ..scope.clone() }, stop.clone());
         }
     }
 }

@@ -203,7 +203,9 @@ fn absent_values_are_read_in_every_form() {
     expected
         .suspensions
         .put(SuspensionScope { account: "null".to_owned(), name: None }, suspension.clone());
-    expected.suspensions.put(SuspensionScope { account: "missing".to_owned(), name: None }, suspension);
+    expected
+        .suspensions
+        .put(SuspensionScope { account: "missing".to_owned(), name: None }, suspension);
     let error = IncidentEntry { since: 1, last: 3, times: 2, ..IncidentEntry::default() };
     expected.incidents.put(place("home", "null.example.org", RecordType::A), error);
     assert_eq!(parse(json.as_bytes()).expect("a memory"), expected);
