@@ -318,7 +318,13 @@ impl Sequel {
     fn differences_from(&self, old: &Self, compares_requests: bool) -> Vec<String> {
         let mut differences = self.problems.difference(&old.problems).cloned().collect_vec();
 
-        differences.extend(increases(&old.effects, &self.effects));
+        // A hostname that was already refused gets a further alarm for the new address.
+        let mut allowed = old.effects.clone();
+        if !old.problems.is_empty() {
+            *allowed.entry("notifications `refused`".to_owned()).or_default() += 1;
+        }
+
+        differences.extend(increases(&allowed, &self.effects));
         if compares_requests {
             differences.extend(increases(&old.requests, &self.requests));
         }

@@ -3,6 +3,11 @@
 use super::owner::{ZoneOwner, default_answers};
 use crate::support::configured_user::assert_says;
 use dynflare_testkit::cloudflare::FakeRecord;
+use itertools::Itertools as _;
+
+fn addresses(owner: &ZoneOwner) -> Vec<String> {
+    owner.records().into_iter().map(|record| record.content).sorted().collect()
+}
 
 #[dynflare_testkit::test]
 async fn the_web_ui_says_first_that_a_foreign_address_has_stayed() {
@@ -44,7 +49,7 @@ async fn a_device_with_a_host_id_keeps_its_lan_address() {
 
     let added = owner.run("add nas.example.org?host_id=::10").await.exits(0);
     assert!(!added.stderr.contains("warning"), "{added:?}");
-    assert_eq!(owner.zone(), "nas=2001:db8:1::10,LAN");
+    assert_eq!(addresses(&owner), ["192.168.1.2", "2001:db8:1::10"]);
 
     let report = owner.run("doctor").await;
     assert!(!report.stdout.contains("192.168.1.2"), "{report:?}");
@@ -57,6 +62,6 @@ async fn a_device_with_a_host_id_still_gets_ipv4_if_that_is_public_or_typed() {
     {
         let owner = ZoneOwner::new(zone).await;
         owner.run(&format!("add {entry}?host_id=::10 --yes")).await.exits(0);
-        assert_eq!(owner.zone(), "nas=2001:db8:1::10,4");
+        assert_eq!(addresses(&owner), ["2001:db8:1::10", "203.0.113.7"]);
     }
 }

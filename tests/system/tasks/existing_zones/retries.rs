@@ -60,7 +60,7 @@ async fn the_web_ui_offers_the_accepted_hostnames_again_with_their_ticks() {
             let answers = format!("{}&update=all", default_answers(&page));
             page = visitor.submit(&page, "/confirm", &answers).await;
         }
-        page.shows(&["these changes in DNS may remain"]);
+        page.shows(&["These changes in DNS may remain"]);
         assert_eq!(owner.zone(), "@=4 @.net=OLD4 mail=4");
         outage.end();
 
@@ -103,7 +103,7 @@ async fn a_terminal_prints_the_command_that_adds_all_accepted_hostnames() {
     let Some(owner) = at_terminal(OUTDATED).await else { return };
     let outage = Outage::start(&owner).await;
 
-    let answers = [(OPEN_OFFER, "y"), ("Continue? [y/N]", "y")];
+    let answers = [(OPEN_OFFER, "y"), ("Continue? [y/N]: ", "y")];
     let (shown, code) = owner.answer_any("add example.org", &answers).await;
     assert_ne!(code, 0, "{shown}");
     outage.end();
