@@ -86,7 +86,8 @@ async fn the_json_only_reports_a_change_the_first_time() {
     };
 
     let login = format!("login {}", home.token_option(NEW_TOKEN));
-    for line in ["add nas.example.org", "set nas.example.org ttl=120", &login] {
+    let remove = "remove nas.example.org --yes";
+    for line in ["add nas.example.org", "set nas.example.org ttl=120", &login, remove] {
         assert_eq!([changed(line).await, changed(line).await], [true, false], "{line}");
     }
     assert_eq!(changed("remove nas.example.org --delete-records --yes").await, true);

@@ -30,6 +30,15 @@ async fn an_alias_of_an_equal_listed_hostname_is_up_to_date() {
 }
 
 #[dynflare_testkit::test]
+async fn an_update_of_only_the_alias_fails_while_its_target_is_outdated() {
+    let home = FileHome::with_zones("@=OLD4 www=>@").await;
+
+    let ran = home.run(&[DOMAIN, WWW], &["update", WWW]).await.exits(1);
+    assert!(ran.stderr.contains("alias (CNAME) of example.org"), "{ran:?}");
+    assert_eq!(home.zones(), "@=OLD4 www=>@");
+}
+
+#[dynflare_testkit::test]
 async fn an_alias_fails_if_its_visitors_do_not_get_what_its_entry_asks_for() {
     for (zone, entries) in [
         ("@=4 www=>@", &[WWW][..]),

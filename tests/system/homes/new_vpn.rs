@@ -5,6 +5,7 @@ use super::home::Operation::Cron;
 use super::home::SimulatedHome;
 use super::network::HomeNetwork::OnlyIpv4;
 use super::provider::ProviderKind::NoIp;
+use super::provider::{API, NAME, TOKEN};
 use dynflare_testkit::lab::LabHost;
 
 const EXIT: &str = "11.22.44.66";
@@ -51,4 +52,29 @@ async fn a_hostname_that_has_the_address_of_the_vpn_keeps_following_it() {
     route_through_vpn(&home, NEXT_EXIT);
     home.expect_run(600, 0);
     assert!(home.provider.has_address(&home.lab, NEXT_EXIT));
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn the_setup_names_the_variable_that_allows_the_vpn_and_saves_it() {
+    let Some(mut home) = SimulatedHome::new(OnlyIpv4, NoIp, Cron) else { return };
+    home.provider.add_address(&home.lab, &home.lab.wan().to_string());
+    start_vpn(&home);
+    home.delete_config();
+    home.variables.push(("PASSWORD", TOKEN));
+    let line = format!(
+        "init {NAME} --provider noip --base-url https://{API} --credential username=user \
+         --credential password=env:PASSWORD --generate none"
+    );
+    let init: Vec<_> = line.split(' ').collect();
+
+    let refusal = home.run(&init);
+    assert!(refusal.code == 3 && refusal.text().contains("DYNFLARE_ALLOW_VPN=true"), "{refusal:?}");
+
+    home.variables.push(("DYNFLARE_ALLOW_VPN", "true"));
+    let setup = home.run(&init);
+    assert_eq!(setup.code, 0, "{setup:?}");
+
+    home.variables.pop();
+    let plan = home.run(&["plan"]);
+    assert!(plan.text().contains(EXIT) && !plan.text().contains("allow_vpn"), "{plan:?}");
 }

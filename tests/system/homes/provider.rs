@@ -20,7 +20,7 @@ pub(super) const PROXY: [&str; 2] = ["104.16.0.1", "2606:4700::1"];
 /// The address of a machine outside the home.
 pub(super) const OTHER_ADDRESS: &str = "11.22.44.55";
 
-const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
+pub(super) const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 pub(super) const API: &str = "api.example.org";
 pub(super) const API_V4: &str = "198.51.100.40";
 pub(super) const DUCK_DNS_API: &str = "www.duckdns.org";

@@ -265,6 +265,7 @@ impl<'t> Transaction<'t> {
         self.dns_changes = self.changes_in(&self.events, planned);
 
         self.result.lines = self.describe_round()?;
+        self.note_left_names();
         self.result.notes.extend(options::notes::after_update(
             edit,
             &self.events,
@@ -291,6 +292,15 @@ impl<'t> Transaction<'t> {
         // in it.
         self.save_state();
         Ok(())
+    }
+
+    /// The user has just read why these records are left out, so the next check need not say it.
+    fn note_left_names(&self) {
+        for event in &self.events {
+            if let RecordOutcome::LeftAlone(left) = &event.outcome {
+                self.state.lock().note_left_name(&event.account_rrset_key(), Some(left.clone()));
+            }
+        }
     }
 
     /// Only the first of several failed attempts returns a warning, so each must note it.
@@ -421,8 +431,8 @@ impl<'t> Transaction<'t> {
     async fn finish(mut self) -> TaskResult {
         self.result.has_changed_config =
             self.edit.draft.has_changes() || self.edit.removes_records();
-        self.result.has_changed_anything |=
-            self.edit.removes_records() || !self.dns_changes.is_empty();
+        let forgets_record = self.edit.removed.iter().any(|key| !self.state_before.is_kept(key));
+        self.result.has_changed_anything |= forgets_record || !self.dns_changes.is_empty();
         for path in self.edit.draft.abandoned_secrets() {
             // A user of the page may have no access to the files.
             let step = if self.edit.draft.is_for_browser {

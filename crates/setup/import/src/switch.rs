@@ -58,9 +58,10 @@ impl ClientSelection {
         let refusal = |name: &&str| Some(refusal(name, self.unsupported_reason(name)?));
         refuse(names.iter().filter_map(refusal).collect())?;
 
-        let imported = self
-            .import(names, environment)
-            .map_err(|error| vec![Diagnostic::without_location(error.message)])?;
+        let imported = self.import(names, environment).map_err(|error| {
+            let hint = format!("if these variables are not meant for {}, delete them", self.client);
+            vec![Diagnostic::without_location(error.message).with_hint(hint)]
+        })?;
         refuse(lost_settings(&imported))?;
 
         let locations =
@@ -183,7 +184,7 @@ fn refuse(mut errors: Vec<Diagnostic>) -> Result<(), Vec<Diagnostic>> {
     let Some(last) = errors.pop() else { return Ok(()) };
 
     let hint = format!(
-        "change these environment variables, or {}, and complete the result",
+        "change or delete these environment variables, or {}, and complete the result",
         ReplacedClient::IMPORT_STEP
     );
     errors.push(last.with_hint(hint));

@@ -65,3 +65,14 @@ async fn a_device_with_a_host_id_still_gets_ipv4_if_that_is_public_or_typed() {
         assert_eq!(addresses(&owner), ["2001:db8:1::10", "203.0.113.7"]);
     }
 }
+
+#[dynflare_testkit::test]
+async fn a_script_reads_each_remark_about_a_wildcard_once() {
+    let owner = ZoneOwner::new("*=4").await;
+    assert_says(&owner.run("add new.example.org").await.exits(0), "no AAAA record is added");
+    assert_eq!(owner.run("update").await.exits(0).stdout, "");
+
+    let owner = ZoneOwner::new("*=VPS+ home=4,6").await;
+    let added = owner.run("add new.example.org").await.exits(0);
+    assert_eq!(added.text().matches("warning: ").count(), 1, "{added:?}");
+}

@@ -7,7 +7,7 @@ use crate::EditError;
 use crate::add::AddAudience;
 use crate::file_edit::FileEdit;
 use crate::prepared::PreparedEdit;
-use dynflare_config::Settings;
+use dynflare_config::{Origin, Settings};
 use dynflare_core::quorum::uplink::detour::Detour;
 use dynflare_core::quorum::uplink::new_vpn::VpnVerdict;
 use dynflare_engine::event::RecordEvent;
@@ -21,6 +21,14 @@ pub(super) fn offer_or_refuse(
     audience: AddAudience,
     settings: &Settings,
 ) -> Result<bool, EditError> {
+    // The service that a setup installs does not get the variables of this command.
+    let allow_vpn = &settings.general.allow_vpn;
+    if edit.is_left_to_checks && allow_vpn.value && matches!(allow_vpn.origin, Origin::Variable(_))
+    {
+        edit.apply(&FileEdit::AllowVpn)?;
+        return Ok(true);
+    }
+
     let mut held_events = Vec::new();
     let mut findings = Vec::new();
     for event in plan {
@@ -44,8 +52,16 @@ pub(super) fn offer_or_refuse(
 
     // With an address of the other IP version, the hostname is added without this one.
     let has_address = |event: &RecordEvent| !event.desired_values().is_empty();
-    if !plan.iter().any(has_address) {
-        edit.describe(&held_events, RoundMode::Plan, settings)?;
+    if plan.iter().any(has_address) {
+        return Ok(false);
     }
-    Ok(false)
+
+    match edit.describe(&held_events, RoundMode::Plan, settings) {
+        Ok(_) => Ok(false),
+        // A setup has no file yet that could get the setting.
+        Err(error) if edit.is_left_to_checks => Err(error.with_line(
+            "to save that setting, repeat this command with the variable `DYNFLARE_ALLOW_VPN=true`",
+        )),
+        Err(error) => Err(error),
+    }
 }

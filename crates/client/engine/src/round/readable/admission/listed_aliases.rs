@@ -13,7 +13,7 @@ use dynflare_core::decision::listed_alias::{AliasFacts, AliasRecord, is_up_to_da
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::PlanRefusal;
 use dynflare_core::record::zone::{MAX_ALIASES, answering_keys, find_alias, has_proxy};
-use dynflare_core::record::{Record, RecordType, RrSetKey};
+use dynflare_core::record::{Record, RecordType, RrSetKey, contains_content};
 use dynflare_core::saved_state::left_name::{LeftName, LeftReason};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -25,6 +25,8 @@ struct AliasLink {
     /// The target of its alias. `None` at the end.
     next: Option<DomainName>,
     is_proxied: bool,
+    /// The hostname's records, if they were read for this.
+    records: Vec<Record>,
 }
 
 /// The hostnames that have been looked at. `None` if one could not be read.
@@ -52,7 +54,7 @@ pub(super) async fn find<'a>(
     let mut links = KnownLinks::new(zone, events);
     let mut found = Vec::new();
     for (record, first) in aliases {
-        if let Some(left) = links.follow(record, first).await {
+        if let Some(left) = links.follow(record, &events[&record], first).await {
             found.push((record, left));
         }
     }
@@ -82,7 +84,7 @@ fn blocking_alias(
 impl AliasLink {
     fn of(records: &[Record]) -> Self {
         let next = find_alias(records).and_then(|alias| DomainName::parse(&alias.content).ok());
-        Self { next, is_proxied: has_proxy(records) }
+        Self { next, is_proxied: has_proxy(records), records: records.to_vec() }
     }
 }
 
@@ -95,14 +97,22 @@ impl<'a, 'z> KnownLinks<'a, 'z> {
             let planned = event.planned_addresses();
             if !planned.addresses.is_empty() {
                 let is_proxied = planned.proxy == Some(true) || event.is_proxied() == Some(true);
-                by_name.insert(event.key.name.clone(), Some(AliasLink { next: None, is_proxied }));
+                by_name.insert(
+                    event.key.name.clone(),
+                    Some(AliasLink { is_proxied, ..AliasLink::default() }),
+                );
             }
         }
         Self { zone, by_name }
     }
 
     /// Why a record is left alone, if its aliases end at a hostname that is as good as its own.
-    async fn follow(&mut self, record: RoundRecord<'a>, first: AliasLink) -> Option<LeftName> {
+    async fn follow(
+        &mut self,
+        record: RoundRecord<'a>,
+        event: &RecordEvent,
+        first: AliasLink,
+    ) -> Option<LeftName> {
         let mut is_proxied = first.is_proxied;
         let mut name = first.next?;
         for _ in 0..MAX_ALIASES {
@@ -110,10 +120,25 @@ impl<'a, 'z> KnownLinks<'a, 'z> {
             is_proxied |= link.is_proxied;
             match link.next {
                 Some(next) => name = next,
+                None if self.stays_outdated(&name, &link, event) => return None,
                 None => return self.judge(record, &name, is_proxied),
             }
         }
         None
+    }
+
+    /// Whether the hostname at the end has another address than the alias should, and the command
+    /// line has left it out of this run.
+    fn stays_outdated(&self, end: &DomainName, link: &AliasLink, alias: &RecordEvent) -> bool {
+        let selected = &self.zone.context.round.listed_records;
+        let is_selected = |record: &&ManagedRecord| selected.contains(&record.account_rrset_key());
+        if self.listed(end).iter().any(is_selected) {
+            return false;
+        }
+
+        let rtype = alias.key.rtype;
+        let mut existing = link.records.iter().filter(|record| record.key.rtype == rtype);
+        existing.any(|record| !contains_content(rtype, alias.desired_values(), &record.content))
     }
 
     fn judge(&self, record: RoundRecord, end: &DomainName, is_proxied: bool) -> Option<LeftName> {
