@@ -13,6 +13,8 @@ mod port;
 #[cfg(target_os = "linux")]
 mod removed_hostnames;
 #[cfg(unix)]
+mod repairs;
+#[cfg(unix)]
 mod setup;
 #[cfg(unix)]
 mod tasks;

@@ -11,6 +11,8 @@ use std::fmt;
 pub enum HintAction {
     /// Add these names or entries, which are separated by spaces.
     AddName(String),
+    /// Start an update check.
+    CheckNow,
     /// Choose a name, and check one of its ports.
     CheckPort,
     /// Run the checks of `doctor`.
@@ -25,10 +27,10 @@ pub enum HintAction {
     ShowAnswers,
     /// Show the notification targets, where one can be tested.
     ShowNotifications,
-    /// Set options of a name.
+    /// Give one or more hostnames the same options.
     SetOptions {
-        /// The name, which can start with its account.
-        selector: String,
+        /// The hostnames, which can start with their accounts.
+        selectors: Vec<String>,
         /// The keys and their values.
         options: Vec<(&'static str, String)>,
     },
@@ -39,7 +41,27 @@ pub enum HintAction {
 impl HintAction {
     /// Sets one option of a name.
     pub fn set(selector: impl fmt::Display, key: &'static str, value: impl fmt::Display) -> Self {
-        Self::SetOptions { selector: selector.to_string(), options: vec![(key, value.to_string())] }
+        let selectors = vec![selector.to_string()];
+        Self::SetOptions { selectors, options: vec![(key, value.to_string())] }
+    }
+
+    /// Adds the hostnames of another action if both set the same options. Returns whether this
+    /// action then does all that the other one does.
+    pub fn absorb(&mut self, other: &Self) -> bool {
+        match (self, other) {
+            (
+                Self::SetOptions { selectors, options },
+                Self::SetOptions { selectors: further, options: other_options },
+            ) if options == other_options => {
+                for selector in further {
+                    if !selectors.contains(selector) {
+                        selectors.push(selector.clone());
+                    }
+                }
+                true
+            }
+            (own, _) => own == other,
+        }
     }
 }
 
@@ -121,6 +143,12 @@ impl Hint {
     #[must_use]
     pub fn with_advice(self, advice: impl Into<String>) -> Self {
         Self { advice: advice.into(), ..self }
+    }
+
+    /// Gives the hint another button.
+    #[must_use]
+    pub fn with_action(self, action: HintAction) -> Self {
+        Self { action: Some(action), ..self }
     }
 
     /// What the user must still read next to the button.

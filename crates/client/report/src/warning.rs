@@ -181,6 +181,8 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
         return hint.into();
     }
 
+    let form_steps: Option<Vec<_>> = options.iter().map(|(key, _)| removal_in_form(key)).collect();
+
     let to_apply = |step: &str| format!("to apply the configuration, {step}");
     let apply: Hint = match (&event.entry.app, &event.entry.text) {
         (Some(_), _) => to_apply(&option_step_for_app("enforce")).into(),
@@ -191,14 +193,31 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
                 "run `dynflare set {name} {words}`, or write the record as `{}`",
                 with_enforce(text)
             );
-            Hint::command(to_apply(&step), HintAction::SetOptions { selector, options })
+            let action = HintAction::SetOptions { selectors: vec![selector], options };
+            Hint::command(to_apply(&step), action)
         }
         (None, None) => to_apply("add the option `enforce=true`").into(),
     };
-    let keep = Hint::from(format!("to keep the record as it is, remove {}", join_and(&keys)));
+
+    let to_keep = |step: &str| format!("to keep the record as it is, {step}");
+    let mut keep = Hint::from(to_keep(&format!("remove {}", join_and(&keys))));
+    if let Some(steps) = form_steps
+        && apply.action().is_some()
+    {
+        keep = keep.with_advice(to_keep(&format!("{} in its settings", join_and(&steps))));
+    }
 
     // The user has probably turned on the proxy on purpose, and it hides the address.
     if *proxied == Some(false) { keep.and(apply) } else { apply.and(keep) }
+}
+
+/// How the user removes an option in the web UI. `None` if no form has it.
+fn removal_in_form(key: &str) -> Option<&'static str> {
+    match key {
+        "proxied" => Some("choose “As set at Cloudflare” for the proxy"),
+        "ttl" => Some("leave the TTL empty"),
+        _ => None,
+    }
 }
 
 /// The same record with `enforce=true`.

@@ -47,7 +47,7 @@ pub mod removal;
 mod returning_names;
 pub mod review;
 pub mod signals;
-mod summary;
+pub mod summary;
 pub mod transaction;
 pub mod unconfigured;
 pub mod unlisted_names;

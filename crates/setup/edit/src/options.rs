@@ -65,30 +65,47 @@ pub fn set(
     let given: EntryOptions =
         EntryOptions::parse(behind_name).pairs().chain(options.pairs()).collect();
 
+    set_for_all(draft, &[selector.to_owned()], &given, dropped)
+}
+
+/// Gives several hostnames the same options in one task.
+pub fn set_for_all(
+    draft: ConfigDraft,
+    selectors: &[String],
+    given: &EntryOptions,
+    dropped: RemovalKind,
+) -> Result<PreparedEdit, EditError> {
     let mut edit = PreparedEdit::new(draft);
     let settings = edit.draft.settings_without_secrets()?;
     let configured = ConfigEntries::new(&settings);
-    if given.get("paused") == Some("true")
-        && let Some(error) = configured.pausing_error(selector)
-    {
-        return Err(error);
-    }
-    let entries = configured.require(selector, "change")?;
 
-    let (options, types) = take_types(&given)?;
+    let mut entries = Vec::new();
+    for selector in selectors {
+        if given.get("paused") == Some("true")
+            && let Some(error) = configured.pausing_error(selector)
+        {
+            return Err(error);
+        }
+        entries.extend(configured.require(selector, "change")?);
+    }
+
+    let (options, types) = take_types(given)?;
     let has_separate_families = types.as_ref().is_some_and(|types| types.len() > 1)
-        && entries.iter().filter(|entry| entry.has_addresses()).count() > 1;
-    let request = OptionRequest { selector: RecordSelector::parse(selector), options, types };
-    change(&mut edit, &[request], dropped)?;
+        && entries.iter().filter(|entry| entry.has_addresses()).count() > selectors.len();
+    let requests = selectors.iter().map(|selector| OptionRequest {
+        selector: RecordSelector::parse(selector),
+        options: options.clone(),
+        types: types.clone(),
+    });
+    change(&mut edit, &requests.collect_vec(), dropped)?;
     follow_setting::note_end(&mut edit, &settings)?;
 
     let names = list_names(entries.iter().map(|entry| &entry.label));
-    edit.summary = summarize(&given, &names).into();
+    edit.summary = summarize(given, &names).into();
     if !edit.draft.has_changes() {
         // Otherwise, a note says why the entries stay separate.
         if !has_separate_families {
-            let note =
-                format!("the configuration already has {} for {names}", list_options(&given));
+            let note = format!("the configuration already has {} for {names}", list_options(given));
             edit.notes.insert(0, note.into());
         }
 

@@ -16,6 +16,11 @@ impl TaskSummary {
         Self { start: format!("{verb} "), names: Some(names), end: String::new() }
     }
 
+    /// A list of names, followed by what is true of each of them now.
+    pub fn of_result(names: String, result: &str) -> Self {
+        Self { start: String::new(), names: Some(names), end: format!(": {result}") }
+    }
+
     pub(super) fn replace_names(&mut self, names: String) {
         self.names = Some(names);
     }

@@ -28,6 +28,11 @@ impl FormData {
         self.0.iter().rev().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
+    /// All values with this name.
+    pub(super) fn values(&self, name: &str) -> Vec<&str> {
+        self.0.iter().filter(|(key, _)| key == name).map(|(_, value)| value.as_str()).collect()
+    }
+
     /// Whether there is a field with this name, such as a pressed button or a checked box.
     pub fn has(&self, name: &str) -> bool {
         self.get(name).is_some()

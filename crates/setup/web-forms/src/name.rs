@@ -9,9 +9,10 @@ use crate::reach;
 use dynflare_config::{AUTOMATIC_TTL, RecordSelector, RecordSettings};
 use dynflare_core::record::notation::split_options;
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_edit::entries::{ConfigEntries, ConfigEntry};
+use dynflare_edit::entries::{ConfigEntries, ConfigEntry, list_names};
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::removal::{self, RemovalKind};
+use dynflare_edit::summary::TaskSummary;
 use dynflare_edit::{EditError, options};
 use dynflare_messages::hint::HintAction;
 use dynflare_messages::problem::Problem;
@@ -321,13 +322,17 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
 
     let given = changed.iter().map(|(key, value)| (*key, percent(value))).collect();
     let is_for_addresses = configured.has_addresses && page.form.has(&shown_field("ttl"));
-    let selector =
-        if is_for_addresses { format!("{selector}:A+AAAA") } else { selector.to_owned() };
+    let types = if is_for_addresses { ":A+AAAA" } else { "" };
 
-    let mut edit = options::set(draft, &selector, &given, RemovalKind::DeleteRecords)?;
+    // The button of a problem names all hostnames that have it.
+    let selectors = page.form.values("name").into_iter().map(|name| format!("{name}{types}"));
+    let selectors = selectors.collect_vec();
+    let names = list_names(selectors.iter().map(|selector| RecordSelector::parse(selector).name));
+
+    let mut edit = options::set_for_all(draft, &selectors, &given, RemovalKind::DeleteRecords)?;
     let clauses = changed.into_iter().map(|option| describe_option(option, &configured));
     let result = join_and(&clauses.collect_vec());
-    edit.summary = format!("{}: {result}", configured.name).into();
+    edit.summary = TaskSummary::of_result(names, &result);
 
     // Any other page shows several names, so the confirmation there includes the name.
     let confirmation =

@@ -2,12 +2,16 @@
 
 use crate::layout::{FormField, FormPage};
 use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_core::address::Family;
+use dynflare_core::record::RecordType;
 use dynflare_diagnose::reach::link::{LinkOutcome, LinkState, VisitorLink};
 use dynflare_diagnose::reach::{self, ReachTarget, VisitorPath};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
+use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
+use dynflare_report::status::RecordCondition;
 use dynflare_report::words::capitalize;
 use dynflare_web_pages::page::{
     PageRoute, StatusIcon, hidden, name_address, paragraph, prose, text,
@@ -62,11 +66,11 @@ pub(super) async fn answer(
     Ok(page.respond_with_boxes(
         &title,
         &[],
-        &html! { @for path in &paths { (render_path(path, page)) } (form) },
+        &html! { @for path in &paths { (render_path(path, name, page)) } (form) },
     ))
 }
 
-fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
+fn render_path(path: &VisitorPath, name: &str, page: &FormPage) -> Markup {
     if !path.is_tested() {
         return html! { p.card.panel.quiet { (path.family) ": " (prose(&path.headline())) } };
     }
@@ -80,6 +84,11 @@ fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
         }
         None => (StatusIcon::Waiting, "no problem found, but not everything could be tested"),
     };
+
+    let repair = match first_broken {
+        Some(VisitorLink::Record) => known_repair(name, path.family, page),
+        _ => None,
+    };
     html! {
         div.card.panel {
             h2 { (icon.with_text(&format!("{}: {result}", path.family))) }
@@ -87,17 +96,35 @@ fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
             @if let Some(note) = &path.note { p.quiet { (prose(note)) "." } }
             ol.chain {
                 @for (link, outcome) in path.used_links() {
-                    (render_link(link, outcome, first_broken, page))
+                    @let repair = repair.as_ref().filter(|_| link == VisitorLink::Record);
+                    (render_link(link, outcome, repair, first_broken, page))
                 }
             }
         }
     }
 }
 
-/// Only the first broken link gets a box. One that was not tested says why.
+/// What the status page advises if the daemon cannot keep this record up to date. Another update
+/// check alone would not help then.
+fn known_repair(name: &str, family: Family, page: &FormPage) -> Option<Hint> {
+    let status = page.status.as_ref()?.status.borrow();
+    let rtype = RecordType::from(family);
+    let record = status.records.iter().find(|one| {
+        let has_problem =
+            matches!(one.condition(), RecordCondition::Failing | RecordCondition::Outdated);
+        has_problem && one.record.name == name && one.record.rtype == rtype.as_str()
+    })?;
+
+    let hint = record.explain_problems().next()?.hint?;
+    Some(if hint.action().is_some() { hint } else { hint.with_action(HintAction::CheckNow) })
+}
+
+/// Only the first broken link gets a box. One that was not tested says why. A `repair` replaces the
+/// link's own hint.
 fn render_link(
     link: VisitorLink,
     outcome: &LinkOutcome,
+    repair: Option<&Hint>,
     first_broken: Option<VisitorLink>,
     page: &FormPage,
 ) -> Markup {
@@ -108,7 +135,7 @@ fn render_link(
     };
     let explanation = html! {
         p { (prose(&capitalize(&outcome.message))) }
-        @if let Some(hint) = &outcome.hint { (page.frame.advice(hint)) }
+        @if let Some(hint) = repair.or(outcome.hint.as_ref()) { (page.frame.advice(hint)) }
     };
 
     html! {

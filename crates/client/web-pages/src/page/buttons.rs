@@ -65,6 +65,7 @@ impl PageButton {
                 let fields = vec![("names", names), (GUIDED_FIELD, "true".to_owned())];
                 Self::new(label, PageRoute::Add, Request::Form(fields))
             }
+            HintAction::CheckNow => Self::check_now(true),
             HintAction::CheckPort => {
                 Self::new("Choose a hostname to check a port", PageRoute::Home, Request::Link)
             }
@@ -82,7 +83,7 @@ impl PageButton {
             HintAction::ShowNotifications => {
                 Self::new("Show the notification targets", PageRoute::Notifications, Request::Link)
             }
-            HintAction::SetOptions { selector, options } => Self::for_options(selector, options)?,
+            HintAction::SetOptions { selectors, options } => Self::for_options(selectors, options)?,
             HintAction::TryAgain => Self::new(
                 "Try again",
                 PageRoute::Check,
@@ -91,12 +92,19 @@ impl PageButton {
         })
     }
 
-    fn for_options(selector: String, mut fields: Vec<(&'static str, String)>) -> Option<Self> {
+    fn for_options(
+        selectors: Vec<String>,
+        mut fields: Vec<(&'static str, String)>,
+    ) -> Option<Self> {
         if fields.iter().any(|(key, _)| !PAGE_OPTIONS.contains(key)) {
             return None;
         }
 
-        let name = selector.rsplit(':').next().unwrap_or_default();
+        let names = selectors.iter().filter_map(|selector| selector.rsplit(':').next());
+        let name = match names.unique().collect_vec()[..] {
+            [name] => name.to_owned(),
+            ref names => format!("{} hostnames", names.len()),
+        };
         let label = match fields.iter().map(|(key, value)| (*key, value.as_str())).collect_vec()[..]
         {
             [("confirm", "false")] => format!("Stop comparing {name} with public DNS"),
@@ -110,7 +118,7 @@ impl PageButton {
             _ => format!("Apply the settings to {name}"),
         };
 
-        fields.insert(0, ("name", selector));
+        fields.extend(selectors.into_iter().map(|selector| ("name", selector)));
         Some(Self::new(label, PageRoute::Name, Request::Form(fields)))
     }
 }

@@ -49,13 +49,20 @@ impl<'a> PageProblem<'a> {
 
     fn of_records(problem: CurrentProblem<'a>) -> Self {
         let CurrentProblem { severity, since, records, causes, .. } = problem;
-        let mut actions = causes.iter().map(|cause| cause.explanation.hint.as_ref()?.action());
-        let has_one_action = actions.all_equal();
-
         let mut causes = causes.into_iter().map(|cause| cause.explanation);
         let mut explanation = causes.next().unwrap_or_default();
+        let others = causes.collect_vec();
 
-        let others = causes.map(|other| other.cause).filter(|other| *other != explanation.cause);
+        let mut has_one_action = false;
+        if let Some(mut action) = action_of(&explanation).cloned() {
+            extend_to_all(&mut action, &records);
+            has_one_action =
+                others.iter().all(|other| action_of(other).is_some_and(|one| action.absorb(one)));
+            explanation.hint = explanation.hint.map(|hint| hint.with_action(action));
+        }
+
+        let others = others.into_iter().map(|other| other.cause);
+        let others = others.filter(|other| *other != explanation.cause);
         let others = others.unique().take(MAX_FURTHER_CAUSES).join("; ");
         if !others.is_empty() {
             explanation.short_cause = Some(format!("for example: {}", main_sentence(&explanation)));
@@ -66,6 +73,20 @@ impl<'a> PageProblem<'a> {
         let title =
             if is_warning { "Updated with a warning" } else { "A problem is not solved yet" };
         Self { title: title.to_owned(), is_warning, records, explanation, has_one_action, since }
+    }
+}
+
+fn action_of(explanation: &Explanation) -> Option<&HintAction> {
+    explanation.hint.as_ref()?.action()
+}
+
+/// A problem shows the hint of its first record. Its button also repairs each other record that
+/// needs the same change.
+fn extend_to_all(action: &mut HintAction, records: &[&RecordStatus]) {
+    for explanation in records.iter().flat_map(|record| record.explain_problems()) {
+        if let Some(own) = action_of(&explanation) {
+            action.absorb(own);
+        }
     }
 }
 
@@ -119,9 +140,8 @@ pub(super) fn only_repair(problems: &[PageProblem<'_>]) -> Option<PageButton> {
     let failures = problems
         .iter()
         .filter(|problem| problem.records.iter().any(|record| record.condition().is_failure()));
-    let mut actions = failures.map(|problem| {
-        problem.explanation.hint.as_ref()?.action().filter(|_| problem.has_one_action)
-    });
+    let mut actions =
+        failures.map(|problem| action_of(&problem.explanation).filter(|_| problem.has_one_action));
 
     match actions.all_equal_value().ok()?? {
         repair @ (HintAction::LogIn(_) | HintAction::SetOptions { .. }) => PageButton::of(repair),

@@ -196,9 +196,7 @@ fn record_fix(facts: &VisitorFacts) -> Hint {
                 Hint::from("Dynflare cannot update it, because the credentials were rejected")
                     .and(refusal.hint.clone().unwrap_or_default())
             }
-            _ => "run `dynflare update --force`; if that changes nothing, check the record at \
-                  your provider"
-                .into(),
+            _ => update_fix(),
         },
         None => {
             let advice = format!("Dynflare does not update this {} record", facts.key.rtype);
@@ -212,6 +210,12 @@ fn record_fix(facts: &VisitorFacts) -> Hint {
                 .and("if you do not need it, delete it at the provider")
         }
     }
+}
+
+fn update_fix() -> Hint {
+    Hint::command("run `dynflare update --force`", HintAction::CheckNow)
+        .with_advice("start an update check")
+        .and("if that changes nothing, check the record at your provider")
 }
 
 /// Completes the advice about a name that is not configured.
@@ -338,10 +342,33 @@ fn certificate_hint(target: &ReachTarget, facts: &VisitorFacts) -> Option<String
     Some(format!(
         "if browsers show a TLS error, use a hostname such as {}.{zone}, or buy a certificate at \
          Cloudflare; its free certificate only covers one level below {zone}",
-        subdomain.replace('.', "-")
+        single_label(subdomain)
     ))
+}
+
+/// A wildcard must be a whole label, so an example takes its place.
+fn single_label(subdomain: &str) -> String {
+    subdomain.replace('*', "app").replace('.', "-")
 }
 
 fn list(addresses: &[IpAddr]) -> String {
     if addresses.is_empty() { "no address".to_owned() } else { join_and(addresses) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_web_ui_gets_a_button_instead_of_the_command_for_an_update() {
+        let fix = update_fix();
+        assert_eq!(fix.action(), Some(&HintAction::CheckNow));
+        assert!(fix.starts_with("run `dynflare update --force`; if that changes nothing"), "{fix}");
+        assert!(fix.advice().starts_with("start an update check; if that changes nothing"));
+    }
+
+    #[test]
+    fn the_hostname_that_replaces_a_wildcard_is_valid() {
+        assert_eq!(["*.lab", "nas.home"].map(single_label), ["app-lab", "nas-home"]);
+    }
 }
