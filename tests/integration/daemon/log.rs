@@ -3,6 +3,7 @@
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone, RequestFilter, ScriptedFailure};
+use dynflare_testkit::harness::wait_for;
 use rustix::process::Signal;
 
 /// A lab whose record already has the current address.
@@ -66,6 +67,18 @@ async fn does_not_repeat_what_a_command_has_written() {
     daemon.signal(Signal::USR1);
     let first = daemon.says("nas.example.org").await;
     assert!(first.contains("203.0.113.7 -> 203.0.113.8"), "{first}");
+
+    // Only the first record with an address names the services that have reported it.
+    let log = wait_for(
+        async || daemon.process.log(),
+        |log| log.matches("203.0.113.7 -> 203.0.113.8").count() == 2,
+    )
+    .await;
+    assert_eq!(log.matches("(reported by ").count(), 1, "{log}");
+
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.9"));
+    daemon.signal(Signal::USR1);
+    daemon.says("-> 203.0.113.9 (reported by ").await;
 }
 
 #[dynflare_testkit::test]

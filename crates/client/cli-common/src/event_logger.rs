@@ -14,7 +14,9 @@ use dynflare_report::human::{DetailLevel, StandardStream};
 #[cfg(target_os = "linux")]
 use dynflare_report::journal;
 use dynflare_report::json;
+use dynflare_report::logged_addresses::LoggedAddresses;
 use dynflare_report::time_format::TimeFormatter;
+use parking_lot::Mutex;
 use std::slice;
 #[cfg(target_os = "linux")]
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,6 +26,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub struct EventLogger {
     output: Output,
     destination: LogDestination,
+    addresses: Mutex<LoggedAddresses>,
 }
 
 #[derive(Debug)]
@@ -38,7 +41,11 @@ enum LogDestination {
 impl EventLogger {
     /// Logs to the journal if standard output is connected to it, otherwise to standard output.
     pub fn new(output: &Output, environment: &Environment) -> Self {
-        Self { output: output.clone(), destination: LogDestination::find(environment) }
+        Self {
+            output: output.clone(),
+            destination: LogDestination::find(environment),
+            addresses: Mutex::default(),
+        }
     }
 
     /// Logs an event, unless the verbosity excludes it. `cleaner` belongs to the current
@@ -66,7 +73,12 @@ impl EventLogger {
 
     /// Logs events with a common text.
     fn log_group(&self, events: &[&LogEvent], output: &Output) {
-        let rendered = event_group::render_group(events, output.detail, &output.cleaner);
+        let rendered = event_group::render_group(
+            events,
+            output.detail,
+            &mut self.addresses.lock(),
+            &output.cleaner,
+        );
         let Some((stream, text)) = rendered else { return };
         let text = adapt_commands(&text);
         let text = match &self.destination {

@@ -11,6 +11,7 @@ use dynflare_net::error::os_error_text;
 use dynflare_report::block::Block;
 use dynflare_report::event::LogEvent;
 use dynflare_report::human::{self, DetailLevel, StandardStream};
+use dynflare_report::logged_addresses::LoggedAddresses;
 use dynflare_report::time_format::TimeFormatter;
 use dynflare_report::{json, words};
 use parking_lot::Mutex;
@@ -88,7 +89,7 @@ impl Output {
         if self.format == OutputFormat::Json && !event.is_notice() {
             return;
         }
-        match human::render(event, self.detail, &self.cleaner) {
+        match human::render(event, self.detail, &mut LoggedAddresses::default(), &self.cleaner) {
             Some((StandardStream::Out, text)) => self.blocks(&[Block::Text(text)]),
             Some((StandardStream::Err, text)) => self.error(&text),
             None => {}

@@ -4,6 +4,7 @@ use crate::event::{LogEvent, RecordEvent};
 use crate::existing_names::{grouped_lines, new_hostname_text};
 use crate::history_event::HistoryEvent;
 use crate::human::{DetailLevel, StandardStream, render};
+use crate::logged_addresses::LoggedAddresses;
 use crate::record_problem::{ListLength, RecordProblem, list_records};
 use crate::words::group;
 use dynflare_messages::clean::Cleaner;
@@ -54,10 +55,11 @@ pub fn group_events<'e>(events: &'e [LogEvent], cleaner: &Cleaner) -> Vec<Vec<&'
 pub fn render_group(
     events: &[&LogEvent],
     detail: DetailLevel,
+    logged: &mut LoggedAddresses,
     cleaner: &Cleaner,
 ) -> Option<(StandardStream, String)> {
     let first = events.first()?;
-    let (stream, text) = render(first, detail, cleaner)?;
+    let (stream, text) = render(first, detail, logged, cleaner)?;
     if let Some(text) = first.record().and_then(|record| new_hostname_text(record, cleaner)) {
         let records = events.iter().filter_map(|event| event.record());
         let texts = records.map(|record| (text.clone(), record.identity()));
@@ -119,8 +121,10 @@ mod tests {
     fn texts(events: &[LogEvent]) -> Vec<String> {
         let cleaner = Cleaner::default();
         let groups = group_events(events, &cleaner);
-        let texts =
-            groups.iter().filter_map(|events| render_group(events, DetailLevel::All, &cleaner));
+        let mut logged = LoggedAddresses::default();
+        let texts = groups
+            .iter()
+            .filter_map(|events| render_group(events, DetailLevel::All, &mut logged, &cleaner));
         texts.map(|(_, text)| text).collect()
     }
 

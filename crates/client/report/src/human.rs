@@ -7,6 +7,7 @@ use crate::detection_text::answer_text;
 use crate::event::{LogEvent, RecordEvent, RecordOutcome};
 use crate::existing_names::new_hostname_text;
 use crate::history_event::{EventNovelty, HistoryEventDetails};
+use crate::logged_addresses::LoggedAddresses;
 use crate::outcome_text::outcome_text;
 use crate::record_problem::{ListLength, RecordProblem};
 use crate::warning::{is_difference, record_warning};
@@ -64,6 +65,7 @@ pub enum StandardStream {
 pub fn render(
     event: &LogEvent,
     detail: DetailLevel,
+    logged: &mut LoggedAddresses,
     cleaner: &Cleaner,
 ) -> Option<(StandardStream, String)> {
     let (stream, shown_from, text) = match event {
@@ -73,12 +75,12 @@ pub fn render(
             format!("note: {}", cleaner.mask_secrets(text)),
         ),
         LogEvent::Record(record) => {
-            let (stream, text) = record_text(record, detail, cleaner);
+            let (stream, text) = record_text(record, detail, logged, cleaner);
             let is_news = new_hostname_text(record, cleaner).is_some();
             (stream, if is_news { DetailLevel::Changes } else { min_detail(&record.outcome) }, text)
         }
         LogEvent::RepeatedProblem(record) => {
-            let (stream, text) = record_text(record, detail, cleaner);
+            let (stream, text) = record_text(record, detail, logged, cleaner);
             (stream, DetailLevel::Verbose, text)
         }
         // The start of an incident is a problem, its end is not.
@@ -121,6 +123,7 @@ pub fn render(
 fn record_text(
     record: &RecordEvent,
     detail: DetailLevel,
+    logged: &mut LoggedAddresses,
     cleaner: &Cleaner,
 ) -> (StandardStream, String) {
     let subject = record.identity();
@@ -132,7 +135,7 @@ fn record_text(
     }
     let mut text = format!("{subject}: {}", outcome_text(record, cleaner).unwrap_or_default());
     if record.outcome.is_changed() || record.outcome.is_pending() {
-        text.push_str(&agreement(record));
+        text.push_str(&agreement(record, logged));
     }
     let hint = explain_outcome(record, cleaner).and_then(|explanation| explanation.hint);
     text.push_str(&hint_line(hint));
@@ -182,11 +185,13 @@ fn details(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> Vec<
     notes.chain(ballots).collect()
 }
 
-fn agreement(record: &RecordEvent) -> String {
+fn agreement(record: &RecordEvent, logged: &mut LoggedAddresses) -> String {
     if let Some(source) = &record.entry.named_source {
         return format!(" (from {source})");
     }
-    if record.detections.is_empty() {
+
+    let news = record.detections.iter().filter(|detection| logged.note(detection)).collect_vec();
+    if news.is_empty() {
         return String::new();
     }
 
@@ -203,7 +208,7 @@ fn agreement(record: &RecordEvent) -> String {
             (None, None) => format!("{family}unknown, not changed"),
         }
     };
-    let agreements = record.detections.iter().map(|detection| describe(detection)).join("; ");
+    let agreements = news.into_iter().map(|detection| describe(detection)).join("; ");
     format!(" ({agreements})")
 }
 

@@ -30,6 +30,7 @@ pub mod journal;
 pub mod json;
 pub mod left_behind;
 pub mod line_state;
+pub mod logged_addresses;
 pub mod nat;
 pub mod network_state;
 mod option_place;
