@@ -19,6 +19,11 @@ async fn the_hostname_keeps_its_ip_version_with_one_note_until_both_types_are_wr
             assert!(ran.stdout.contains("CGNAT") && ran.stderr.is_empty(), "{ran:?}");
         }
         home.run(&[VPN], &[]).await.exits(0).says("").warns("");
+        for (plan, notes) in [(&["plan"][..], 0), (&["plan", "-v"], 1)] {
+            let ran = home.run(&[VPN], plan).await;
+            assert_eq!(ran.stdout.matches("record is added").count(), notes, "{ran:?}");
+        }
+
         home.forget_state();
         home.run(&[VPN], &[]).await.exits(0);
         assert_eq!(home.addresses("vpn"), [kept]);

@@ -249,12 +249,20 @@ impl<'a> RoundWriter<'a> {
 
     /// The hostnames that are adopted, left alone, or keep one IP version.
     fn existing_names(&self) -> Vec<Block> {
-        let text = if self.is_unattended() { new_hostname_text } else { hostname_text };
         let records = self.report.records.iter();
-        let texts =
-            records.filter_map(|record| Some((text(record, self.cleaner)?, record.identity())));
+        let texts = records.filter_map(|record| {
+            let text = if self.is_said_once(record) { new_hostname_text } else { hostname_text };
+            Some((text(record, self.cleaner)?, record.identity()))
+        });
 
         grouped_lines(texts, self.detail.list_length()).into_iter().map(Block::Text).collect()
+    }
+
+    /// Whether the text about this hostname ends once an update has shown it.
+    fn is_said_once(&self, record: &RecordEvent) -> bool {
+        let keeps_one_version =
+            matches!(&record.outcome, RecordOutcome::LeftAlone(left) if left.is_single_family());
+        self.is_unattended() || (self.is_plan && keeps_one_version && !self.is_verbose())
     }
 
     /// The records that are up to date or were skipped. Those with the same outcome share a line.

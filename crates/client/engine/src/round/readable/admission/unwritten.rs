@@ -77,8 +77,9 @@ impl<'a> UnwrittenRecords<'a> {
             left.is_target_updated |= updated.has_target_of(&record.account, left);
 
             // Without a state file, each run from cron would report the hostname again.
-            let is_news =
-                record.left_name().as_ref() != Some(left) && record.round().state.is_usable();
+            let round = record.round();
+            let may_report = !round.mode.writes() || round.state.is_usable();
+            let is_news = may_report && record.left_name().as_ref() != Some(left);
             if is_news && let ProviderFacts::Readable(facts) = &mut event.provider {
                 facts.app_finding = Some(AppFinding::NewlyLeft);
             }
