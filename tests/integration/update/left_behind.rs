@@ -112,6 +112,18 @@ async fn the_hint_for_a_variable_repairs_the_hostname_and_keeps_its_proxy() {
 }
 
 #[dynflare_testkit::test]
+async fn the_hint_for_a_variable_with_plain_hostnames_only_has_the_types_that_matter() {
+    let lab = lab_with(&["cloud", "git"]).await;
+    let other_device = FakeRecord::new("AAAA", "cloud.example.org", "2001:db8::99");
+    lab.cloudflare.add_record("example.org", other_device);
+
+    let hint = "add `cloudflare:example.org:A:cloud,git.example.org` to RECORDS";
+    let ran = announce(&lab, || with_variable(&lab, "home.example.org")).await;
+    assert!(ran.stderr.contains(hint), "{ran:?}");
+    assert!(status(&lab, &[]).await.contains(hint));
+}
+
+#[dynflare_testkit::test]
 async fn the_entry_has_both_types_if_ipv6_has_changed_later() {
     let lab = lab_with(&["nas"]).await;
     lab.cloudflare

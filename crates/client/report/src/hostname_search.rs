@@ -13,6 +13,7 @@ use dynflare_config::{ClaimedNames, Origin, Settings};
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::name::DomainName;
+use dynflare_core::record::notation::split_options;
 use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::record::zone::has_proxy;
 use dynflare_core::record::{Record, RecordType};
@@ -59,6 +60,9 @@ pub struct UnlistedHostname {
     pub neighbour_of: Option<IpAddr>,
     /// Whether a record with a previous address has the mark of a Dynflare instance.
     pub is_marked: bool,
+    /// Whether the hostname alone, in the variable with the records, would update the same records
+    /// as its complete entry.
+    pub is_name_enough: bool,
 }
 
 impl UnlistedHostname {
@@ -75,6 +79,7 @@ impl UnlistedHostname {
             previous: Vec::new(),
             neighbour_of: None,
             is_marked: false,
+            is_name_enough: false,
         }
     }
 
@@ -92,6 +97,10 @@ impl UnlistedHostname {
 
     /// The entry of `records` that updates it.
     pub fn entry(&self) -> String {
+        if self.is_name_enough {
+            return self.name.to_string();
+        }
+
         let record = complete_notation(&self.account, Some(&self.zone), &self.types(), &self.name);
         let record = if self.neighbour_of.is_some() {
             with_host_id(&record, &self.previous)
@@ -203,6 +212,16 @@ fn examine(
     let is_outdated =
         |record: &Record| record.content.parse().is_ok_and(|value| previous.contains(&value));
     let is_marked = records.iter().any(|record| is_outdated(record) && has_mark(record));
+
+    // Without types, an entry would also take over another device's record, and give a hostname
+    // that Dynflare has created both IP versions.
+    let address_count = records.iter().filter(|record| record.key.rtype.family().is_some()).count();
+    let is_name_enough = address_count == current.len() + previous.len()
+        && !records.iter().any(has_mark)
+        && neighbour_of.is_none()
+        && listing.zone_id.is_none()
+        && variable_has_plain_name(settings, &listing.account);
+
     let zone = ZoneQuery::new(&listing.account, listing.zone.name());
     Some(UnlistedHostname {
         is_proxied: has_proxy(records),
@@ -211,8 +230,18 @@ fn examine(
         previous,
         neighbour_of,
         is_marked,
+        is_name_enough,
         ..UnlistedHostname::new(&zone, listing.zone_id.clone(), name)
     })
+}
+
+/// Whether the records are in a variable, in which a plain hostname belongs to this account.
+fn variable_has_plain_name(settings: &Settings, account: &str) -> bool {
+    let is_plain = |text: &str| !split_options(text).0.contains(':');
+    matches!(settings.records_origin, Origin::Variable(_))
+        && settings.all_records().any(|record| {
+            record.account == account && record.app.is_none() && is_plain(&record.text)
+        })
 }
 
 #[derive(Default)]

@@ -287,6 +287,8 @@ fn findings(
     settings: &Settings,
 ) -> ZoneFindings {
     let marked = hostnames.iter().filter(|one| one.is_marked).map(|one| one.name.clone()).collect();
+    let plain = hostnames.iter().filter(|one| one.is_name_enough);
+    let plain_names = plain.map(|one| one.name.clone()).collect();
     let saved = hostnames.into_iter().map(|hostname| {
         let types = hostname.types();
         let UnlistedHostname { name, previous, neighbour_of, .. } = hostname;
@@ -294,5 +296,7 @@ fn findings(
     });
 
     let list = hostname_search::record_list(settings);
-    ZoneFindings::new(saved.collect(), listing.zone_id, list).with_marked(marked)
+    let mut found = ZoneFindings::new(saved.collect(), listing.zone_id, list).with_marked(marked);
+    found.plain_names = plain_names;
+    found
 }

@@ -119,6 +119,9 @@ pub struct ZoneFindings {
     /// The saved hostnames whose record has a mark.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     marked: BTreeSet<DomainName>,
+    /// The saved hostnames that the user can list without account, zone and types.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub plain_names: BTreeSet<DomainName>,
     /// The option `zone_id`, if the user's entries need it.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub zone_id: Option<String>,
@@ -168,7 +171,7 @@ impl ZoneFindings {
         list: RecordListKind,
     ) -> Self {
         let addresses = hostnames.iter().flat_map(LeftBehindName::own_addresses).collect();
-        Self { hostnames, unsaved: 0, addresses, marked: BTreeSet::new(), zone_id, list }
+        Self { hostnames, addresses, zone_id, list, ..Self::default() }
     }
 
     /// Adds which of the hostnames have a mark in the comment of their record.

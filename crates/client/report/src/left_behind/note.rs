@@ -85,8 +85,11 @@ impl LeftBehindNote {
         let mut devices = 0;
         for (ZoneQuery { account, name: zone }, found) in zones {
             for hostname in &found.hostnames {
-                let mut entry =
-                    complete_notation(account, Some(zone), &hostname.types, &hostname.name);
+                let mut entry = if found.plain_names.contains(&hostname.name) {
+                    hostname.name.to_string()
+                } else {
+                    complete_notation(account, Some(zone), &hostname.types, &hostname.name)
+                };
                 if hostname.neighbour_of.is_some() {
                     entry = with_host_id(&entry, &hostname.addresses);
                     devices += 1;
