@@ -9,6 +9,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use dynflare_net::files::file_versions::file_version;
 use dynflare_report::status::ConfigStatus;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// How the daemon in a state directory relates to a configuration file.
@@ -72,6 +73,17 @@ impl DaemonConfig {
         request_report(state_dir, ReloadMode::Keep).await.ok()?.config.path
     }
 
+    /// The accounts for which the daemon in a state directory has credentials in variables. Empty
+    /// if it uses another file than `path`.
+    pub async fn variable_accounts(state_dir: &Path, path: &Path) -> BTreeSet<String> {
+        match request_report(state_dir, ReloadMode::Keep).await {
+            Ok(ConfigReport { config, .. }) if config.path.is_none() || has_path(&config, path) => {
+                config.variable_accounts
+            }
+            Ok(_) | Err(_) => BTreeSet::new(),
+        }
+    }
+
     /// Asks the daemon in a state directory about the file at `path`.
     pub async fn ask(state_dir: &Path, path: &Path, mode: ReloadMode) -> Self {
         let ConfigReport { config, is_outdated, mistake, hint } =
@@ -82,12 +94,8 @@ impl DaemonConfig {
 
         // In a container, the same file has another path.
         let has_version = config.version.is_some() && config.version == file_version(path);
-        let has_path = config
-            .path
-            .as_ref()
-            .is_some_and(|own| own.canonicalize().ok() == path.canonicalize().ok());
         match mistake {
-            _ if !has_version && !has_path => Self::OtherFile(config.path),
+            _ if !has_version && !has_path(&config, path) => Self::OtherFile(config.path),
             // The file is hidden from the daemon.
             Some(reason) if config.version.is_none() && !is_outdated => {
                 Self::Rejected { reason, hint }
@@ -167,6 +175,10 @@ impl DaemonConfig {
             output.problem(&Problem::warning(message).with_hint(hint));
         }
     }
+}
+
+fn has_path(config: &ConfigStatus, path: &Path) -> bool {
+    config.path.as_ref().is_some_and(|own| own.canonicalize().ok() == path.canonicalize().ok())
 }
 
 async fn request_report(state_dir: &Path, mode: ReloadMode) -> Result<ConfigReport, DaemonConfig> {

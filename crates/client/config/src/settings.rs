@@ -76,6 +76,8 @@ pub struct Settings {
     /// For each account whose credentials do not come from the file, the variable or argument that
     /// sets them.
     pub credential_overrides: BTreeMap<String, String>,
+    /// The accounts whose credentials are in variables or arguments, even if no record uses them.
+    pub variable_accounts: BTreeSet<String>,
     /// The variable or argument that sets the records, if they do not come from the file.
     pub records_override: Option<String>,
     /// Whether the file lists any records, even if a variable or an argument replaces them.

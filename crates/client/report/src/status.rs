@@ -133,6 +133,9 @@ pub struct ConfigStatus {
     pub has_no_saved_records: bool,
     /// For each account, the variable or argument that sets its credentials instead of the file.
     pub credential_overrides: BTreeMap<String, String>,
+    /// The accounts whose credentials are in its variables or arguments, even unused ones.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub variable_accounts: BTreeSet<String>,
     /// The variable or argument that sets the address of the page instead of the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub listen_override: Option<String>,

@@ -272,7 +272,10 @@ async fn prepare_addition(
     answers: &mut EarlierAnswers,
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
-    draft.prefer_saved_credentials();
+    if !draft.has_unused_account_of_daemon().await {
+        draft.prefer_saved_credentials();
+    }
+
     let mut options = add.to_options(&draft)?;
     terminal.set_audience(&mut options, add.yes);
     options.is_dry_run = terminal.is_dry_run();

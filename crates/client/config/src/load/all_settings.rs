@@ -152,6 +152,11 @@ impl<'a> ConfigReader<'a> {
             accounts,
             credential_sources,
             credential_overrides,
+            variable_accounts: self
+                .accounts_from_variables()
+                .into_iter()
+                .map(str::to_owned)
+                .collect(),
             records_override: layers
                 .location("records")
                 .and_then(ConfigLocation::overriding_origin),

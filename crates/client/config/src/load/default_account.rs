@@ -157,7 +157,7 @@ impl ConfigReader<'_> {
     }
 
     /// The built-in accounts whose credentials are in variables or arguments.
-    fn accounts_from_variables(&self) -> Vec<&'static str> {
+    pub(super) fn accounts_from_variables(&self) -> Vec<&'static str> {
         let is_complete = |info: &&ProviderInfo| {
             let is_set =
                 |field: &AccountField| self.environment.has_credential(&field.variables(info.id));

@@ -104,6 +104,7 @@ impl Daemon {
             records_override: self.settings.records_override.clone(),
             has_no_saved_records: !self.settings.has_saved_records,
             credential_overrides: self.settings.credential_overrides.clone(),
+            variable_accounts: self.settings.variable_accounts.clone(),
             listen_override: self.settings.listen_override(),
             deciding_values: self.settings.deciding_values(),
             restart_reason: self.settings.restart_reason.clone(),

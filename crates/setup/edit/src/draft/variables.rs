@@ -6,6 +6,7 @@
 use crate::EditError;
 use crate::config_keys::is_reference;
 use crate::draft::ConfigDraft;
+use dynflare_cli_common::daemon_config::DaemonConfig;
 use dynflare_config::ConfigEditor;
 use dynflare_config::converters::ClientVariables;
 use dynflare_messages::shell::ReplacedClient;
@@ -61,6 +62,21 @@ impl ConfigDraft {
     /// Whether a variable has the records, and there is no file.
     pub fn has_only_variables(&self) -> bool {
         self.records_variable.is_some() && self.is_new()
+    }
+
+    /// Whether the credentials in variables have no hostname yet, and the daemon has the same
+    /// variables, as with `docker exec`. A copy of them in the file would then have no effect.
+    pub async fn has_unused_account_of_daemon(&self) -> bool {
+        let Ok(settings) = self.settings_without_secrets() else { return false };
+        let Some(state_dir) = &settings.state_dir.value else { return false };
+
+        let accounts = &settings.variable_accounts;
+        let is_used = settings.all_records().any(|record| accounts.contains(&record.account));
+        if accounts.is_empty() || is_used {
+            return false;
+        }
+
+        accounts.is_subset(&DaemonConfig::variable_accounts(state_dir, &self.path).await)
     }
 
     /// How to replace the credentials of a provider's account. A field can have several variables,
