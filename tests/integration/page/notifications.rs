@@ -37,4 +37,15 @@ async fn the_form_takes_the_urls_of_notify_add_and_can_select_the_problems() {
     let events = r#"on = ["failing", "recovered", "refused", "config"]"#;
     assert_eq!(config.matches(events).count(), 1, "{config}");
     assert!(messages.load(Ordering::Relaxed) >= 4, "each target gets a test message");
+    page.shows(&["Gets all events", "Only gets failed updates, recoveries, refused updates and"]);
+    assert!(!page.body.contains("the topic …"), "the end of a short topic stays secret");
+
+    let long_topic = url.replace("alerts", "office-7f3a9c");
+    let page = submit(&format!("notify=url&url={long_topic}&label=B%C3%BCro")).await;
+    page.shows(&["Added the notification target büro", "Sends to the topic …3a9c at"]);
+    assert!(!page.body.contains("office"), "{page:?}");
+
+    assert!(home.path("notify-b-ro-topic").exists());
+    home.run(&["notify", "remove", "büro"]).await.exits(0);
+    assert!(!home.path("notify-b-ro-topic").exists() && home.path("notify-ntfy-topic").exists());
 }

@@ -318,8 +318,42 @@ async fn notification_targets_are_listed_and_removed_and_not_added_twice() {
     std::fs::rename(home.path("lost"), home.path("notify-ntfy-topic"))
         .expect("the test owns the folder");
     assert_says(&home.type_in("notify remove nfty").await.exits(2), "the file has `ntfy`");
-    assert_says(&home.run(&["notify", "remove", "ntfy"]).await.exits(0), "is no longer used");
+    let ran = home.run(&["notify", "remove", "ntfy"]).await.exits(0);
+    assert!(!ran.stderr.contains("is no longer used"), "{ran:?}");
     assert!(!home.read("dynflare.toml").contains("notify"));
+    assert!(!home.path("notify-ntfy-topic").exists());
+}
+
+#[dynflare_testkit::test]
+async fn removing_a_target_keeps_a_secret_file_that_is_made_by_hand_or_still_named() {
+    let home = ConfiguredUser::new().await;
+    let files = ["my-topic", "notify-shared-topic", "notify-copied-topic"];
+    for (target, file) in ["own", "shared", "copied"].into_iter().zip(files) {
+        home.lab.folder.file(file, "secret-topic");
+        home.append(&format!("[notify.{target}]\ntype = 'ntfy'\ntopic = 'file:{file}'"));
+    }
+    home.append("[notify.ntfy]\ntopic = 'file:./notify-shared-topic'");
+    home.lab.folder.file("second-job.toml", "[notify.ntfy]\ntopic = 'file:notify-copied-topic'");
+
+    let ran = home.type_in("notify remove own shared copied").await.exits(0);
+    assert_says(&ran, "my-topic is no longer used");
+    assert_eq!(files.map(|file| home.path(file).exists()), [true; 3]);
+}
+
+#[dynflare_testkit::test]
+async fn a_token_in_a_variable_is_only_saved_if_the_daemon_lacks_that_variable() {
+    let token = [("CLOUDFLARE_API_TOKEN", ORG_TOKEN)];
+    for (of_daemon, is_saved) in [(&token[..], false), (&[], true)] {
+        let home = ConfiguredUser::new().await;
+        home.edit("\"home.example.org\",", "");
+        home.edit("token = \"file:token\"", "");
+        let _daemon = home.start_daemon(of_daemon).await;
+
+        home.run_with(&["add", "nas.example.org"], &token).await.exits(0);
+        assert_eq!(home.addresses("nas.example.org"), [ADDRESS]);
+        let config = home.read("dynflare.toml");
+        assert_eq!(config.contains("file:"), is_saved, "{config}");
+    }
 }
 
 #[dynflare_testkit::test]

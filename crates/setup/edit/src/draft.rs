@@ -3,6 +3,7 @@
 mod differences;
 mod saving;
 mod secrets;
+pub(crate) mod target_secrets;
 pub mod variables;
 
 use crate::entries::entry_texts;

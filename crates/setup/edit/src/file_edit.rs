@@ -8,7 +8,7 @@ use crate::EditError;
 use crate::config_keys::{
     is_reference, names_account, notification_secret_keys, provider_of, secret_keys,
 };
-use crate::draft::ConfigDraft;
+use crate::draft::{ConfigDraft, target_secrets};
 use crate::entry_parts::{EntryEdit, EntryHead, EntryOptions};
 use dynflare_config::record::{option_pairs, with_options};
 use dynflare_config::{ConfigEditor, account_keys};
@@ -362,7 +362,7 @@ fn add_notification(draft: &mut ConfigDraft, name: &str, kind: &ChannelKind, tab
     for field in kind.fields {
         let Some(item) = table.get(&[field.key]) else { continue };
         let key = ["notify", name, field.key];
-        let file_name = format!("notify-{name}-{}", field.key);
+        let file_name = target_secrets::default_file_name(name, field.key);
 
         match (field.kind.visibility(), item.as_str()) {
             (FieldVisibility::Secret, Some(text)) => {

@@ -13,14 +13,22 @@ use dynflare_edit::{EditError, notifications};
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::resource::Resource;
+use dynflare_notification_services::kinds::ChannelPurpose;
+use dynflare_notification_services::settings::NewsKind;
 use dynflare_notification_services::settings::{ChannelFieldValue, NotificationSettings};
 use dynflare_report::words::{capitalize, join_and};
 use dynflare_web_pages::page::{PageRoute, prose, text};
 use itertools::Itertools as _;
 use maud::html;
 
-/// The keys that name the receiver, and are no secrets.
+/// The keys that name the receiver. Of these, only the topic of ntfy is a secret.
 const RECEIVER_KEYS: [&str; 4] = ["chat_id", "room_id", "to", "topic"];
+
+/// How many characters at the end of a secret topic are shown.
+const SHOWN_TOPIC_END: usize = 4;
+
+/// A shorter topic would be too easy to guess from its end.
+const MIN_TOPIC_LENGTH: usize = 12;
 
 pub(super) fn render(
     draft: &ConfigDraft,
@@ -46,6 +54,9 @@ pub(super) fn render(
                     (text(name)) @if name != target.kind.name { " " small { (target.kind.title) } }
                 }
                 p.quiet { (cleaner.clean(&describe_receiver(target))) }
+                @if target.kind.purpose == ChannelPurpose::Events {
+                    p.quiet { (describe_events(&target.event_kinds)) }
+                }
                 @if let Some(advice) = monitor_advice(&settings, name) {
                     p.quiet { (prose(&capitalize(advice.steps()))) }
                 }
@@ -99,6 +110,7 @@ fn describe_receiver(target: &NotificationSettings) -> String {
     let receivers = RECEIVER_KEYS.iter().filter_map(|key| match target.values.get(key)? {
         ChannelFieldValue::Text(text) => Some(text.clone()),
         ChannelFieldValue::List(texts) => Some(texts.join(", ")),
+        ChannelFieldValue::Secret(topic) if *key == "topic" => describe_topic(topic.expose()),
         _ => None,
     });
     let server = match target.resource() {
@@ -106,6 +118,37 @@ fn describe_receiver(target: &NotificationSettings) -> String {
         _ => None,
     };
     format!("Sends to {}", receivers.chain(server).join(" at "))
+}
+
+/// Tells several topics at the same server apart.
+fn describe_topic(topic: &str) -> Option<String> {
+    let length = topic.chars().count();
+    if length < MIN_TOPIC_LENGTH {
+        return None;
+    }
+
+    let end: String = topic.chars().skip(length - SHOWN_TOPIC_END).collect();
+    Some(format!("the topic …{end}"))
+}
+
+fn describe_events(kinds: &[NewsKind]) -> String {
+    if kinds.is_empty() {
+        return "Gets no events".to_owned();
+    }
+    if NewsKind::ALL.iter().all(|kind| kinds.contains(kind)) {
+        return "Gets all events".to_owned();
+    }
+
+    let events = kinds.iter().map(|kind| match kind {
+        NewsKind::Changed => "IP address changes",
+        NewsKind::ChangedIpv4 => "IPv4 address changes",
+        NewsKind::ChangedIpv6 => "IPv6 address changes",
+        NewsKind::Failing => "failed updates",
+        NewsKind::Recovered => "recoveries",
+        NewsKind::Refused => "refused updates",
+        NewsKind::Config => "configuration errors",
+    });
+    format!("Only gets {}", join_and(&events.collect_vec()))
 }
 
 pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {

@@ -432,7 +432,11 @@ fn table_name_error(
         }
     }
 
-    if is_word(name) {
+    // Unlike other names, that of a notification target is only a label for people.
+    let is_label = section == "notify"
+        && !name.is_empty()
+        && name.chars().all(|character| character.is_alphanumeric() || "-_".contains(character));
+    if is_word(name) || is_label {
         return None;
     }
     let message = format!("`{section}`: a name can only contain letters, digits, `-` and `_`");
