@@ -39,6 +39,11 @@ async fn a_pasted_url_becomes_a_name_and_the_names_are_readable_and_sorted() {
     let row = |name| result.body.find(&format!(">{name}.example.org</a>")).expect("a row");
     assert!(row("büro") < row("home"));
 
+    let refusal = visitor.submit(&page, "/add", "names=https://nas.example.org/?tab=files").await;
+    refusal.shows(&["is a URL, not a hostname"]);
+    assert!(!refusal.body.contains("host_id"), "{refusal:?}");
+    visitor.submit(&page, "/add", "names=++").await.shows(&["The hostname is empty"]);
+
     let name = "name=xn--bro-hoa.example.org";
     let pages = [
         visitor.get("/history").await,
@@ -63,16 +68,26 @@ async fn the_form_shows_what_was_changed_in_the_dashboard_and_can_restore_it() {
 
     let direct = FakeRecord::new("A", HOME, ADDRESS).comment("dynflare");
     let proxied = direct.clone().proxied();
-    for (changed, shown, answers) in [
-        (direct.ttl(900), "name=\"shown.ttl\" value=\"changed\"", "shown.ttl=changed&ttl=300"),
-        (proxied, "selected>On (changed at Cloudflare)<", "shown.proxied=On&proxied=false"),
+    for (changed, shown, advice, answers) in [
+        (
+            direct.ttl(900),
+            "name=\"shown.ttl\" value=\"changed\"",
+            "leave the TTL empty",
+            "shown.ttl=changed&ttl=300",
+        ),
+        (
+            proxied,
+            "selected>On (changed at Cloudflare)<",
+            "choose “As set at Cloudflare” for the proxy",
+            "shown.proxied=On&proxied=false",
+        ),
     ] {
         home.lab.cloudflare.remove_record(&record().id);
         home.lab.cloudflare.add_record(ZONE, changed);
         visitor.submit(&page, "/check", "").await;
 
         let load = async || visitor.send("GET", &format!("/name?name={HOME}"), "", "").await;
-        wait_for(load, |form| form.body.contains(shown)).await;
+        wait_for(load, |form| form.body.contains(shown)).await.shows(&[advice]);
         visitor.submit(&page, "/name", &format!("name={HOME}&{answers}")).await;
         assert!(!record().proxied && record().ttl != 900, "{answers}");
     }
@@ -145,6 +160,27 @@ async fn results_and_errors_use_the_words_of_the_form() {
     let answers = "names=a.example.com&provider=porkbun&has_credentials=true&api_key=pk1_a";
     let refusal = visitor.submit(&page, "/add", answers).await;
     refusal.shows(&["Cannot use the field “Secret API key”"]);
+
+    let answers = "names=a.duckdns.org&proxied=true&provider=duckdns&has_credentials=true&token=a";
+    visitor.submit(&page, "/add", answers).await.shows(&["does not support Cloudflare's proxy"]);
+}
+
+#[dynflare_testkit::test]
+async fn a_rejected_token_is_only_used_again_on_request_and_its_field_does_not_hide_the_error() {
+    let home = ConfiguredUser::new().await;
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+    visitor.get("/credentials?account=cloudflare").await.shows(&[" autofocus"]);
+
+    let token = "mistyped0123456789abcdefghijklmnopqrstuv";
+    let add = "names=a.example.net&provider=cloudflare&has_credentials=true&token";
+    for (path, answers) in [("/add", add), ("/credentials", "account=cloudflare&0.token")] {
+        let refusal = visitor.submit(&page, path, &format!("{answers}={token}")).await;
+        refusal.shows(&["Copy them again", "name=\"kept."]);
+
+        let main = refusal.body.split("<main").nth(1).expect("a page");
+        assert!(!main.contains(" checked>") && !main.contains(" autofocus"), "{main}");
+    }
 }
 
 #[dynflare_testkit::test]

@@ -98,7 +98,16 @@ async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
     visitor.follow(refusal).await.shows(&["name=\"next\" value=\"add?names=nas.example.org\""]);
     let answers = format!("next=add%3Fnames%3Dnas.example.org&password={PASSWORD}");
     let login = visitor.send("POST", "/login", "", &answers).await;
+    let known_browser = login.cookie("dynflare-browser").to_owned();
     visitor.follow(login).await.shows(&["name=\"names\" value=\"nas.example.org\""]);
+
+    // A tab from the earlier login can log out, but another site cannot.
+    visitor.cookie = format!("{}; {known_browser}", visitor.cookie);
+    let old_form = format!("form_token={}", page.form_token());
+    let foreign = visitor.send("POST", "/logout", "Sec-Fetch-Site: same-site\r\n", &old_form).await;
+    assert_eq!(foreign.status, 403);
+    visitor.send("POST", "/logout", "", &old_form).await;
+    assert_eq!(visitor.send("GET", "/", "", "").await.header("location"), Some("login"));
 }
 
 #[dynflare_testkit::test]

@@ -37,7 +37,7 @@ async fn the_setting_is_turned_on_and_off_after_a_forecast_and_changes_no_record
         assert!(home.read("dynflare.toml").contains(&format!("update_unlisted = {saved}\n")));
     }
     assert_eq!(home.lab.cloudflare.writes().len(), before.1);
-    assert!(home.run(&["history"]).await.stdout.contains("turned `update_unlisted` on"));
+    assert!(home.run(&["history"]).await.stdout.contains("let your other hostnames follow"));
 }
 
 #[dynflare_testkit::test]

@@ -38,7 +38,7 @@ async fn a_task_for_one_account_leaves_the_same_name_in_another_alone() {
     );
     assert_says(
         &home.type_in("set pihole:home.example.org proxied=true").await.exits(2),
-        "Pi-hole does not support `proxied`",
+        "Pi-hole does not support Cloudflare's proxy",
     );
     assert_says(
         &home.type_in("remove pihole:home.example.org --keep-records").await.exits(0),

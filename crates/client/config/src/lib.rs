@@ -74,7 +74,9 @@ pub use load::{
     file_errors, load, load_text, missing_secret_files, page_password, service_notice, state_dir,
 };
 pub use records::options::{AUTOMATIC_TTL, OPTIONS};
-pub use records::provider_support::{full_api_with_option, supports_option};
+pub use records::provider_support::{
+    full_api_with_option, supports_option, unsupported_option_text,
+};
 pub use records::record;
 pub use records::record::RecordSettings;
 pub use records::selector::RecordSelector;

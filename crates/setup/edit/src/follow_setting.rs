@@ -98,7 +98,8 @@ pub fn switch(draft: ConfigDraft, is_on: bool) -> Result<PreparedEdit, EditError
     }
 
     edit.apply(&FileEdit::SetUpdateUnlisted(is_on))?;
-    edit.summary = format!("turned `update_unlisted` {}", if is_on { "on" } else { "off" }).into();
+    let verb = if is_on { "let" } else { "stopped letting" };
+    edit.summary = format!("{verb} your other hostnames follow").into();
     Ok(edit)
 }
 

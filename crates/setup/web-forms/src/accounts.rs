@@ -66,7 +66,7 @@ pub(super) fn render(
                     @let step = draft.credentials_step(info);
                     (layout::note(&format!("to replace the credentials, {step}")))
                 } @else if let Some(index) = form_index {
-                    (render_form(&page, index, account, info, account == chosen))
+                    (render_form(&page, index, account, info, account == chosen, problems))
                 }
                 @if unused.contains(account) && !draft.has_only_variables() {
                     (page.form(&html! {
@@ -114,9 +114,10 @@ fn render_form(
     account: &str,
     info: &ProviderInfo,
     is_open: bool,
+    problems: &[Problem],
 ) -> Markup {
     let fields = html! {
-        (credential_fields(page, &format!("{index}."), info, is_open))
+        (credential_fields(page, &format!("{index}."), info, is_open && problems.is_empty()))
         button.primary name="account" value=(account) { "Check and save" }
         p.remark { "Dynflare tests the new credentials before it saves them, and tells you if it \
                     could not test write access." }

@@ -45,8 +45,11 @@ pub async fn answer(
         if form.has(GUIDED_FIELD) { AddAudience::Person } else { AddAudience::Script };
     options.records = read_records(form);
     options.types = parse_address_types(form.text("types")).ok().or(options.types);
-    if !page.is_submitted || options.records.is_empty() || form.has("more_options") {
+    if !page.is_submitted || form.has("more_options") {
         return Err(names_page(page, &[]));
+    }
+    if options.records.is_empty() {
+        return Err(names_page(page, blank_name(form).as_slice()));
     }
     if form.has("other") {
         return Err(provider_page(page, &[], &html! {}));
@@ -64,14 +67,12 @@ pub async fn answer(
     match add::prepare(draft.clone(), &options).await {
         Ok(addition) => Ok(addition),
         Err(AddError::NoAccount(missing)) => match options.account {
-            Some(account) => {
-                Err(credentials_page(page, account.info, &unsaved(missing.error()), &html! {}))
-            }
+            Some(account) => Err(credentials_again(page, account.info, missing.error())),
             None => Err(ask_for_account(&draft, &options, &missing, page).await),
         },
         Err(AddError::Other(error)) => match options.account {
             Some(account) if form.has("has_credentials") => {
-                Err(credentials_page(page, account.info, &unsaved(error), &html! {}))
+                Err(credentials_again(page, account.info, error))
             }
             _ => Err(names_page(page, &unsaved(error))),
         },
@@ -80,6 +81,17 @@ pub async fn answer(
 
 fn unsaved(error: EditError) -> Vec<Problem> {
     error.with_line(NOT_CHANGED).problems()
+}
+
+fn credentials_again(page: &FormPage, info: &ProviderInfo, error: EditError) -> ServerResponse {
+    credentials_page(&page.after_error(&error), info, &unsaved(error), &html! {})
+}
+
+/// The error for a field that only has spaces or commas. The setup starts with an empty one.
+fn blank_name(form: &FormData) -> Option<Problem> {
+    let problem = Problem::error("the hostname is empty")
+        .with_hint("enter the full hostname, such as `home.example.org`");
+    (!form.text("names").is_empty()).then_some(problem)
 }
 
 /// The entered names, each with the chosen options.
@@ -104,8 +116,8 @@ fn read_account(page: &FormPage, provider: &str) -> Result<NewAccount, ServerRes
         return Err(credentials_page(page, info, &[], &html! {}));
     }
 
-    let values = read_credentials(page, "", info)
-        .map_err(|error| credentials_page(page, info, &unsaved(error), &html! {}))?;
+    let values =
+        read_credentials(page, "", info).map_err(|error| credentials_again(page, info, error))?;
     Ok(NewAccount { info, values })
 }
 
@@ -209,7 +221,7 @@ fn proxy_field(page: &FormPage) -> Markup {
 fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
     let types = [&[("", "Automatic")], &TYPES[..]].concat();
     let fields = html! {
-        (names_field(page, true))
+        (names_field(page, problems.is_empty()))
         (hidden(GUIDED_FIELD, "true"))
         (proxy_field(page))
         @if !page.form.text("names").is_empty() {
@@ -245,6 +257,10 @@ fn earlier_answers(page: &FormPage, notes: &Markup) -> Markup {
     }
 }
 
+fn has_message(problems: &[Problem], notes: &Markup) -> bool {
+    !problems.is_empty() || !notes.0.is_empty()
+}
+
 fn provider_page(page: &FormPage, problems: &[Problem], notes: &Markup) -> ServerResponse {
     let mut all = providers::all();
     all.sort_by_key(|info| info.name.to_lowercase());
@@ -259,7 +275,8 @@ fn provider_page(page: &FormPage, problems: &[Problem], notes: &Markup) -> Serve
             label for="provider" { "DNS provider" }
             p.quiet #provider-hint { "The company where you manage the domain's DNS records. \
                                       Choose it below, or type a few letters." }
-            input type="text" #provider name="provider" list="providers" autofocus
+            input type="text" #provider name="provider" list="providers"
+                autofocus[!has_message(problems, notes)]
                 autocomplete="off"
                 autocapitalize="none" spellcheck="false" aria-describedby="provider-hint";
             datalist #providers { @for info in &all { option value=(info.name) {} } }
@@ -293,7 +310,7 @@ fn credentials_page(
         (earlier_answers(page, notes))
         (hidden("provider", info.id))
         (hidden("has_credentials", "true"))
-        (credential_fields(page, "", info, true))
+        (credential_fields(page, "", info, !has_message(problems, notes)))
         button.primary { (submit_label(page, "Check and continue")) }
         p { button.link name="other" value="true" { "Choose another provider" } }
         @if page.status.as_ref().is_some_and(|data| !data.status.borrow().records.is_empty()) {

@@ -48,6 +48,8 @@ pub struct FormPage {
     /// What the daemon knows. The setup has none.
     pub status: Option<StatusPageData>,
     pub(super) secrets: KeptSecrets,
+    /// Whether the provider has just rejected the credentials in the form.
+    pub(super) has_rejected_secrets: bool,
     /// The ID of a question after which the task of this form has failed.
     pub(super) failed_question: Option<String>,
     pub(super) earlier_ticks: EarlierTicks,
@@ -121,6 +123,12 @@ impl FormPage {
         page.frame.return_address = find_return_address(route, &form);
         page.failed_question = form.get(RETRY_FIELD).map(str::to_owned);
         Self { is_submitted: true, form, ..page }
+    }
+
+    /// The same page after its task has failed with this error.
+    #[must_use]
+    pub fn after_error(&self, error: &EditError) -> Self {
+        Self { has_rejected_secrets: matches!(error, EditError::Denied(_)), ..self.clone() }
     }
 
     /// The relative address of the page on which the task has started, or `own` if it is the task's
@@ -206,7 +214,8 @@ impl FormPage {
         self.frame.form(self.frame.route, &fields)
     }
 
-    /// A field with its label and a hint. It keeps what was entered.
+    /// A field with its label and a hint. It keeps what was entered. The browser scrolls to a field
+    /// that `has_focus`, so none below a message may have it.
     pub fn field(&self, field: &FormField<'_>, has_focus: bool) -> Markup {
         let FormField { name, label, hint, visibility } = *field;
         let is_secret = visibility == FieldVisibility::Secret;
@@ -233,8 +242,17 @@ impl FormPage {
         }
 
         let id = self.secrets.keep(&self.frame.token, secret);
-        let label = "If I leave this empty, use what I entered before";
-        choice("checkbox", &format!("{CHECKBOX_PREFIX}{field}"), &id, true, label)
+        let name = format!("{CHECKBOX_PREFIX}{field}");
+        let checkbox = |is_ticked, label| choice("checkbox", &name, &id, is_ticked, label);
+        if !self.has_rejected_secrets {
+            return checkbox(true, "If I leave this empty, use what I entered before");
+        }
+
+        // A token that only lacks a permission works once the user has added that.
+        html! {
+            p.quiet { "The credentials were rejected. Copy them again, in case a part is missing." }
+            (checkbox(false, "I have changed their permissions, so try the same value again"))
+        }
     }
 
     /// A list from which the user chooses one value. Each option has a value and a text. The value

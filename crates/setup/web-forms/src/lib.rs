@@ -206,6 +206,10 @@ impl BrowserTasks {
     ) -> RoutingOutcome<'a> {
         let response = match (page.frame.route, page.is_submitted) {
             (PageRoute::Login, _) => login::to_next_page(request).into(),
+            // The tab may be from an earlier login, whose token no longer counts.
+            (PageRoute::Logout, true) if self.login.is_known_browser(request) => {
+                self.login.log_out(request).into()
+            }
             (_, true) if !sessions::is_own_form(request, &page.form, &page.frame.token) => {
                 self.refuse_form(request, &page.frame).into()
             }

@@ -174,7 +174,10 @@ impl TaskPages {
                 self.questions.close(page);
                 result
             }
-            Err(error) => self.show_form(&draft, page, &error.with_line(NOT_CHANGED).problems()),
+            Err(error) => {
+                let page = page.after_error(&error);
+                self.show_form(&draft, &page, &error.with_line(NOT_CHANGED).problems())
+            }
         }
     }
 

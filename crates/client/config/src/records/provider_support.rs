@@ -98,6 +98,15 @@ pub fn supports_option(info: &ProviderInfo, option: &str) -> bool {
     }
 }
 
+/// Says that a provider lacks an option. The web UI has a checkbox for `proxied`, and never shows
+/// that key.
+pub fn unsupported_option_text(info: &ProviderInfo, option: &str) -> String {
+    match option {
+        "proxied" => format!("{} does not support Cloudflare's proxy", info.name),
+        _ => format!("{} does not support `{option}`", info.name),
+    }
+}
+
 /// The full API of a provider, if it has an option that the provider's update URL lacks. The
 /// identifier of such an update URL is that of the API with a suffix, as in `desec-dyndns`.
 pub fn full_api_with_option(info: &ProviderInfo, option: &str) -> Option<&'static ProviderInfo> {
@@ -142,7 +151,7 @@ pub(crate) fn check_option_support(
     let mut errors = Vec::new();
     for (option, location) in &options.given {
         if !supports_option(info, option) {
-            let message = format!("{} does not support `{option}`", info.name);
+            let message = unsupported_option_text(info, option);
             let hint = unsupported_option_hint(info, option);
             errors.push(Diagnostic::error(message, location).with_optional_hint(hint));
         }

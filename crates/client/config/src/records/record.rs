@@ -274,6 +274,12 @@ pub(crate) fn parse_record_settings(
     let text = value.text().map_err(|error| vec![error])?;
     let (text_before_query, query) = split_options(text);
 
+    // A scheme looks like an account, and `http` is even the ID of a provider. The query of a URL
+    // has no options either.
+    if text_before_query.contains("://") {
+        return Err(vec![format_error(text_before_query, &value.location)]);
+    }
+
     let mut errors = Vec::new();
     let mut options = RecordOptions::default();
     let query_location = value.location.part(text.len() - query.len()..text.len());
@@ -281,10 +287,7 @@ pub(crate) fn parse_record_settings(
     errors.extend(extra_options.iter().filter_map(|entry| options.read_one(entry).err()));
     let options = Arc::new(options);
 
-    // A scheme looks like an account, and `http` is even the ID of a provider.
-    let notation =
-        if text_before_query.contains("://") { None } else { RecordNotation::parse(text) };
-    let Some(notation) = notation else {
+    let Some(notation) = RecordNotation::parse(text) else {
         errors.insert(0, format_error(text_before_query, &value.location));
         return Err(errors);
     };

@@ -289,7 +289,7 @@ const FILES: &[(&str, &str, &str, &str)] = &[
     ),
     (
         "records = [\"rfc2136:example.org:A:a?proxied=true\"]",
-        "RFC 2136 (DNS UPDATE) does not support `proxied`",
+        "RFC 2136 (DNS UPDATE) does not support Cloudflare's proxy",
         "proxied",
         "",
     ),

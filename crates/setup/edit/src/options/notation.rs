@@ -30,9 +30,15 @@ pub fn encode(words: &[String]) -> Result<EntryOptions, EditError> {
     Ok(options)
 }
 
-/// Fails unless the options behind a name are known, and have values.
+/// Fails unless the options behind a name are known, and have values. A URL has no options,
+/// and gets its own error when it is read as a hostname.
 pub fn check_notation(record: &str) -> Result<(), EditError> {
-    let words = split_options(record).1.split('&').filter(|word| !word.is_empty());
+    let (head, options) = split_options(record);
+    if head.contains("://") {
+        return Ok(());
+    }
+
+    let words = options.split('&').filter(|word| !word.is_empty());
     encode(&words.map(str::to_owned).collect_vec()).map(drop)
 }
 

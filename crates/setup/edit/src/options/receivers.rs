@@ -6,7 +6,7 @@ use crate::entries::{ConfigEntry, list_names};
 use crate::entry_parts::EntryOptions;
 use crate::options::VALUE_OPTIONS;
 use dynflare_config::record::removes_option;
-use dynflare_config::{full_api_with_option, supports_option};
+use dynflare_config::{full_api_with_option, supports_option, unsupported_option_text};
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
 use dynflare_messages::shell::quote;
@@ -97,7 +97,7 @@ fn obstacle(draft: &ConfigDraft, entry: &ConfigEntry<'_>, key: &str) -> Option<S
     if let Some(info) = draft.provider_of(&entry.record.account)
         && !supports_option(info, key)
     {
-        return Some(format!("{} does not support `{key}`", info.name));
+        return Some(unsupported_option_text(info, key));
     }
 
     let families =

@@ -53,7 +53,7 @@ impl NamePages {
         }
         match last_page.prepare(addition).await {
             Ok(()) => layout::redirect(PageRoute::Save.address()),
-            Err(error) => add::form_again(&page, &error.problems()),
+            Err(error) => add::form_again(&page.after_error(&error), &error.problems()),
         }
     }
 
