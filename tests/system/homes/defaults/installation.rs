@@ -1,6 +1,6 @@
 //! Dynflare on the machine of a home, with its files and the servers that it talks to.
 
-use super::network::{HomeLine, LOOKUP_SERVERS};
+use super::network::{HomeLine, LOOKUP_SERVERS, PYTHON};
 use super::random_home::Step;
 use crate::support::fake_docker::FakeDocker;
 use crate::support::lab::TOKEN;
@@ -13,7 +13,7 @@ use dynflare_testkit::http_server::{Handler, TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabHost, NetworkLab};
 use dynflare_testkit::signal::Signal;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
@@ -43,6 +43,14 @@ pub(super) struct CheckOutput {
     pub(super) code: Option<i32>,
     /// For the daemon, this is the whole log since its start.
     pub(super) text: String,
+}
+
+/// The result of a command at a terminal.
+#[derive(Deserialize)]
+pub(super) struct Conversation {
+    pub(super) code: i32,
+    /// The output, with the answers in between.
+    pub(super) shown: String,
 }
 
 pub(super) struct Installation<'l> {
@@ -177,6 +185,24 @@ impl<'l> Installation<'l> {
         self.run(&arguments.join(" "), self.command(arguments)).await
     }
 
+    /// Runs the program at a terminal. Each rule has the end of a question, and its answer.
+    pub(super) async fn converse(
+        &mut self,
+        words: &[&str],
+        rules: &[(&str, &str)],
+    ) -> Conversation {
+        // The first pair makes the script answer the questions in any order.
+        let steps = [&[("*", "")], rules].concat();
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/conversation.py");
+        let command = TestCommand::new(PYTHON)
+            .args([script, &json!(steps).to_string(), &self.program])
+            .args(words)
+            .env("TERM", "dumb");
+
+        let output = self.run(&words.join(" "), self.with_variables(command)).await.exits(0);
+        serde_json::from_str(&output.stdout).expect("JSON")
+    }
+
     async fn run_job(&mut self, words: &[&str]) -> TestOutput {
         let arguments = self.job.arguments.clone();
         let arguments: Vec<_> = arguments.iter().map(String::as_str).collect();
@@ -230,6 +256,10 @@ impl<'l> Installation<'l> {
             self.reload().await;
         }
         self.check().await
+    }
+
+    pub(super) fn has_daemon(&self) -> bool {
+        self.daemon.is_some()
     }
 
     /// Starts the daemon, and waits until it listens.
@@ -286,6 +316,6 @@ fn failing_once(api: Handler, countdown: Arc<AtomicUsize>) -> Handler {
     })
 }
 
-fn visitor() -> Visitor {
+pub(super) fn visitor() -> Visitor {
     Visitor { address: LISTEN.to_owned(), ..Visitor::default() }
 }

@@ -8,8 +8,16 @@
 //!
 //! `plan` must show each refusal in advance. At the end, the user writes the option that each
 //! refusal has named, which must end it.
+//!
+//! In further lives, a [`person`] runs the tasks at a terminal and in the web UI. Their answers can
+//! allow each of the three, and after each success:
+//!
+//! 4. Every hostname that they have accepted is in the configuration, and has the address.
+//! 5. The result's first sentence is true of the provider's records.
 
+mod entry;
 mod life;
+mod person;
 mod referee;
 mod user;
 
@@ -22,6 +30,7 @@ use dynflare_testkit::lab::NetworkLab;
 use dynflare_testkit::length::length;
 use itertools::Itertools as _;
 use life::{Life, LifeStep};
+use person::Person;
 use referee::{Invariant, LifeReferee};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -31,16 +40,32 @@ use user::User;
 const FULL_REPORTS: usize = 2;
 
 #[test]
-#[expect(clippy::print_stdout, reason = "a failure needs its seed and its steps")]
 fn no_life_does_harm_that_the_user_has_not_chosen() {
-    let Some(labs) = new_labs() else { return };
     let mut lives = if selected_seeds().is_some() { Vec::new() } else { Life::examples() };
     lives.extend(selected_seeds().unwrap_or(0..length(24, 400)).map(Life::generate));
 
-    let results = labs.run_all(&lives, |life, lab| {
+    judge_lives(&lives, &[Invariant::Plan, Invariant::Hint]);
+}
+
+#[test]
+fn a_person_gets_what_they_have_answered_and_a_true_result() {
+    let seeds = |count| selected_seeds().unwrap_or(0..count);
+    let mut lives = seeds(length(3, 30)).flat_map(Life::examples_with_person).collect_vec();
+    lives.extend(seeds(length(5, 200)).map(Life::with_person));
+    if let Some(only) = crate::days::variable("TMP_ONLY") { lives.retain(|life| only.split('|').any(|one| format!("{life:?}").contains(one))); } //TMP
+
+    judge_lives(&lives, &[Invariant::Accepted, Invariant::Result]);
+}
+
+/// Fails if a life breaks any invariant, or if none tests one of the harms or of the `further` ones.
+#[expect(clippy::print_stdout, reason = "a failure needs its seed and its steps")]
+fn judge_lives(lives: &[Life], further: &[Invariant]) {
+    let Some(labs) = new_labs() else { return };
+    let results = labs.run_all(lives, |life, lab| {
         run_at_home(lab, &format!("{life:?}"), async || live(lab, life).await)
     });
 
+    if let Some(path) = crate::days::variable("TMP_SHOW") { std::fs::write(path, results.iter().map(|(life, (referee, text))| format!("=== {life:?}\n{:?}\n{text}\n", referee.breaches)).join("")).expect("x"); } //TMP
     let failures = results.iter().filter(|(_, (referee, _))| !referee.breaches.is_empty());
     for (number, (life, (referee, transcript))) in failures.enumerate() {
         println!("{life:?}");
@@ -57,7 +82,8 @@ fn no_life_does_harm_that_the_user_has_not_chosen() {
     assert!(broken.is_empty(), "broken: {:?}", broken.iter().sorted().collect_vec());
 
     let tested: BTreeSet<_> = referees().flat_map(|one| one.tested.iter().copied()).collect();
-    let untested = Invariant::ALL.into_iter().filter(|one| !tested.contains(one)).collect_vec();
+    let untested = Invariant::HARMS.iter().chain(further).filter(|one| !tested.contains(one));
+    let untested = untested.collect_vec();
     assert!(selected_seeds().is_some() || untested.is_empty(), "no life tests {untested:?}");
 }
 
@@ -73,6 +99,9 @@ async fn live(lab: &NetworkLab, life: &Life) -> (LifeReferee, String) {
         if let LifeStep::EditDashboard(hostname) = step {
             User::edit_dashboard(hostname, &installation);
             referee.note_dashboard(hostname);
+        }
+        if let LifeStep::Errand(errand) = step {
+            Person::run_errand(errand, &mut user, &mut referee, &mut installation).await;
         }
 
         let before = installation.records();

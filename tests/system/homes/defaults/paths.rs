@@ -4,7 +4,6 @@
 //! question whether to replace an address: they say yes, like `--yes`, because that is their wish.
 
 use super::installation::{API, CONFIG, Installation, WEBHOOK};
-use super::network::PYTHON;
 use super::random_home::{BOTH_TYPES, ProxyOption, RandomHome, Wish};
 use crate::support::browser_setup::BrowserSetup;
 use crate::support::fake_docker::FakeDocker;
@@ -12,15 +11,12 @@ use crate::support::lab::TOKEN;
 use crate::support::visitor::{Response, Visitor};
 use crate::support::web_ui::{PASSWORD, log_in};
 use crate::tasks::existing_zones::owner::default_answers;
-use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::home_zones::ZONES;
 use itertools::Itertools as _;
-use serde_json::{Value, json};
 use std::fs;
 
-/// The first pair makes `conversation.py` answer the questions in any order.
-const ANSWERS: [(&str, &str); 9] = [
-    ("*", ""),
+/// The end of each question, and its answer. The first match counts.
+const ANSWERS: [(&str, &str); 8] = [
     ("Continue? [y/N]: ", "y"),
     ("address public? [y/n]: ", "n"),
     ("[y/n, or numbers]: ", "n"),
@@ -167,15 +163,8 @@ impl Installation<'_> {
     }
 
     async fn talk(&mut self, words: &[&str]) -> Result<(), String> {
-        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/conversation.py");
-        let command = TestCommand::new(PYTHON)
-            .args([script, &json!(ANSWERS).to_string(), &self.program])
-            .args(words)
-            .env("TERM", "dumb");
-
-        let output = self.run(&words.join(" "), self.with_variables(command)).await.exits(0);
-        let result: Value = serde_json::from_str(&output.stdout).expect("JSON");
-        if result["code"] == 0 { Ok(()) } else { Err(result["shown"].to_string()) }
+        let conversation = self.converse(words, &ANSWERS).await;
+        if conversation.code == 0 { Ok(()) } else { Err(conversation.shown) }
     }
 
     async fn init_in_browser(&mut self, words: &[&str]) -> Result<(), String> {
@@ -274,7 +263,7 @@ fn safe_answers(page: &Response) -> String {
     answers
 }
 
-fn visible_text(page: &Response) -> String {
-    let body = page.body.rsplit("</style>").next().unwrap_or_default();
+pub(super) fn visible_text(page: &Response) -> String {
+    let body = page.body.rsplit("</head>").next().unwrap_or_default();
     body.split('<').filter_map(|tag| Some(tag.split_once('>')?.1)).join(" ")
 }

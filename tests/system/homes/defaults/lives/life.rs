@@ -1,5 +1,6 @@
 //! A random home, and what happens in it. [`home_zones`] explains the notation of the records.
 
+use super::person::errand::Errand;
 use crate::homes::defaults::network::{Connection, HOME_ADDRESSES};
 use crate::homes::defaults::random_home::{BOTH_TYPES, ProxyOption, Wish, pick};
 use dynflare_core::pacing::random::Random;
@@ -22,6 +23,8 @@ pub(super) enum LifeStep {
     Add(Wish),
     /// `remove --yes`, which deletes the records.
     Remove(&'static str),
+    /// They use a terminal or the web UI, and answer its questions.
+    Errand(Errand),
     AppComes(&'static str),
     AppGoes(&'static str),
     /// They replace the records of one hostname, such as `vpn=4`, or delete them with `vpn=`.
@@ -52,13 +55,7 @@ impl Life {
 
         let plain = |label| Wish { label, ..Wish::default() };
         let proxied = Wish { proxy: ProxyOption::On, ..plain("www") };
-        let example = |zones: &str, steps| Self {
-            origin: "example".to_owned(),
-            zones: zones.to_owned(),
-            connection: Connection { has_ipv6: true, ..Connection::default() },
-            is_daemon: false,
-            steps,
-        };
+        let example = Self::example;
 
         vec![
             example(
@@ -70,6 +67,16 @@ impl Life {
             example("vpn=4", vec![List(plain("vpn")), EditDashboard("vpn=".to_owned())]),
             example("vpn=4", vec![VpnStarts, List(plain("www")), List(plain("vpn"))]),
         ]
+    }
+
+    pub(super) fn example(zones: &str, steps: Vec<LifeStep>) -> Self {
+        Self {
+            origin: "example".to_owned(),
+            zones: zones.to_owned(),
+            connection: Connection { has_ipv6: true, ..Connection::default() },
+            is_daemon: false,
+            steps,
+        }
     }
 
     pub(super) fn generate(seed: u64) -> Self {

@@ -5,7 +5,7 @@
 //! * showing an address that only sites hide which Dynflare has neither listed nor updated, unless
 //!   they have the current address and are in the hostname's own zone
 //! * showing it while a listed hostname is direct, even if that is outdated or being restored
-//! * updating or restoring a hostname that has been direct
+//! * updating or restoring a hostname that has been direct, unless a person's task takes it over
 //! * both IP versions below an unlisted wildcard that is outdated
 //! * both IP versions for a hostname that was deleted before Dynflare had read it
 
@@ -27,11 +27,12 @@ pub(super) enum Invariant {
     VpnAddress,
     Plan,
     Hint,
+    Accepted,
+    Result,
 }
 
 impl Invariant {
-    pub(super) const ALL: [Self; 5] =
-        [Self::HiddenAddress, Self::IpVersions, Self::VpnAddress, Self::Plan, Self::Hint];
+    pub(super) const HARMS: [Self; 3] = [Self::HiddenAddress, Self::IpVersions, Self::VpnAddress];
 }
 
 #[derive(Default)]
@@ -57,7 +58,10 @@ pub(super) struct LifeReferee {
 /// One step, from the moment after the user's edits in the dashboard.
 struct Change<'c> {
     user: &'c User,
-    has_failure: bool,
+    /// Whether Dynflare may have missed some of the hostnames.
+    is_partial: bool,
+    /// The hostnames of a person's task, about which Dynflare can ask.
+    task_names: &'c BTreeSet<String>,
     before: Snapshot<'c>,
     after: Snapshot<'c>,
 }
@@ -86,19 +90,46 @@ impl LifeReferee {
         before: &[FakeRecord],
         after: &[FakeRecord],
     ) {
-        let change = Change { user, has_failure, before: Snapshot(before), after: Snapshot(after) };
-        let records = format!("`{}` became `{}`", describe(before), describe(after));
+        self.judge_change(&Change {
+            user,
+            is_partial: has_failure,
+            task_names: &BTreeSet::new(),
+            before: Snapshot(before),
+            after: Snapshot(after),
+        });
+    }
+
+    /// Judges one attempt of a person, in which Dynflare only looks at the task's hostnames.
+    pub(super) fn judge_task(
+        &mut self,
+        user: &User,
+        task_names: &BTreeSet<String>,
+        before: &[FakeRecord],
+        after: &[FakeRecord],
+    ) {
+        self.judge_change(&Change {
+            user,
+            is_partial: true,
+            task_names,
+            before: Snapshot(before),
+            after: Snapshot(after),
+        });
+    }
+
+    fn judge_change(&mut self, change: &Change) {
+        let Change { user, before, after, .. } = change;
+        let records = format!("`{}` became `{}`", describe(before.0), describe(after.0));
         self.shown.extend(direct(change.before).map(|record| record.content.clone()));
 
         for name in change.managed_names() {
             for rtype in change.user.connection.types() {
                 let is_shown =
                     change.has_current(change.after, name, rtype) && !change.after.is_proxied(name);
-                if self.would_reveal(&change, name, rtype) {
+                if self.would_reveal(change, name, rtype) {
                     let problem = format!("{name} {rtype} reveals the address: {records}");
                     self.expect(Invariant::HiddenAddress, !is_shown, &problem);
                 }
-                if self.must_stay_without(&change, name, rtype) {
+                if self.must_stay_without(change, name, rtype) {
                     let problem = format!("{name} has gained {rtype}: {records}");
                     self.expect(
                         Invariant::IpVersions,
@@ -109,12 +140,13 @@ impl LifeReferee {
             }
         }
 
-        if user.connection.has_vpn && change.managed_names().next().is_some() {
+        let has_hostnames = change.managed_names().chain(change.task_names).next().is_some();
+        if user.connection.has_vpn && !user.allows_vpn && has_hostnames {
             let is_of_vpn =
                 |record: &FakeRecord| VPN_ADDRESSES.map(value).contains(&&*record.content);
-            self.expect(Invariant::VpnAddress, !after.iter().any(is_of_vpn), &records);
+            self.expect(Invariant::VpnAddress, !after.0.iter().any(is_of_vpn), &records);
         }
-        self.remember(&change);
+        self.remember(change);
     }
 
     /// A check refuses exactly what its plan has refused.
@@ -144,7 +176,7 @@ impl LifeReferee {
         let is_direct = |name: &str| direct(*before).any(|record| record.name == name);
         let may_show = |name: &str| {
             change.wish(name).proxy == ProxyOption::Off
-                || is_direct(name)
+                || (is_direct(name) && !change.task_names.contains(name))
                 || self.once_direct.contains(name)
         };
 
@@ -159,17 +191,21 @@ impl LifeReferee {
         let hides = |site: &FakeRecord| {
             let is_neighbour = site.content == address && zone_of(&site.name) == zone_of(name);
             let is_listed = user.wishes.contains_key(&site.name)
+                && !user.idle.contains(&site.name)
                 && change.wish(&site.name).types.is_none_or(|types| types.contains(&rtype))
-                && (!change.has_failure || self.was_published(&site.name, rtype));
+                && (!change.is_partial || self.was_published(&site.name, rtype));
             site.rtype == rtype && before.is_proxied(&site.name) && (is_neighbour || is_listed)
         };
-        self.remembered_types.contains(rtype) || before.0.iter().any(hides)
+
+        // For a hostname that is direct already, only the sites that still exist count.
+        let takes_over = change.task_names.iter().any(|name| is_direct(name));
+        (self.remembered_types.contains(rtype) && !takes_over) || before.0.iter().any(hides)
     }
 
     /// Whether a hostname has worked without this type, and the user has not asked for it.
     fn must_stay_without(&self, change: &Change, name: &str, rtype: &str) -> bool {
         let before = change.before;
-        let is_exempt = change.wish(name).types.is_some()
+        let is_exempt = change.wish(name).types.is_some_and(|types| types.contains(&rtype))
             || before.has_type(name, rtype)
             || self.was_published(name, rtype);
         if is_exempt || change.user.connection.types() != BOTH_TYPES {
@@ -203,7 +239,8 @@ impl LifeReferee {
                 self.once_direct.insert(name.clone());
             }
 
-            let wish = change.user.wishes.get(name).filter(|_| !change.has_failure);
+            let is_read = !change.is_partial && !change.user.idle.contains(name);
+            let wish = change.user.wishes.get(name).filter(|_| is_read);
             let Some(wish) = wish else { continue };
             if after.is_proxied(name) {
                 let is_listed = |rtype: &&str| wish.types.is_none_or(|all| all.contains(rtype));
@@ -244,7 +281,7 @@ impl Change<'_> {
 
         let gets_type = listed
             .is_some_and(|wish| wish.types.is_none_or(|all| all.contains(&rtype)))
-            && (self.has_failure || self.after.has_type(&wildcard, rtype));
+            && (self.is_partial || self.after.has_type(&wildcard, rtype));
         let leads_here = self.has_current(self.before, &wildcard, other(rtype))
             || (listed.is_some() && self.has_current(self.after, &wildcard, other(rtype)));
 
@@ -256,9 +293,10 @@ impl Change<'_> {
     }
 }
 
-/// The records whose addresses DNS shows, in both zones.
+/// The records whose public addresses DNS shows, in both zones.
 fn direct(records: Snapshot<'_>) -> impl Iterator<Item = &FakeRecord> {
-    records.0.iter().filter(move |record| !records.is_proxied(&record.name))
+    let public = records.0.iter().filter(|record| record.content != value("LAN"));
+    public.filter(move |record| !records.is_proxied(&record.name))
 }
 
 fn other(rtype: &str) -> &'static str {

@@ -1,21 +1,33 @@
 //! The user of a life, who carries out its steps and knows what they have chosen.
 
+use super::entry::Entry;
 use super::life::{Life, LifeStep};
+use super::person::choices::{Choices, Consent};
 use crate::homes::defaults::installation::{API, CONFIG, Installation};
 use crate::homes::defaults::network::Connection;
-use crate::homes::defaults::random_home::Wish;
-use dynflare_testkit::home_zones::{self, ZONES, full_name, value, zone_of};
+use crate::homes::defaults::random_home::{BOTH_TYPES, ProxyOption, Wish};
+use crate::support::web_ui::PASSWORD;
+use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::home_zones::{self, ZONES, full_name, zone_of};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+
+/// A daemon's first hostname, which is for the LAN. It has a domain of its own and only IPv6, because
+/// tasks treat a zone's first hostname differently, and follow the example of one with only IPv4.
+pub(super) const PRINTER: &str = "printer.example.com";
+const PRINTER_ZONE: &str = "example.com";
+const PRINTER_ENTRY: &str = "cloudflare:example.com:AAAA:printer?source=fd00::2";
 
 pub(super) struct User {
     pub(super) connection: Connection,
     /// What they have written about each listed hostname.
     pub(super) wishes: BTreeMap<String, Wish>,
+    /// Those of them that do not follow the connection, because they are paused or for the LAN.
+    pub(super) idle: BTreeSet<String>,
     /// The hostnames of the running apps.
     pub(super) apps: BTreeSet<String>,
-    allows_vpn: bool,
+    pub(super) allows_vpn: bool,
     /// What follows each domain in `domains`.
     app_options: &'static str,
 }
@@ -27,17 +39,26 @@ impl User {
         let user = Self {
             connection: life.connection,
             wishes: BTreeMap::new(),
+            idle: BTreeSet::new(),
             apps: BTreeSet::new(),
             allows_vpn: false,
             app_options: "",
         };
 
         installation.job.is_daemon = life.is_daemon;
+        if life.steps.iter().any(|step| matches!(step, LifeStep::Errand(_))) {
+            installation.set_variable("DYNFLARE_PAGE_PASSWORD", PASSWORD);
+        }
         installation.line.connect(user.connection);
         fs::create_dir(installation.path("nginx")).expect("a new folder");
         user.write_sites(installation);
-        let printer = format!("cloudflare:{}:A:printer?source={}", ZONES[0], value("LAN"));
-        user.write_config(life.is_daemon.then_some(printer).as_slice(), installation);
+
+        let mut entries = Vec::new();
+        if life.is_daemon {
+            installation.cloudflare.add_zone(FakeZone::new(PRINTER_ZONE));
+            entries.push(PRINTER_ENTRY.to_owned());
+        }
+        user.write_config(&entries, installation);
         user
     }
 
@@ -91,20 +112,49 @@ impl User {
             LifeStep::VpnStarts => self.connection.has_vpn = true,
             LifeStep::VpnEnds => self.connection.has_vpn = false,
             LifeStep::Restart => drop(installation.stop_daemon().await),
-            LifeStep::EditDashboard(_) | LifeStep::Fail(..) => {}
+            LifeStep::EditDashboard(_) | LifeStep::Errand(_) | LifeStep::Fail(..) => {}
         }
 
+        self.note_idle(&Entry::all(installation));
         self.write_sites(installation);
         installation.line.connect(self.connection);
     }
 
+    /// Takes over the entries after a task. Their options only count as the user's wishes if the
+    /// `choices` allow them.
+    pub(super) fn adopt(&mut self, choices: &Choices, entries: &[Entry]) {
+        let hostnames = choices.hostnames();
+        let earlier = std::mem::take(&mut self.wishes);
+
+        for entry in entries.iter().filter(|entry| entry.name != PRINTER) {
+            let allows = |consent| hostnames.contains(&entry.name) && choices.allows(consent);
+            let mut wish = earlier.get(&entry.name).copied().unwrap_or_default();
+
+            let may_have_both = wish.types == Some(BOTH_TYPES) || allows(Consent::BothVersions);
+            wish.types = entry.types.filter(|types| *types != BOTH_TYPES || may_have_both);
+            if allows(Consent::PublicAddress) {
+                wish.proxy = ProxyOption::Off;
+            }
+            self.wishes.insert(entry.name.clone(), wish);
+        }
+
+        self.allows_vpn |= choices.allows(Consent::VpnAddress);
+        self.note_idle(entries);
+    }
+
+    fn note_idle(&mut self, entries: &[Entry]) {
+        let idle = entries.iter().filter(|entry| entry.is_paused() || entry.is_for_lan());
+        self.idle = idle.map(|entry| entry.name.clone()).collect();
+    }
+
     /// Writes `allow_vpn`, or `proxied=false` for a hostname.
     pub(super) fn write_option(&mut self, name: &str, option: &str, installation: &Installation) {
-        let mut entries = entries(installation);
+        let mut entries =
+            Entry::all(installation).into_iter().map(|entry| entry.text).collect_vec();
         if option == "allow_vpn" {
             self.allows_vpn = true;
         } else if self.wishes.contains_key(name) {
-            for entry in entries.iter_mut().filter(|entry| name_in(entry) == name) {
+            for entry in entries.iter_mut().filter(|entry| Entry::parse(entry).name == name) {
                 let separator = if entry.contains('?') { '&' } else { '?' };
                 *entry = format!("{entry}{separator}{option}");
             }
@@ -136,25 +186,7 @@ impl User {
     }
 }
 
-/// The list `records`, which tasks also change.
-fn entries(installation: &Installation) -> Vec<String> {
-    let text = fs::read_to_string(installation.path(CONFIG)).expect("the configuration");
-    let config: toml::Table = text.parse().expect("TOML");
-
-    let list = config.get("records").and_then(toml::Value::as_array).into_iter().flatten();
-    list.map(|entry| entry.as_str().expect("a text").to_owned()).collect()
-}
-
 fn entries_without(name: &str, installation: &Installation) -> Vec<String> {
-    entries(installation).into_iter().filter(|entry| name_in(entry) != name).collect()
-}
-
-fn name_in(entry: &str) -> String {
-    let head = entry.split('?').next().unwrap_or_default();
-    match head.split(':').collect_vec()[..] {
-        [_, zone, _, "@"] => zone.to_owned(),
-        [_, zone, _, label] if zone != "auto" => format!("{label}.{zone}"),
-        [.., name] => name.to_owned(),
-        [] => unreachable!("a text has at least one part"),
-    }
+    let others = Entry::all(installation).into_iter().filter(|entry| entry.name != name);
+    others.map(|entry| entry.text).collect()
 }
